@@ -14,10 +14,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file keeps a grant usable over time. A grant is a holder's signed permission to use some strands, which are
-// folders in the holder's vault. The gate is the vault's server, and issues short-lived OAuth access tokens for a
-// grant. When the holder renews the grant or moves to another vault, a new grant replaces it. The new grant is called
-// its successor.
+// This file keeps a grant usable over time. A grant is a holder's signed consent to the use of some strands, which are folders in
+// the holder's vault. The gate is the vault's server, and issues short-lived OAuth access tokens for a grant. When the holder
+// renews the grant or moves to another vault, a new grant replaces it. The new grant is called its successor.
 
 // Access gives access to the data of one grant, and switches to the grant's successor when it is replaced. It fetches
 // tokens as needed, and each time checks that the provider is still active. It is safe for concurrent use.
@@ -27,7 +26,7 @@ type Access struct {
 	state    atomic.Pointer[state]
 	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
 
-	signed atomic.Pointer[grant.Grant] // the grant at the time of BindToSigner; nil without that call
+	signed atomic.Pointer[grant.Grant] // the grant when BindToSigner was called, or nil
 	signIn *grant.SignIn               // the sign-in that returned this Access, if any
 }
 
@@ -36,7 +35,7 @@ type state struct {
 	*connection
 	paths map[string]string // current or former strand URL -> path in the current grant
 
-	suspect atomic.Bool // if set, check the gate's URL before the next request; the only mutable field
+	suspect atomic.Bool // the gate's URL may have changed: check before the next request; the only mutable field
 }
 
 func newAccess(c *Company, conn *connection) *Access {
@@ -45,8 +44,8 @@ func newAccess(c *Company, conn *connection) *Access {
 	return a
 }
 
-// next returns the state for a new connection, in which former URLs stay usable. If a successor grant has as many paths as
-// the old one, they correspond by position.
+// next returns the state for a new connection, and keeps the former strand URLs usable. If the successor grant has as many paths
+// as the old grant, the paths are matched by position.
 func (s *state) next(conn *connection) *state {
 	paths := map[string]string{}
 	maps.Copy(paths, s.paths)
@@ -67,7 +66,7 @@ func (s *state) next(conn *connection) *state {
 	return &state{connection: conn, paths: paths}
 }
 
-// Grant returns the verified grant: the one with which the Access began, or its newest successor.
+// Grant returns the verified grant in use: the original grant, or its newest successor.
 func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 
 // Locations returns the URLs of the grant's strands that the gate allowed when it issued the last token. Each URL ends
@@ -91,15 +90,16 @@ func (a *Access) Classes(location string) []string {
 	return slices.Clone(s.grant.Class)
 }
 
-// BindToSigner makes every call fail with grant.KeyGone once the key that signed the present grant has left the passport,
-// even if the holder keeps the grant by signing a successor. Call it on an Access that serves a browser's session, and end
-// the session on that error. Otherwise a stolen device keeps its session after the holder has removed it.
+// BindToSigner makes every call fail with grant.KeyGone once the key that signed the current grant is removed from the passport,
+// even if the holder keeps the grant by signing a successor. Call it on an Access that serves a browser session, and end the
+// session on that error. Otherwise a stolen device keeps its session after the holder has removed the device.
 //
-// An Access from Company.SignIn is bound to the key that signed in, since another device may have signed its grant. The
-// removal of that key takes effect when the resolver refreshes the passport.
+// An Access from Company.SignIn is bound to the key that signed in, since another device may have signed its grant. The removal
+// of that key takes effect when the resolver refreshes the passport.
 func (a *Access) BindToSigner() { a.signed.Store(a.Grant()) }
 
-// checkSigner enforces BindToSigner for the grant in use. The gate itself checks the key that signed that grant.
+// checkSigner enforces BindToSigner: it fails if the bound key was removed from the passport. It skips the lookup if that key
+// signed inUse, because the gate then checks the key itself.
 func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool) error {
 	signed := a.signed.Load()
 	if signed == nil {
@@ -115,7 +115,7 @@ func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool
 	if holder.Unproved != nil {
 		return holder.Unproved
 	}
-	if holder.Record == nil { // the gate rejects a closed or moving passport, and says which it is
+	if holder.Record == nil { // the passport is closed or moving; the gate reports which
 		return nil
 	}
 
@@ -156,7 +156,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		return nil, grant.Errorf(vault.Unreachable, "stopped waiting for the vault's access token: %v", ctx.Err())
 	}
 	s := a.state.Load()
-	if good(s) { // another caller has renewed it while this one waited
+	if good(s) { // a concurrent caller has already renewed the token
 		return s, nil
 	}
 
@@ -165,7 +165,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A successor may follow the key's removal at once, so a cached record is not enough.
+	// A successor can be signed right after the bound key is removed, so bypass the cache if the grant has changed.
 	if err := a.checkSigner(ctx, conn.grant, conn.grant.Name != s.grant.Name); err != nil {
 		return nil, err
 	}
@@ -175,9 +175,9 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	return s, nil
 }
 
-// TokenSource returns the tokens of the Access, for libraries that take such a source. ctx applies to all its calls.
-// A token is a bearer credential for some minutes, so send it only to Locations. Call Locations after getting the token,
-// since they can change with it. Client does both for you.
+// TokenSource returns the access tokens as an oauth2.TokenSource, for libraries that need one. ctx applies to all its calls. A
+// token is a bearer credential that is valid for some minutes, so send it only to Locations. Call Locations after getting the
+// token, since the URLs can change with each new token. Client does both for you.
 func (a *Access) TokenSource(ctx context.Context) oauth2.TokenSource {
 	return tokenSource(func() (*oauth2.Token, error) {
 		s, err := a.current(ctx, nil)

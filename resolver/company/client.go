@@ -76,8 +76,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.send(next, r)
 }
 
-// readAtFormerURL reports whether r is a read that failed because the gate has a new URL, and so can be retried. A
-// write is not retried, since it may have been stored. In both cases, the next request goes to the new URL.
+// readAtFormerURL reports whether r is a read that failed because the gate has a new URL, and so can be retried. A write is not
+// retried, since it may have been stored. After a read or a write, the next request goes to the new URL.
 func (t transport) readAtFormerURL(s *state, r *http.Request, answer *http.Response, err error) bool {
 	noAnswer := err != nil && grant.ReasonOf(err) == ""
 	notFound := err == nil && answer.StatusCode == http.StatusNotFound
@@ -122,8 +122,8 @@ func unsent(r *http.Request, err error) error {
 	return err
 }
 
-// target maps a URL below a current or former strand URL to the URL to request. It rebuilds the URL from the proved location
-// and a validated file name, so that no other part of u can redirect the token.
+// target maps u, which is below a current or former strand URL, to the URL to request. It rebuilds the URL from the verified
+// strand URL and a validated file name, so that no other part of u can send the token elsewhere.
 func (s *state) target(u *url.URL) (*url.URL, error) {
 	address := u.Scheme + "://" + u.Host + u.EscapedPath()
 	for location, path := range s.paths {

@@ -15,12 +15,12 @@ import (
 )
 
 // This file defines Company, and finds the gates that it talks to. A gate is the server in front of a provider's vaults. Its
-// address comes from the provider's proved record, and "discovery" fetches its metadata from there.
+// address comes from the provider's verified record. "Discovery" means fetching the gate's metadata from that address.
 
 // The error reasons that this package adds to those of packages grant and vault.
 const (
 	Denied         grant.Reason = "access-denied"   // the holder declined the request
-	WrongAnswer    grant.Reason = "wrong-answer"    // the wallet's answer, or its grant, does not match the request
+	WrongAnswer    grant.Reason = "wrong-answer"    // the wallet's response, or its grant, does not match the request
 	FalseSuccessor grant.Reason = "false-successor" // a gate named an invalid grant as the replacement of another
 )
 
@@ -49,10 +49,11 @@ type Company struct {
 	options   Options
 	local     http.RoundTripper // like options.Transport, but also allows localhost
 	gates     sync.Map          // provider ID -> discovered
-	rechecked sync.Map          // provider ID -> time.Time: see takeRecheck
+	rechecked sync.Map          // provider ID -> time.Time of the last recheck; see takeRecheck
 }
 
-// New returns a Company. The signer by needs a key that the company's record lists for the use "sign". New does no I/O.
+// New returns a Company that signs with by, whose key must be listed in the company's record with the use "sign". New does no
+// I/O.
 func New(by grant.Signer, r *resolver.Resolver, o Options) *Company {
 	if o.Transport == nil {
 		o.Transport = fetch.NewTransport(nil)
@@ -84,13 +85,13 @@ const discoveryTTL = 10 * time.Minute
 // discovered is the cached result of a gate's discovery.
 type discovered struct {
 	gate    *vault.Gate
-	grantee *vault.Session // for calls about all the company's grants; shared, so that its token is reused
+	grantee *vault.Session // company-wide session, not tied to one grant; shared, so that its token is reused
 	at      time.Time
 }
 
 func defaultTTL(*vault.Gate) time.Duration { return discoveryTTL }
 
-// activeProvider returns the record of a provider that is proved to be active now.
+// activeProvider resolves a provider's record. It fails unless the provider is currently active and accredited.
 func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*registry.Record, error) {
 	var record *registry.Record
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
@@ -103,8 +104,8 @@ func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*re
 	return record, err
 }
 
-// discover returns the gate that a provider's record names, and the company's session at that gate. The function life
-// returns the TTL of the cached result.
+// discover returns the gate that a provider's record names, and the company's session at that gate. The result is cached for the
+// TTL that life returns.
 func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
 	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {

@@ -23,8 +23,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// In the scene, a shop has asked Alice for her purchases. Her folder at the gate (the server in front of her data)
-// starts with the file a.txt, which read fetches.
+// In the test setup, a shop has requested Alice's purchases. Her folder at the gate (the server in front of her data) initially
+// holds the file a.txt, which the helper read fetches.
 func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
@@ -46,7 +46,7 @@ func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
 		t.Errorf("files after Append: got %+v, want a.txt and %s", files, receipt.File)
 	}
 
-	// It can resume from the grant's text.
+	// The company can resume access from the stored grant text.
 	stored := rogue.Must(grant.Parse(a.Grant().Text()))
 	resumed := rogue.Must(s.company.Resume(t.Context(), stored))
 	s.noError(read(resumed, location))
@@ -66,7 +66,7 @@ func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
 func TestDownloadVerifiesDigest(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
-	content := strings.Repeat("x", 1<<20) // the gate checks only the size of such a file
+	content := strings.Repeat("x", 1<<20) // large enough that the gate checks only the size
 	s.noError(s.alice.At(s.vault).Put(t.Context(), s.path, "a%20b", upload(content)))
 
 	get := func() (blob string, _ error) {
@@ -83,8 +83,8 @@ func TestDownloadVerifiesDigest(t *testing.T) {
 	s.wantReason(vault.Damaged, errOf(get()))
 }
 
-// The shop is accredited for grants of at most 100 days, and its domain is shop.example. Request refuses a longer life,
-// a redirect to another domain, and a request without a class of data.
+// The shop is accredited for grants of at most 100 days, and its domain is shop.example. Request rejects a longer lifetime, a
+// redirect to another domain, and a request without a data class.
 func TestRequestIsValidatedBeforeSigning(t *testing.T) {
 	s := newScene(t)
 	for kind, edit := range map[error]func(*grant.Ask){
@@ -134,7 +134,7 @@ func TestOnlyTheAnswerToThisRequestIsAccepted(t *testing.T) {
 		s.wantReason(company.WrongAnswer, errOf(s.accept(s.alice.Give(s.vault, c))))
 	}
 
-	// A grant that is replaced already.
+	// A grant that was already replaced.
 	first := s.alice.Give(s.vault, s.approval())
 	s.replace(first, s.vault, s.vault, s.path)
 	s.wantReason(grant.Replaced, errOf(s.accept(first)))
@@ -154,7 +154,7 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 	g.Aud = s.Provider(s.vault.URL).ID
 	s.wantReason(vault.WrongGate, errOf(s.accept(&g)))
 
-	// The grant names an organisation that is no provider.
+	// The grant names an organisation that is not a provider.
 	g.Aud = s.shop.ID
 	s.wantReason(grant.ProviderInactive, errOf(s.accept(&g)))
 
@@ -192,7 +192,7 @@ func TestGateOnLoopbackIsNotReachedByDefault(t *testing.T) {
 		t.Errorf("custom transport: got %v, want the server to be reached", err)
 	}
 
-	// Only a company of a test country may reach the test's gate on localhost.
+	// Only a company in a test country may connect to a gate on localhost.
 	g.Aud = s.vault.ID
 	french := s.shop.Signer
 	french.ID = registry.NewID("fr", french.ID.Create())
@@ -204,7 +204,7 @@ func TestForgedTokenResponseIsRejected(t *testing.T) {
 	g, other := s.alice.Give(s.vault, s.approval()), s.alice.Give(s.vault, s.approval())
 	forger := s.alice.Grant
 	forger.Key = testkit.Key()
-	forged := rogue.Must(g.Content.Sign(forger)) // the signature is no part of the name
+	forged := rogue.Must(g.Content.Sign(forger)) // the grant ID does not depend on the signature
 
 	// Replace the grant or the location in the gate's response.
 	for _, edit := range []struct{ honest, forged string }{
@@ -246,8 +246,8 @@ func TestEndedGrantIsRejectedDespiteGateToken(t *testing.T) {
 	}
 }
 
-// If a grant's key is missing from the cached record, the company fetches the record again. newAccess panics on a
-// refusal.
+// If a grant's signing key is missing from the cached record, the company fetches the record again. The test has no explicit
+// assertion, because newAccess panics if the grant is rejected.
 func TestNewGrantKeyIsAcceptedDespiteCachedRecord(t *testing.T) {
 	s := newScene(t)
 	r := resolver.New(s.Trust, resolver.Options{Refresh: time.Hour, Timeout: time.Minute})
@@ -317,7 +317,7 @@ func TestReadersShareATokenAndGetAnotherWhenItIsRefused(t *testing.T) {
 		s.vault.Gate.ServeHTTP(w, r)
 	}))
 
-	s.Pass(2 * time.Second) // tokens of the same second are equal
+	s.Pass(2 * time.Second) // tokens issued in the same second are identical
 	var readers sync.WaitGroup
 	for range 16 {
 		readers.Go(func() {

@@ -27,25 +27,25 @@ const maxSuccessors = 32
 const (
 	maxTokenSeconds = 3600 // upper limit on a token's lifetime, even if the gate reports a longer one
 
-	// maxClockLead is how far in the future a grant may be dated. A wallet uses its gate's time, which may be wrong by
-	// up to a day.
+	// maxClockLead is how far in the future a grant may be dated. A wallet dates a grant by its gate's clock, which may be wrong
+	// by up to a day.
 	maxClockLead = 25 * time.Hour
 )
 
 // connection is a verified grant with one token for it. It is immutable.
 type connection struct {
 	grant   *grant.Grant
-	session *vault.Session // uses the token below
+	session *vault.Session
 	token   *oauth2.Token
-	renew   time.Time // when to renew the token; earlier than the session would do it by itself
+	renew   time.Time // when to renew the token; earlier than the session's own renewal
 	usable  []string  // the grant's paths that the gate allows now
 
 	classes map[string][]string // path -> classes of data, if the gate reports them
 }
 
-// connect gets a token for the grant with this ID, and verifies the grant. stored is the company's copy of that grant
-// or of a predecessor. It lets a gate that has lost the grant report that the grant has ended. verified is a grant
-// whose signature was already checked. Both may be nil.
+// connect gets an access token for the named grant, and verifies the grant. stored is the company's copy of that grant or of a
+// predecessor; it is sent so that a gate that has lost the grant can still report its end. verified is a grant whose signature
+// need not be checked again. Both may be nil.
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
 	var conn *connection
@@ -99,7 +99,7 @@ func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider regi
 	return conn, nil
 }
 
-// reconnect is like connect, for a stored grant. If its provider is no longer active, it still asks that provider for a
+// reconnect is like connect, for a stored grant. If the provider is inactive, reconnect still queries it for the grant's
 // successor.
 func (c *Company) reconnect(ctx context.Context, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
@@ -121,7 +121,7 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // an inactive provider's gate is often down
 	defer cancel()
 	p := resolver.Party(c.resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
-	if p.OrgStatus == registry.OrgPending { // its present record is not accredited, so its address is not contacted
+	if p.OrgStatus == registry.OrgPending { // do not contact an address from a record that is not accredited yet
 		return nil
 	}
 	gate, err := vault.DiscoverLast(ctx, provider, p, c.transportTo(provider))
@@ -136,15 +136,15 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	return replaced
 }
 
-// errStillHonoured is the Cause of an Expired error that this package detected although the gate issued a token.
+// errStillHonoured is the Cause of an Expired error for a grant that has expired, but for which the gate still issued a token.
 var errStillHonoured = errors.New("the gate has issued a token")
 
-// inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. It takes the
-// time from the proof of the company's own record, or from the local clock if there is no fresh proof.
+// inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. For the current time it
+// uses the timestamp in the proof of the company's own record, or the local clock if there is no fresh proof.
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	now := time.Now()
 	self, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
-	if err == nil && self.Organisation != nil && self.Organisation.Epoch < g.Grantee.Epoch { // the cache may be behind
+	if err == nil && self.Organisation != nil && self.Organisation.Epoch < g.Grantee.Epoch { // the cached record may be stale
 		self, err = c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true})
 	}
 	if err == nil && !self.Proof.Stale {
@@ -227,9 +227,9 @@ func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*conn
 	return c.followFrom(ctx, old, conn, err)
 }
 
-// followFrom follows the chain of successors. conn and err are the result of connecting to old. While err says "replaced", it
-// connects to the successor that err names. A gate does not return a replaced grant, so the grants in the middle of the chain
-// cannot be verified. The final one is checked against old.
+// followFrom follows the chain of successors. conn and err are the result of connecting to old. While err is grant.Replaced,
+// followFrom connects to the successor that err names. A gate does not return a replaced grant, so the grants in the middle of
+// the chain cannot be verified. The final grant is checked against old.
 func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connection, err error) (*connection, error) {
 	last := old.Name
 	viaInactive := false
@@ -248,7 +248,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 		conn, err = c.successor(ctx, old, last, replaced)
 		last = replaced.Successor
 
-		// A gate does not return a grant that has ended, so nothing shows that it was this customer's.
+		// A gate does not return an ended grant, so we cannot verify that a successor named by an inactive provider belongs to
+		// this customer.
 		viaInactive = viaInactive || replaced.Cause == errInactiveProvider
 		if viaInactive && (errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired)) {
 			return nil, grant.Errorf(grant.ProviderInactive,
@@ -260,8 +261,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 	}
 }
 
-// successor connects to the grant that a gate has reported as the replacement of last, and checks that it gives the
-// same permission as old. last is the ID of old or of one of its successors.
+// successor connects to the grant that a gate has reported as the replacement of last, and checks that it allows the same access
+// as old. last is the ID of old or of one of its successors.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(refusal.Provider))
 	if _, badName := grant.ParseName(string(refusal.Successor)); badProvider != nil || badName != nil {
@@ -277,7 +278,7 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 		return nil, grant.Errorf(FalseSuccessor, "%v", err)
 	}
 	before := old.Permission
-	before.Since = conn.grant.Since // the first month of data may differ: Succeeds has checked that it is not earlier
+	before.Since = conn.grant.Since // Since may differ: Succeeds has checked that it is not earlier
 	if !conn.grant.Permission.Equal(before) {
 		return nil, grant.Errorf(FalseSuccessor, "the grant that replaces %s has different actions, classes, purpose or terms",
 			old.Name)

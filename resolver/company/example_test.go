@@ -40,7 +40,7 @@ func Example() {
 		log.Fatal(err)
 	}
 
-	// Alice follows the link and says yes. Her browser comes back with the answer.
+	// Alice opens the link and approves the request. Her browser is redirected back with the response.
 	back := env.aliceApproves(request.Link("https://wallet.example/"))
 
 	access, err := c.Accept(ctx, request, query(back))
@@ -90,7 +90,8 @@ func ExampleCompany_Resume() {
 	// it has ended: forget the grant
 }
 
-// exampleEnv is a scene outside a test. It has the few methods of testing.TB that a scene calls.
+// exampleEnv provides the test fixture (a scene) to examples, which have no testing.T. It implements the few testing.TB methods
+// that the fixture calls.
 type exampleEnv struct {
 	testing.TB
 	*scene

@@ -34,7 +34,8 @@ func (a *Access) stateFor(ctx context.Context, location string, refused *state) 
 	return s, path, nil
 }
 
-// retrying calls do with the session and the path of one of the Locations. It retries once if a new token or URL may help.
+// retrying calls do with the session and the grant's path for location. It retries once if a new token or a new gate URL may
+// help.
 func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
 	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {
@@ -66,11 +67,11 @@ func (a *Access) Files(ctx context.Context, location string) (files []vault.Item
 	return files, err
 }
 
-// Append adds a file to the strand at one of the Locations. It returns the provider's verified receipt, which has the
+// Append adds a file to the strand at one of the Locations. It returns the provider's verified receipt, which contains the file
 // name that the gate chose.
 //
-// Append cannot read the body twice. After an error with the reason grant.Replaced or vault.Unauthorised, nothing was
-// stored and the Access has a new token: call it again. After vault.Unreachable the file may have been stored.
+// Append cannot replay the body, so it does not retry. After an error with the reason grant.Replaced or vault.Unauthorised,
+// nothing was stored and the Access has a new token: call Append again. After vault.Unreachable the file may have been stored.
 func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*grant.Receipt, error) {
 	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {
@@ -102,7 +103,7 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 	return r, nil
 }
 
-// hashed computes the SHA-256 of what is read from it.
+// hashed is a reader that computes the SHA-256 of the bytes read through it.
 type hashed struct {
 	body io.Reader
 

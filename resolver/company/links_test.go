@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// A link is a fact about the holder that an attestor has signed, here a mobile number. A grant can carry it without its claims
-// (Show), or with them (Text).
+// An identity link is a fact about the holder that an attestor has signed, here a mobile number. A grant can carry the link
+// without its claims (Show), or with them (Text).
 func TestLinks(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")
@@ -42,7 +42,7 @@ func TestLinks(t *testing.T) {
 		t.Errorf("bank link: got %+v, want none", l)
 	}
 
-	// A link that is missing, signed by no attestor, forged or expired.
+	// A link that is missing, not signed by an attestor, forged or expired.
 	s.wantReason(company.WrongAnswer, accept())
 	s.wantReason(grant.AttestorInactive, accept(s.shop.Attest(s.alice).Show()))
 	forger := telecom
@@ -59,13 +59,13 @@ func TestLinks(t *testing.T) {
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
 
-	// A grant of only the link, with its claim, gives access to no files.
+	// A grant that contains only the link, with its claim, gives access to no files.
 	asked.Permission = grant.Permission{Purpose: gatetest.Purpose}
 	asked.Links[0].Claims = []string{"phone_number"}
 	s.request = rogue.Must(s.company.Request(t.Context(), asked, time.Hour))
 	alone := showing(telecom.Attest(bob).Text())
 	alone.Paths = nil
-	s.wantReason(grant.NotYours, errOf(bob.At(s.vault).Deposit(t.Context(), rogue.Must(alone.Sign(bob.Grant))))) // he has no place
+	s.wantReason(grant.NotYours, errOf(bob.At(s.vault).Deposit(t.Context(), rogue.Must(alone.Sign(bob.Grant))))) // Bob has no folder
 
 	alone.Links = []string{attestation.Text()}
 	linkGrant := s.alice.Give(s.vault, alone)

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// changes polls the gate's change feed from a cursor. The empty cursor is the start of the feed.
+// changes polls the gate's grant feed from a cursor. The empty cursor is the start of the feed.
 func (s *scene) changes(after string) company.News {
 	return rogue.Must(s.company.Changes(s.Context(), s.vault.ID, after))
 }
@@ -48,11 +48,11 @@ func TestIdleChangesPollCostsOneRequest(t *testing.T) {
 	}
 }
 
-// Changes reports a receipt that does not verify in Forged, and still returns the others.
+// Changes reports an unverifiable receipt in News.Forged, and still returns the other receipts.
 func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 	s := newScene(t)
 
-	// Giving a grant and revoking it leaves two receipts.
+	// Creating and revoking a grant produces two receipts.
 	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), s.alice.Give(s.vault, s.approval()).Name))
 
 	// Corrupt the first of the two receipts.
@@ -65,7 +65,7 @@ func TestChangesContinuesAfterForgedReceipt(t *testing.T) {
 		t.Errorf("got %+v, want the revocation, and a cursor", news)
 	}
 
-	// A gate that promises more without advancing the cursor would cause an endless loop.
+	// A response that sets "more" without advancing the cursor is rejected, because it would cause an endless loop.
 	editResponses(s.vault, vault.PathNews, replaceText(`"next":`, `"more":true,"next":`))
 	s.wantReason(vault.WrongGate, errOf(s.company.Changes(t.Context(), s.vault.ID, news.Next)))
 }

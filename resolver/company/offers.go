@@ -16,13 +16,13 @@ import (
 // This file publishes offers, and verifies the grants that accept them. An offer is a signed request for data that any
 // holder may accept in a wallet. A grant.Listing is an offer's unsigned content.
 
-// OfferEnded is the reason for a grant that accepts an offer which was withdrawn, or has expired.
+// OfferEnded is the error reason when a grant accepts an offer that was withdrawn or has expired.
 const OfferEnded grant.Reason = "offer-ended"
 
 const (
 	offerGrace = time.Hour          // how long after an offer's expiry an acceptance may still arrive
 	offerLife  = 7 * 24 * time.Hour // validity of an offer that Publish signs
-	offerAge   = 24 * time.Hour     // age at which Offers signs an offer again
+	offerAge   = 24 * time.Hour     // age at which Offers re-signs an offer
 )
 
 // Offer signs an offer that anybody can accept. valid is its lifetime, at most grant.MaxOfferLife. Serve its Text as
@@ -42,18 +42,18 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 	return o, nil
 }
 
-// AcceptOffer handles a wallet's response to one of these offers. answer is the query string that the browser sent to
-// the offer's redirect URI, with the parameters provider and grant. It fetches the grant from its vault, verifies it,
-// and returns the offer that it accepts.
+// AcceptOffer handles a wallet's response to one of these offers. answer is the query string that the browser sent to the offer's
+// redirect URI, with the parameters provider and grant. AcceptOffer fetches the grant from its vault, verifies it, and returns
+// the accepted offer.
 //
-// Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor,
-// since an attacker can make a victim open the attacker's answer. Store it under its passport, Grant().Iss, and show
-// the browser no data that you read with it. An answer can arrive twice, and a person can accept twice, so deduplicate
-// rewards by passport and offer.
+// Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor, since an
+// attacker can make a victim open the attacker's response URL. Store the grant under its passport, Grant().Iss, and show the
+// browser no data that you read with it. A response can arrive twice, and a person can accept twice, so deduplicate rewards by
+// passport and offer.
 //
-// The reason is WrongAnswer, OfferEnded, or one that Resume gives. With grant.Replaced, the error names the successor.
+// The error's reason is WrongAnswer, OfferEnded, or a reason from Resume. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
-	// There was no request, so the answer is checked against an empty one: it must have no state parameter.
+	// An offer has no request, so check the response against an empty request. It must then have no state parameter.
 	provider, name, err := readAnswer(new(grant.Request), answer)
 	if err != nil {
 		return nil, nil, err
@@ -68,7 +68,7 @@ func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer
 		return nil, nil, grant.Errorf(WrongAnswer, "the grant was issued for a request, not for an offer")
 	}
 
-	// Several offers may have this ID, and any of them may match. If none does, err has the last reason.
+	// Several offers may share this ID, and the grant may match any of them. If it matches none, the last error is returned.
 	err = grant.Errorf(OfferEnded, "the offer %s was withdrawn, or has expired", id)
 	for _, o := range offers {
 		if o.ID != id || time.Since(o.Expires) > offerGrace {

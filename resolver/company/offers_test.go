@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// listing returns the content of an offer: a public request that any holder may answer with a grant.
+// listing returns the content of an offer, which is a public request that any holder may accept with a grant.
 func listing(id string) grant.Listing {
 	return grant.Listing{Ask: defaultAsk(), ID: id, Title: "Coffee for less", Tags: []string{"coffee"}}
 }
@@ -35,7 +35,7 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	beyond.Life = 101
 	s.wantReason(grant.UseNotAccredited, errOf(s.company.Offer(s.Context(), beyond, time.Hour)))
 
-	// Alice takes a published offer.
+	// Alice accepts a published offer.
 	published := rogue.Must(s.company.Publish(listing("coffee")))
 	s.request = servedOffer(published).Request()
 	g := s.alice.Give(s.vault, s.approval())
@@ -63,12 +63,12 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, greedy)))
 	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, asked)))
 
-	// A grant for an offer does not answer an ordinary request.
+	// A grant for an offer is not a valid response to an ordinary request.
 	session := rogue.Must(s.company.Request(s.Context(), defaultAsk(), time.Hour))
 	s.wantReason(company.WrongAnswer, errOf(s.company.Accept(s.Context(), session, query(session.Approved(g)))))
 }
 
-// A link is a fact about the holder that an attestor has signed, here a mobile number. If an offer asks for one, the
+// An identity link is a fact about the holder that an attestor has signed, here a mobile number. If an offer requests a link, the
 // grant must carry it.
 func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 	s := newScene(t)
@@ -88,7 +88,7 @@ func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 		return access, err
 	}
 
-	// Try no link, a link signed by the shop (which is no attestor), and a valid link.
+	// Try no link, a link signed by the shop (which is not an attestor), and a valid link.
 	s.wantReason(company.WrongAnswer, errOf(accept()))
 	s.wantReason(grant.AttestorInactive, errOf(accept(s.shop.Attest(s.alice).Show())))
 	access, err := accept(telecom.Attest(s.alice).Show())
@@ -98,7 +98,7 @@ func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 	}
 }
 
-// Publish refuses duplicate IDs, and keeps signing its offers anew so that none is served close to its expiry.
+// Publish rejects duplicate IDs, and keeps re-signing its offers so that none is served close to its expiry.
 func TestPublishedOffersAreRenewed(t *testing.T) {
 	by := grant.Signer{
 		ID:    registry.NewID("xz", registry.OpID(jws.NameOf([]byte("shop")))),

@@ -18,7 +18,7 @@ import (
 // Receipt is a receipt that its provider has signed.
 type Receipt struct {
 	*grant.Receipt
-	Cursor string // pass it to Receipts, to get the receipts that follow this one
+	Cursor string // pass to Company.Receipts to continue after this receipt
 
 	// Fault is non-nil if the receipt is void, or if it breaks the hash chain (see grant.Chains.Add). Keep such a
 	// receipt: it is evidence against the provider.
@@ -77,7 +77,7 @@ func (c *Company) receiptsAt(ctx context.Context, d discovered, provider registr
 	return forged
 }
 
-// receiptList checks the receipts of one provider, in their order.
+// receiptList verifies a sequence of receipts from one provider, in order.
 type receiptList struct {
 	company  *Company
 	provider registry.ID
@@ -139,7 +139,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 	return Receipt{Receipt: r, Cursor: line.Cursor, Fault: l.chains.Add(r)}, nil
 }
 
-// atAnyTime returns the keys of a ring without their validity periods.
+// atAnyTime returns a copy of ring without the keys' validity periods.
 func atAnyTime(ring registry.Keyring) (all registry.Keyring) {
 	for _, k := range ring {
 		all = append(all, registry.KeySpan{ID: k.ID, Key: k.Key})
@@ -147,7 +147,8 @@ func atAnyTime(ring registry.Keyring) (all registry.Keyring) {
 	return all
 }
 
-// keysOf returns the proved keyring of a provider. The error is WrongGate unless r is signed by a key that was valid at its time.
+// keysOf returns the verified keyring of a provider. It fails with WrongGate unless r is signed by a key that was valid at the
+// receipt's time.
 func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Receipt) (keys registry.Keyring, _ error) {
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
 		keys = p.Keyring

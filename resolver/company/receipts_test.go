@@ -15,16 +15,16 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// A gate signs a receipt for each event of a grant, and chains it to the one before. The company checks both. Here the
-// grant is given, used for one read, and given up.
+// A gate signs a receipt for each event of a grant, and chains it to the previous receipt. The company verifies the signatures
+// and the chain. Here a grant is created, used for one read, and revoked by the company (GiveUp).
 func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	s.noError(read(a, a.Locations()[0]))
 	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant())))
-	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant()))) // a repetition adds no receipt
+	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant()))) // a repeated call adds no receipt
 
-	// list returns the receipts after a cursor, and their events as words. A "!" marks a receipt with a fault.
+	// list returns the receipts after a cursor, and their event names in one string. A "!" follows each receipt with a Fault.
 	list := func(after string) (all []company.Receipt, words string, _ error) {
 		for r, err := range s.company.Receipts(t.Context(), s.vault.ID, after) {
 			if err != nil {
@@ -51,7 +51,7 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	all := expect("", " granted read revoked")
 	expect(all[0].Cursor, " read revoked")
 
-	// The gate hides the second receipt behind a copy of the first, which breaks the chain.
+	// The gate replaces the second receipt with a copy of the first, which breaks the chain.
 	editResponses(s.vault, vault.PathReceipts, replaceText(all[1].Text(), all[0].Text()))
 	expect("", " granted granted revoked!")
 
@@ -94,7 +94,7 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 		return ids, nil
 	}
 
-	// The old key has signed "granted" and "read", and the new key "revoked".
+	// The old key signed the "granted" and "read" receipts, and the new key signed the "revoked" receipt.
 	wantSigners := " " + old.ID + " " + old.ID + " next"
 	if ids, err := signers(); err != nil || ids != wantSigners {
 		t.Fatalf("signing keys: got %q, %v; want %q", ids, err, wantSigners)
@@ -124,7 +124,7 @@ func TestReceiptForAnotherFileIsRefused(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 
-	// The gate answers every upload with the receipt of the first.
+	// The gate responds to every upload with the first upload's receipt.
 	var first []byte
 	editResponses(s.vault, s.path, func(status int, body []byte) (int, []byte) {
 		if first == nil {

@@ -26,7 +26,7 @@ import (
 // file in memory, because the signature is in its last line.
 const MaxRecordFile = 16 << 20
 
-// fileTimeout is how long the reading of one such file may take.
+// fileTimeout limits the download of one record file.
 const fileTimeout = 2 * time.Minute
 
 // Months is an inclusive range of months, in the form 2026-03. An empty bound means no limit. The range is ignored for
@@ -58,7 +58,7 @@ func (m Months) prefix() string {
 	return m.From[:n]
 }
 
-// RecordFile has the valid records of one file.
+// RecordFile holds the valid records of one file in a vault.
 type RecordFile struct {
 	Name   string // relative to the strand
 	Month  string // empty for a shape without dates
@@ -72,11 +72,12 @@ type RecordFile struct {
 	// Signer is the company whose signature on the file is currently valid. If Signer is empty and Fault is nil, the
 	// file is unsigned.
 	Signer registry.ID
-	// Fault says why the file's signature is invalid. Its reason comes from shape.Signature.Verify.
+	// Fault explains why the file's signature is invalid. The error's reason comes from shape.Signature.Verify.
 	Fault error
 }
 
-// Signature returns "valid", "none", "void", or "unchecked" if the signer's record cannot be proved now.
+// Signature returns the status of the file's signature: "valid", "none", "void" (invalid), or "unchecked" if the signer's record
+// cannot be verified at the moment.
 func (f *RecordFile) Signature() string {
 	switch grant.ReasonOf(f.Fault) {
 	case grant.CountryUnreachable, grant.CountrySuspended, grant.Unverifiable:
@@ -124,7 +125,7 @@ func (a *Access) records(ctx context.Context, shapeName string, months Months, y
 	for _, f := range files {
 		content, err := a.readRecordFile(ctx, f.location, f.Name)
 		switch {
-		case errors.Is(err, vault.NotFound): // the holder has deleted it since the listing
+		case errors.Is(err, vault.NotFound): // the holder deleted the file after it was listed
 		case errors.Is(err, vault.Damaged), errors.Is(err, vault.TooLarge):
 			leftOut = cmp.Or(leftOut, err)
 		case err != nil:
@@ -158,7 +159,7 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 	}
 
 	for _, path := range s.usable {
-		// If the vault does not say which classes of data a strand has, it may have any.
+		// If the vault does not report a strand's data classes, assume that the strand may contain any class.
 		if classes := s.classes[path]; classes == nil || slices.Contains(classes, sh.Class) {
 			locations = append(locations, s.location(path))
 		}
@@ -169,13 +170,13 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 	return sh, locations, nil
 }
 
-// listedFile is a file of records that is not read yet.
+// listedFile is a record file that was listed but not yet downloaded.
 type listedFile struct {
 	RecordFile
 	location string
 }
 
-// recordFiles lists the files of these months, sorted by name and so by month.
+// recordFiles lists the shape's record files for the months m, sorted by name and therefore by month.
 func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []string, m Months) (files []listedFile, _ error) {
 	m.From = max(m.From, a.Grant().Since) // Since is the first month that the grant covers
 	if !sh.Dated {
@@ -236,7 +237,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 	return content.Bytes(), nil
 }
 
-// whileRateLimited waits out a rate limit, which reading many small files can hit.
+// whileRateLimited is the retry policy that waits out a rate limit, which reading many small files can hit.
 var whileRateLimited = retry.Policy{For: retry.Forever, First: 100 * time.Millisecond, If: func(err error) (bool, time.Duration) {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	if !ok || refusal.Reason != vault.RateLimited {

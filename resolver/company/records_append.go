@@ -16,13 +16,12 @@ import (
 // This file writes structured records to a holder's vault. A shape is a standard format of records, such as "purchase". A
 // strand is a folder of the vault that the grant covers.
 
-// AppendRecords signs records, each a JSON object, and adds them to the holder's strand of that shape. It makes one
-// file for each month, oldest first, and each file counts as one use of the grant.
-// The grant must name the shape in Shapes.
+// AppendRecords signs records, each a JSON object, and appends them to the holder's strand for the named shape. It writes one
+// file per month, oldest first, and each file counts as one use of the grant. The grant must list the shape in Shapes.
 //
-// Nothing is sent unless all records are valid and in the grant's months: the reason is then vault.Invalid,
-// vault.TooLarge or grant.OutsideGrant. After other errors, AppendRecords also returns the receipts of the files
-// that were stored. It is safe to repeat with the same records, because Records skips duplicates of signed lines.
+// Nothing is sent unless all records are valid and within the grant's months. The error's reason is then vault.Invalid,
+// vault.TooLarge or grant.OutsideGrant. After other errors, AppendRecords also returns the receipts of the files that were
+// stored. It is safe to retry with the same records, because Records skips duplicates of signed lines.
 func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ...[]byte) (stored []*grant.Receipt, _ error) {
 	sh, locations, err := a.locationsOf(ctx, shapeName)
 	if err != nil {
@@ -52,7 +51,7 @@ func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ..
 	return stored, nil
 }
 
-// signedFiles checks records, and returns the content of a file for each of their months.
+// signedFiles validates records, groups them by month, and returns each month's signed file content.
 func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]byte) (map[string][]byte, error) {
 	switch {
 	case !sh.Dated:

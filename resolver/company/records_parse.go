@@ -15,15 +15,15 @@ import (
 // This file parses a file of records from a holder's vault. Each line is a JSON object in a standard format, the shape. The
 // last line may be the signature of the company that wrote the file.
 
-// recordReader verifies and parses the files of one call of Records, in the order of their months.
+// recordReader verifies and parses the files of one Records call, in month order.
 type recordReader struct {
 	company  *Company
 	shape    shape.Shape
 	passport registry.ID
 	signers  map[registry.ID]*signer
 
-	// These fields detect duplicates. A company may repeat an append after a timeout, and the holder may copy a signed
-	// file.
+	// month and signed detect duplicate records. Duplicates arise when a company retries an append after a timeout, or when the
+	// holder copies a signed file.
 	month  string
 	signed map[signedLine]bool // the signed lines seen in that month
 }
@@ -39,7 +39,7 @@ type signer struct {
 	fresh bool // resolved without the resolver's cache
 }
 
-// parse completes f from the content of its file.
+// parse verifies and parses a file's content, and returns f with its records and signer filled in.
 func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) *RecordFile {
 	lines, signature, fault := r.shape.CutSignature(content, r.passport)
 	if signature != nil {
@@ -68,7 +68,7 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	return &f
 }
 
-// repeats remembers a signed line, and reports whether the same company has already signed it in this month.
+// repeats records a signed line, and reports whether the same company's files of this month have already contained it.
 func (r *recordReader) repeats(by registry.ID, line []byte) bool {
 	key := signedLine{by, sha256.Sum256(line)}
 	seen := r.signed[key]

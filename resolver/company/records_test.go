@@ -29,7 +29,8 @@ func purchase(id, month string) []byte {
 		`"priceCurrency":"EUR"}`, id, month)
 }
 
-// grantAccess gives a company the purchases since 2026-01, unless edit says otherwise.
+// grantAccess grants a company Alice's purchases since 2026-01, and returns its Access. edit, if not nil, changes the grant
+// before it is signed.
 func (s *scene) grantAccess(to gatetest.Organisation, edit func(*grant.Content)) *company.Access {
 	content := s.Draft(s.vault, to, s.path)
 	content.Actions = []grant.Action{grant.Read, grant.Append}
@@ -56,8 +57,9 @@ func (s *scene) download(name string) []byte {
 	return rogue.Must(io.ReadAll(answer.Body))
 }
 
-// wantRecords reads the purchases of some months. It expects these files, and at the end an error with this reason, if any.
-// A file is written as "MONTH SOURCE [IDS] BAD/REPEATED SIGNATURE:SIGNER-OR-FAULT", where BAD and REPEATED count skipped lines.
+// wantRecords reads the purchases of the months m. It expects the files in want, followed by an error with the given reason
+// unless reason is empty. Each file is written as "MONTH SOURCE [IDS] BAD/REPEATED SIGNATURE:SIGNER-OR-FAULT", where BAD and
+// REPEATED count skipped lines.
 func (s *scene) wantRecords(a *company.Access, m company.Months, reason grant.Reason, want ...string) {
 	s.Helper()
 	var got []string
@@ -113,7 +115,7 @@ func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	s.wantRecords(reader, allMonths, "", append(want, "2026-04 added [d] 0/0 valid:shop")...)
 }
 
-// The libraries for JavaScript and Python run the same vectors.
+// The JavaScript and Python libraries run the same test vectors.
 func TestRecordsSkipsLinesThatAreNotUnicodeJSON(t *testing.T) {
 	var vectors []struct{ About, Line, Name string }
 	s := newScene(t)
@@ -153,8 +155,8 @@ func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	s := newScene(t)
 	a := s.grantAccess(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
 
-	// The files: one from before the grant's first month, one with three bad lines, one too large, a good one, and one that is
-	// no record file.
+	// Store five files: one from before the grant's first month, one with three bad lines, one that is too large, a valid one,
+	// and one that is not a record file.
 	s.put("2025-12.amazon.ndjson", purchase("old", "2025-12"))
 	s.put("2026-01.amazon.ndjson", append(append([]byte("\ufeff"), purchase("a", "2026-01")...), '\r'), nil, []byte("{"),
 		purchase("late", "2026-02"), bytes.Replace(purchase("twice", "2026-01"), []byte(`"name"`), []byte(`"price":1,"name"`), 1),
@@ -165,7 +167,7 @@ func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	january := "2026-01 amazon [a b] 3/0 none:"
 	march := "2026-03 amazon [c] 0/0 none:"
 
-	// The grant allows one access a month, and all of these reads are that one.
+	// The grant allows one access a month, and all of these reads together count as a single access.
 	s.wantRecords(a, allMonths, vault.TooLarge, january, march)
 	s.wantRecords(a, company.Months{From: "2026-03"}, "", march)
 	s.wantRecords(a, company.Months{From: "2026-01", To: "2026-01"}, "", january)
@@ -173,7 +175,7 @@ func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	s.wantReason(grant.TooFrequent, errOf(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
 	s.wantRecords(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
 
-	// A grant without shapes reads all months, but cannot append records.
+	// A grant that names no shapes and no first month can read all months, but cannot append records.
 	whole := s.grantAccess(s.Company(nil), func(c *grant.Content) {
 		c.Shapes = nil
 		c.Since = ""
@@ -182,7 +184,7 @@ func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
 	s.wantRecords(whole, company.Months{To: "2025-12"}, "", "2025-12 amazon [old] 0/0 none:")
 	s.wantReason(grant.OutsideGrant, errOf(whole.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
 
-	// A rate limit is retried, and a damaged file does not keep the others from being read.
+	// A rate-limited read is retried, and a damaged file does not prevent the other files from being read.
 	var limited atomic.Bool
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "2026-03.amazon.ndjson") && !limited.Swap(true) {
@@ -233,7 +235,7 @@ func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
 		c.Shapes = append(c.Shapes, "email")
 	})
 
-	// Using the purchases leaves no receipt for the strand with the email address.
+	// Appending and reading purchases produces no receipt for the email strand.
 	s.noError(errOf(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"))))
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 	for r, err := range s.company.Receipts(t.Context(), s.vault.ID, "") {
@@ -272,15 +274,15 @@ func TestRecordsDetectsCopiedAndAlteredFiles(t *testing.T) {
 	s.wantRecords(s.grantAccess(s.shop, nil), allMonths, "", "2026-01 added [a] 0/0 void:false-signature")
 }
 
-// A signature is valid only while its signer is active, under the same owner and with the same key. If the signer's
-// record cannot be verified, the signature is unchecked.
+// A file's signature is valid only while the signing company is active, has the same owner, and has not retired the key. If the
+// company's record cannot be verified, the signature is reported as unchecked.
 func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s := newScene(t)
 	s.noError(errOf(s.grantAccess(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
 	other := s.Company(nil)
 	wantSignature := func(signature string) {
 		t.Helper()
-		s.Pass(time.Second) // for another grant; its reader has cached nothing
+		s.Pass(time.Second) // so that the new grant gets a new ID; its reader starts with an empty cache
 		reader := s.grantAccess(other, nil)
 		before := s.Lookups(s.shop.ID)
 		s.wantRecords(reader, allMonths, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)
@@ -289,7 +291,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 		}
 	}
 
-	// The shop's registry is down, then lies, and then works again.
+	// The shop's registry is down, then returns unverifiable responses, and then recovers.
 	s.Fail(s.shop.ID, gatetest.Down)
 	wantSignature("unchecked:country-unreachable")
 	s.Fail(s.shop.ID, gatetest.Lying)
@@ -303,7 +305,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	wantSignature("void:signer-inactive")
 	s.shop.Accredit(registry.OrgActive, 2)
 	wantSignature("void:epoch-changed")
-	s.shop.Keys[0].Retired = new(s.Now().Unix()) // stolen after it has signed
+	s.shop.Keys[0].Retired = new(s.Now().Unix()) // the key is retired as stolen after it signed the files
 	s.Pass(time.Minute)
 	s.shop.AddKey("sign-2", registry.UseSign, jws.Ed25519)
 	wantSignature("void:false-signature")

@@ -16,7 +16,7 @@ import (
 // minutes, so the company queries the registry again when a request to the gate fails.
 
 const (
-	recheckEvery   = 5 * time.Second // per provider, so that a vault outage does not overload the registry
+	recheckEvery   = 5 * time.Second // minimum interval per provider, so that a vault outage does not overload the registry
 	recheckTimeout = 5 * time.Second
 )
 
@@ -27,7 +27,7 @@ func mayHaveRelocated(err error) bool {
 	return slices.ContainsFunc(reasons, func(reason grant.Reason) bool { return errors.Is(err, reason) })
 }
 
-// relocated reports whether the provider's proved record now lists a gate URL other than url.
+// relocated reports whether the provider's verified record lists a gate URL other than url.
 func (c *Company) relocated(ctx context.Context, provider registry.ID, url string) bool {
 	if ctx.Err() != nil {
 		return false
@@ -49,7 +49,8 @@ func (c *Company) relocated(ctx context.Context, provider registry.ID, url strin
 	return p.ActiveProvider() && p.Record.Endpoints[0].URL != url
 }
 
-// takeRecheck reports whether the caller may bypass the cache for this provider.
+// takeRecheck reports whether the caller may bypass the resolver's cache for this provider. It allows one caller per
+// recheckEvery.
 func (c *Company) takeRecheck(provider registry.ID) bool {
 	now := time.Now()
 	last, known := c.rechecked.LoadOrStore(provider, now)
@@ -62,8 +63,8 @@ func (c *Company) takeRecheck(provider registry.ID) bool {
 	return c.rechecked.CompareAndSwap(provider, last, now)
 }
 
-// atGate calls do with a provider's gate. If the call fails and the gate has moved to a new URL, atGate retries once.
-// life is passed to discover.
+// atGate calls do with a provider's gate. If the call fails and the gate has moved to a new URL, atGate retries once. life
+// returns the TTL of the gate's cached metadata, as in discover.
 func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration,
 	do func(discovered) error) error {
 	for attempt := 1; ; attempt++ {
@@ -85,8 +86,8 @@ func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*v
 	}
 }
 
-// checkRelocation reports whether the gate has a new URL. It is called after a request with s has failed. If it returns
-// true, Access.current reconnects. If ctx has expired, the check is deferred to the next request.
+// checkRelocation reports whether the gate has a new URL. Call it after a request that used s has failed. If it returns true, the
+// next Access.current reconnects. If ctx has expired, the check is deferred to the next request.
 func (a *Access) checkRelocation(ctx context.Context, s *state) bool {
 	relocated := a.company.relocated(ctx, s.grant.Aud, s.session.Gate.Issuer)
 	s.suspect.Store(relocated || ctx.Err() != nil)

@@ -56,8 +56,8 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 	}
 }
 
-// After a failed read, the company asks the registry whether the provider has moved. It does not ask again at each
-// failure.
+// After a failed read, the company queries the registry in case the provider's URL has changed. It must not repeat the query for
+// every failure.
 func TestVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
@@ -74,7 +74,8 @@ func TestVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 	})
 }
 
-// A 404 may mean that the provider has moved, so the company asks the registry. It must not wait for that at every read.
+// A 404 may mean that the provider's URL has changed, so the company queries the registry. If the registry hangs, only one read
+// may wait for it.
 func TestSilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		toRegistry := &silenceable{next: memnet.Transport()}
@@ -93,7 +94,7 @@ func TestSilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
 	})
 }
 
-// silenceable is a transport that can stop answering.
+// silenceable is a transport whose requests hang while silent is set.
 type silenceable struct {
 	next   http.RoundTripper
 	silent atomic.Bool

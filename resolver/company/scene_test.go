@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// scene is a real gate, Alice with her purchases behind it, and a shop that has asked her for them.
+// scene is the test fixture: a real gate that stores Alice's purchases, and a shop that has requested them.
 type scene struct {
 	*testing.T
 	*gatetest.World
@@ -31,7 +31,7 @@ type scene struct {
 	path     string
 	company  *company.Company
 	request  *grant.Request
-	replaced atomic.Pointer[grant.Grant] // the last successor that was reported
+	replaced atomic.Pointer[grant.Grant] // the last successor passed to OnReplaced
 }
 
 // defaultAsk asks to read and append purchases for 90 days.
@@ -54,7 +54,7 @@ func sceneIn(w *gatetest.World) *scene {
 	return s
 }
 
-// newScene marks the test as parallel, and returns a scene with the shop's client and its open request.
+// newScene marks the test as parallel, and returns a scene with the shop's Company and a pending request.
 func newScene(t *testing.T) *scene {
 	t.Parallel()
 	s := sceneIn(gatetest.New(t))
@@ -66,7 +66,7 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-// addStrand gives a passport a folder for purchases at a vault, and returns its path.
+// addStrand creates a purchases strand for a passport at a vault, and returns the strand's path.
 func (s *scene) addStrand(p gatetest.Passport, v *gatetest.Vault) string {
 	return p.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 }
@@ -78,7 +78,7 @@ func (s *scene) approval() grant.Content {
 
 func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
 
-// accept hands the company the redirect with which a wallet would deliver g.
+// accept calls Company.Accept with the redirect by which a wallet would deliver g.
 func (s *scene) accept(g *grant.Grant) (*company.Access, error) {
 	return s.company.Accept(s.Context(), s.request, query(s.request.Approved(g)))
 }
@@ -88,7 +88,7 @@ func (s *scene) newAccess() *company.Access {
 	return rogue.Must(s.accept(s.alice.Give(s.vault, s.approval())))
 }
 
-// replace deposits a successor at the vault to, and ends old at the vault from.
+// replace creates a successor of old at the vault `to`, marks old as replaced at the vault `from`, and returns the successor.
 func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string) *grant.Grant {
 	c := old.Successor(s.Now())
 	c.Aud = to.ID
@@ -98,7 +98,6 @@ func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string)
 	return next
 }
 
-// noError stops the test at an error.
 func (s *scene) noError(err error) {
 	s.Helper()
 	if err != nil {
@@ -106,7 +105,7 @@ func (s *scene) noError(err error) {
 	}
 }
 
-// wantReason expects an error with this reason, or none if that is empty.
+// wantReason expects an error with this reason, or no error if reason is empty.
 func (s *scene) wantReason(reason grant.Reason, err error) {
 	s.Helper()
 	if reason == "" {
@@ -119,7 +118,7 @@ func (s *scene) wantReason(reason grant.Reason, err error) {
 // errOf returns only the error of a call.
 func errOf[T any](_ T, err error) error { return err }
 
-// read reads the file that every strand begins with.
+// read fetches a.txt, the initial file of every test strand, and checks its content.
 func read(a *company.Access, location string) error {
 	answer, err := a.Client().Get(location + "a.txt")
 	if err != nil {
@@ -135,7 +134,7 @@ func read(a *company.Access, location string) error {
 	return nil
 }
 
-// editResponses lets a gate change its answers to one route.
+// editResponses passes the gate's responses on one route through edit.
 func editResponses(v *gatetest.Vault, route string, edit func(status int, body []byte) (int, []byte)) {
 	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.Contains(r.URL.Path, route) {
@@ -151,7 +150,7 @@ func editResponses(v *gatetest.Vault, route string, edit func(status int, body [
 	}))
 }
 
-// replaceText returns an edit for editResponses.
+// replaceText returns an edit function for editResponses that replaces a string in the response body.
 func replaceText(old, by string) func(int, []byte) (int, []byte) {
 	return func(status int, body []byte) (int, []byte) {
 		return status, bytes.ReplaceAll(body, []byte(old), []byte(by))

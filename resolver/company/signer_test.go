@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Alice approves on her phone, and renews the grant on her tablet. Only the phone's removal ends its session.
+// Alice approves on her phone, and renews the grant on her tablet. The phone's session ends only if the phone's key is removed.
 func TestBoundAccessEndsWithItsSigner(t *testing.T) {
 	for name, want := range map[string]grant.Reason{"kept": "", "removed": grant.KeyGone} {
 		t.Run(name, func(t *testing.T) {
@@ -34,7 +34,7 @@ func TestBoundAccessEndsWithItsSigner(t *testing.T) {
 	}
 }
 
-// Alice approves on one device, and signs in on another. Only the removal of the second device ends its session.
+// Alice approves on one device, and signs in on another. The session ends only if the second device's key is removed.
 func TestBoundSignInEndsWithItsKey(t *testing.T) {
 	for removed, want := range map[string]grant.Reason{"neither": "", "the approving device": "", "the signed-in device": grant.KeyGone} {
 		t.Run(removed, func(t *testing.T) {

@@ -28,16 +28,16 @@ type SignIn struct {
 	Access *Access
 }
 
-// SignIn verifies the answer to a request with Ask.SignIn, and returns the passport that signed in. It resolves the holder's
-// record and the company's without the cache. The holder's lookup is linearizable, so a key stops working as soon as the registry
-// has acknowledged its removal. While the registry cannot publish a change of the passport, the reason is
-// grant.CountryUnreachable. If the request asks for a grant, SignIn also fetches that.
+// SignIn verifies the wallet's response to a request that has Ask.SignIn set, and returns the passport that signed in. It
+// resolves the holder's and the company's records without the cache. The holder's lookup is linearizable, so a key stops working
+// as soon as the registry has acknowledged its removal. While the registry cannot publish a change to the passport, SignIn fails
+// with grant.CountryUnreachable. If the request asks for a grant, SignIn also fetches the grant.
 //
-// SignIn keeps no state, so the caller must prevent replays: take the request from that browser's session, by its cookie,
-// and remove it from the session. Never look it up by a value in answer.
+// SignIn keeps no state, so the caller must prevent replays: take the request from that browser's session, by its cookie, and
+// remove it from the session. Never look it up by a value in answer.
 //
-// The reason is Denied, WrongAnswer, grant.Expired, grant.KeyGone, grant.PassportInactive, grant.PassportMoving,
-// grant.GranteeInactive, grant.EpochChanged, one for a record that cannot be proved, or one that Accept gives.
+// The error's reason is Denied, WrongAnswer, grant.Expired, grant.KeyGone, grant.PassportInactive, grant.PassportMoving,
+// grant.GranteeInactive, grant.EpochChanged, the reason why a record could not be verified, or a reason from Accept.
 func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url.Values) (*SignIn, error) {
 	if !request.SignIn || request.Company != c.by.ID {
 		return nil, registry.Errorf(registry.Invalid, "the request is not a sign-in request from %s: set Ask.SignIn", c.by.ID)
@@ -54,8 +54,9 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 		return nil, err
 	}
 
-	// Check the request again, against the company's current record. It was valid when it was signed, so Invalid is reported
-	// as an expiry. This lookup is not linearizable, or one unpublished change of the company would stop all its sign-ins.
+	// Check the request again, against the company's current record. The request was valid when it was signed, so Invalid is
+	// reported as an expiry. This lookup is not linearizable, because one unpublished change to the company's record would then
+	// block all its sign-ins.
 	self := resolver.Party(c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)
@@ -72,7 +73,7 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 	return result, nil
 }
 
-// readSignIn makes the checks that need no I/O.
+// readSignIn parses the sign-in in the wallet's response, and runs the checks that need no I/O.
 func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*grant.SignIn, error) {
 	if err := checkAnswer(request, answer); err != nil {
 		return nil, err
@@ -98,7 +99,7 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 	return statement, nil
 }
 
-// signerOf returns the holder's key that has signed a sign-in.
+// signerOf verifies a sign-in's signature against the holder's record, and returns the signing key.
 func signerOf(statement *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
 	switch {
 	case holder.Unproved != nil:
@@ -115,8 +116,8 @@ func signerOf(statement *grant.SignIn, holder grant.Party) (jws.Multikey, error)
 	return key, err
 }
 
-// coveringAccess returns the Access of the grant that a verified sign-in names, after checking that it covers the request.
-// epoch is the company's current one; it rises when the company is sold or merged.
+// coveringAccess returns an Access for the grant that a verified sign-in names, after checking that the grant covers the request.
+// epoch is the company's current epoch, which rises when the company is sold or merged.
 func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, statement *grant.SignIn, epoch uint64) (*Access, error) {
 	conn, err := c.connect(ctx, statement.Provider, statement.Grant, nil, nil)
 	if errors.Is(err, grant.Replaced) {
@@ -140,7 +141,7 @@ func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, statement *
 	}
 
 	// Verify the identity attestations (links) that the request asked for.
-	links, _ := ask.LinksIn(&g.Content) // CoveredBy has found them
+	links, _ := ask.LinksIn(&g.Content) // cannot fail after CoveredBy has succeeded
 	if err := c.verifyAttestations(ctx, g.Iss, links); err != nil {
 		return nil, err
 	}

@@ -17,14 +17,14 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// askToSignIn replaces the scene's request.
+// askToSignIn replaces the scene's request with a sign-in request based on a.
 func (s *scene) askToSignIn(a grant.Ask) {
 	a.SignIn = true
 	a.RedirectURI = defaultAsk().RedirectURI
 	s.request = rogue.Must(s.company.Request(s.Context(), a, time.Hour))
 }
 
-// signIn hands the company a sign-in with this signer. g is the grant that comes with it, or nil.
+// signIn calls Company.SignIn with a response signed by the given signer. g is the accompanying grant, or nil.
 func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error) {
 	return s.company.SignIn(s.Context(), s.request, query(rogue.Must(s.request.SignedIn(by, g, time.Now()))))
 }
@@ -46,7 +46,7 @@ func TestSignInWithoutGrant(t *testing.T) {
 		t.Errorf("access: got %+v, want none", in.Access)
 	}
 
-	// Answers with wrong content.
+	// Responses with invalid content.
 	take := func(answer url.Values) error { return errOf(s.company.SignIn(t.Context(), s.request, answer)) }
 	changed := func(change func(*grant.SignInContent)) url.Values {
 		c := grant.SignInContent{Aud: s.shop.ID, Nonce: s.request.Nonce, Iat: time.Now().Unix(), Exp: time.Now().Unix() + 300}
@@ -76,8 +76,8 @@ func TestSignInWithoutGrant(t *testing.T) {
 	forged.Key = testkit.Key()
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(forged, nil)))
 
-	// A sign-in is checked against fresh records. No time passes from here on, so the cache would still allow each of
-	// these.
+	// A sign-in is checked against uncached records. No time passes from here on, so the cached records would still allow each of
+	// the following sign-ins.
 	// Alice adds a second grant key, retires the first, and then removes it.
 	next := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys[0].Retired = new(time.Now().Unix())
@@ -96,8 +96,8 @@ func TestSignInWithoutGrant(t *testing.T) {
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
 }
 
-// If the request also asks for data, the sign-in must name a live grant of the same passport that covers it. A grant
-// from an earlier request will do.
+// If the request also asks for data, the sign-in must name a valid grant of the same passport that covers the request. A grant
+// from an earlier request is acceptable.
 func TestSignInWithGrant(t *testing.T) {
 	s := newScene(t)
 	earlier := s.alice.Give(s.vault, s.approval())
@@ -153,7 +153,8 @@ func TestSignInWithGrant(t *testing.T) {
 	s.wantReason(grant.EpochChanged, errOf(s.signIn(s.alice.Grant, linked)))
 }
 
-// A node proves a change only after its next checkpoint, which a witness can hold back.
+// A node can prove a change only after its next checkpoint, which a witness can delay. SignIn must not accept a removed key in
+// the meantime.
 func TestSignInIncludesUnpublishedChangesOfThePassport(t *testing.T) {
 	s := newScene(t)
 	s.askToSignIn(grant.Ask{})

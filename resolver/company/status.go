@@ -17,13 +17,13 @@ import (
 
 // This file decides whether a stored grant has ended (apps/FORMAT.md, "The state of a stored grant").
 
-// State says what to do with the data that was read under a grant.
+// State is the state of a stored grant. It determines whether the company may keep the data that it read under the grant.
 type State string
 
 // The states of a stored grant.
 const (
 	Active State = "active" // the grant works
-	Paused State = "paused" // the grant does not work now, but may again: keep the data, and ask again tomorrow
+	Paused State = "paused" // the grant does not work now, but may later: keep the data, and check again tomorrow
 	Ended  State = "ended"  // the grant will never work again: delete the data
 )
 
@@ -31,18 +31,19 @@ const (
 type Status struct {
 	State  State
 	Reason grant.Reason // why the grant is not Active. Log it, and act only on State
-	Grant  *grant.Grant // the stored grant; if State is Active, it may be a successor, which you store in its place
+	Grant  *grant.Grant // the stored grant; if State is Active, it may be a successor, which you must store instead
 }
 
-// expiryGrace is how long after its expiry a failing grant stays Paused. A vault that is down may have a renewal.
+// expiryGrace is how long a failing grant stays Paused after its expiry, because an unreachable vault may hold a renewal.
 const expiryGrace = 7 * 24 * time.Hour
 
-// Status reports whether a stored grant is Active, Paused or Ended. g is as for Resume, and a successor is also passed
-// to Options.OnReplaced. Neither this machine's clock nor a vault's ends a grant.
+// Status reports whether a stored grant is Active, Paused or Ended. g must have come from Accept or OnReplaced, and a successor
+// is also passed to Options.OnReplaced. Expiry is judged by the registry's clock, so a wrong clock on this machine or at a vault
+// cannot end a grant.
 //
-// Give ctx a deadline. If the deadline passes while Status waits for the vault, that counts as a vault outage. Status
-// fails only if g is not a grant to this company, if the company's own record cannot be resolved or does not list
-// its signing key, if signing fails, or if ctx is cancelled.
+// Give ctx a deadline. If the deadline passes while Status waits for the vault, Status treats that as a vault outage. Status
+// fails only if g is not a grant to this company, if the company's own record cannot be resolved or does not list its signing
+// key, if signing fails, or if ctx is cancelled.
 func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	if g == nil || g.Exp == 0 || g.Grantee.ID != c.by.ID {
 		return Status{}, grant.Errorf(vault.Invalid, "expected a stored grant to the company %s, from grant.Parse", c.by.ID)
@@ -100,9 +101,9 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	return Status{Paused, failure.Reason, g}, nil
 }
 
-// Voided returns why the company's own record has ended a stored grant: grant.EpochChanged after a sale or a merger, or
-// grant.GranteeInactive after its accreditation was revoked. It returns "" if no fresh proof shows either. Voided contacts
-// no vault, and Status includes its check.
+// Voided reports whether a change to the company's own record has ended a stored grant. It returns grant.EpochChanged after a
+// sale or a merger, grant.GranteeInactive after the company's accreditation was revoked, and "" if no fresh proof shows either.
+// Voided contacts no vault. Status includes this check.
 func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
 	self, err := c.findAnyStatus(ctx, c.by.ID)
 	if err != nil || g.Grantee.ID != c.by.ID {
@@ -111,13 +112,13 @@ func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
 	return voidedBy(self, g)
 }
 
-// voidedBy decides by the company's record alone. A gate gives the same reasons for states that can pass: a suspension, or an
-// epoch that is lower than the grant's because the registry was restored.
+// voidedBy implements Voided, using only the company's record. A gate's error would not suffice, because a gate returns the same
+// reasons for temporary conditions: a suspension, or a company epoch that is lower than the grant's after a registry restore.
 func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	switch org := self.Organisation; {
 	case org == nil || self.Proof.Stale:
 		return ""
-	case g.Grantee.Epoch != 0 && org.Epoch > g.Grantee.Epoch: // a grant that the caller has assembled may lack its epoch
+	case g.Grantee.Epoch != 0 && org.Epoch > g.Grantee.Epoch: // a Grant built by the caller may lack the epoch
 		return grant.EpochChanged
 	case org.Status == registry.OrgRevoked:
 		return grant.GranteeInactive
@@ -125,8 +126,9 @@ func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	return ""
 }
 
-// checkOwnKey fails if the company's record lacks its signing key. No gate would name a successor then, so a renewed
-// grant would seem to end with its first expiry. A closed company has no keys, and its grants do end.
+// checkOwnKey fails if the company's record does not list its signing key. Without that key, no gate would report a successor, so
+// a renewed grant would seem to end at its original expiry. A closed company passes the check: it has no keys, and its grants
+// really do end.
 func (c *Company) checkOwnKey(ctx context.Context) error {
 	key := c.by.Key.Public().Multikey()
 	isOwn := func(k registry.Key) bool {
@@ -152,15 +154,16 @@ func (c *Company) ownRecord(ctx context.Context) (*resolver.Result, error) {
 		return nil, grant.Errorf(grant.GranteeInactive, "the company %s does not exist", c.by.ID)
 	}
 
-	// The resolver returns a cached record even after the deadline. Fail here, or the vault would count as down without
-	// being queried.
+	// The resolver returns a cached record even after the deadline. Fail here, or Status would report a vault outage without
+	// having queried the vault.
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("resolve the company %s: %w", c.by.ID, err)
 	}
 	return self, nil
 }
 
-// passportHasEnded reports whether a passport is proved to be gone permanently. An absent one may return after a restore.
+// passportHasEnded reports whether a passport is provably erased or finally deactivated. An absent passport does not qualify,
+// because it may return after a registry restore.
 func (c *Company) passportHasEnded(ctx context.Context, id registry.ID) bool {
 	passport, err := c.findAnyStatus(ctx, id)
 	if err != nil {

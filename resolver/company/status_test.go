@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// The shared vectors have the rule of Status. These tests add what is particular to Go: contexts, and grants without a text.
+// The shared test vectors cover the decision logic of Status. These tests add what is specific to Go: contexts, and Grant values
+// without their signed text.
 
 func silence(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
@@ -28,7 +29,7 @@ func (s *scene) wantState(want company.State, g *grant.Grant) {
 	}
 }
 
-// waitAnHour lets all cached records expire.
+// waitAnHour advances the clock until all cached records have expired.
 func (s *scene) waitAnHour() {
 	time.Sleep(time.Hour)
 	s.Pass(0)
@@ -41,7 +42,7 @@ func TestStatusAtSilentVault(t *testing.T) {
 		s.wantState(company.Active, g)
 
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			_ = r.ParseForm() // the server notices a closed connection only after the body
+			_ = r.ParseForm() // the server notices a closed connection only after the body is read
 			silence(w, r)
 		}))
 		s.wantState(company.Paused, g)

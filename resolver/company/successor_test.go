@@ -25,7 +25,7 @@ func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	first := a.Grant()
 	location := a.Locations()[0]
 
-	// One more access for each kind of call, so that each has to discover the move itself.
+	// Use a separate Access for each kind of call, so that each call has to discover the move itself.
 	lister, writer := rogue.Must(s.company.Resume(t.Context(), first)), rogue.Must(s.company.Resume(t.Context(), first))
 	poster := rogue.Must(s.company.Resume(t.Context(), first))
 
@@ -47,7 +47,7 @@ func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	}
 	s.noError(errOf(lister.Files(t.Context(), location)))
 
-	// Append cannot rewind its body, so the caller repeats it. The HTTP client can.
+	// Append cannot rewind its body, so the caller must retry. The HTTP client rewinds the body and retries by itself.
 	s.wantReason(grant.Replaced, errOf(writer.Append(t.Context(), location, upload("socks"))))
 	s.noError(errOf(writer.Append(t.Context(), location, upload("socks"))))
 	answer := rogue.Must(poster.Client().Post(location, "text/plain", strings.NewReader("shoes")))
@@ -65,7 +65,8 @@ func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	s.wantReason(grant.Revoked, read(a, location))
 }
 
-// claimSuccessor makes a gate refuse the next token requests, claiming that the named grant has replaced the one in use.
+// claimSuccessor makes a gate reject the next `times` token requests, claiming that the named grant has replaced the requested
+// one.
 func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name grant.Name) {
 	var n atomic.Int64
 	editResponses(v, vault.PathToken, func(status int, body []byte) (int, []byte) {
@@ -81,12 +82,12 @@ func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name g
 	})
 }
 
-// The company does not take a gate's word for a successor. It must be by the same holder, name the old grant, and keep
-// its nonce and price.
+// The company verifies the successor that a gate names. It must be signed by the same holder, name the old grant, and have the
+// same nonce and price.
 func TestFalseSuccessorIsRefused(t *testing.T) {
 	s := newScene(t)
 	old := s.newAccess().Grant()
-	s.Pass(time.Second) // for another identifier
+	s.Pass(time.Second) // so that the second passport and vault get different IDs
 	other := s.Vault(nil)
 	mallory := s.Passport()
 	alicePath := s.addStrand(s.alice, other)
@@ -119,7 +120,7 @@ func TestFalseSuccessorIsRefused(t *testing.T) {
 	claimSuccessor(s.vault, 1000, s.vault.ID, old.Name)
 	s.wantReason(company.FalseSuccessor, errOf(s.company.Resume(t.Context(), old)))
 
-	// A true successor is accepted.
+	// A valid successor is accepted.
 	claimSuccessor(s.vault, 1, other.ID, successor(s.alice, alicePath, func(*grant.Content) {}))
 	s.noError(errOf(s.company.Resume(t.Context(), old)))
 }
@@ -140,7 +141,7 @@ func TestShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
 			s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{})
 			defer s.company.Close()
 
-			// The gate has not noticed yet, and still gives tokens.
+			// The gate has not noticed that its provider is inactive, and still issues tokens.
 			s.wantReason(grant.ProviderInactive, errOf(s.company.Resume(t.Context(), old)))
 
 			// Alice moves the grant to the other vault.

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// vectorFile is testdata/vectors.json. The README beside it describes the members.
+// vectorFile is the content of testdata/vectors.json. The README beside that file describes the fields.
 type vectorFile struct {
 	Company          registry.ID
 	Seed             string
@@ -32,7 +32,7 @@ type vectorFile struct {
 	StatusVectors    []vector
 }
 
-// vector plays the resolver and the gates of one case.
+// vector is one test case. It also acts as the fake resolver (Find) and the fake gates (RoundTrip).
 type vector struct {
 	Name, Request, Callback, Stored string
 	Records, Cached                 map[string]*resolver.Result
@@ -63,7 +63,7 @@ func (v vector) Find(_ context.Context, id string, q resolver.Query) (*resolver.
 	switch {
 	case found == nil:
 		return nil, &resolver.Error{Kind: resolver.Absent}
-	case found.Proof.Stale && v.State == "": // in Go, the resolver decides that with Options.MaxStale
+	case found.Proof.Stale && v.State == "": // the real resolver enforces this with Options.MaxStale
 		return nil, &resolver.Error{Kind: resolver.Unreachable}
 	case found.Status != registry.Active:
 		return nil, &resolver.Error{Kind: resolver.Gone, Result: found}
@@ -88,7 +88,7 @@ func (v vector) RoundTrip(r *http.Request) (*http.Response, error) {
 			body = v.Discovery
 		}
 	} else {
-		// Only the stored grant's own provider gets its text.
+		// The stored grant's text may be sent only to that grant's own provider.
 		var wantText string
 		if strings.HasPrefix(r.URL.Path, "/one/") {
 			wantText = v.shared.Grants[v.Stored]

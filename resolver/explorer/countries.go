@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// country has only its code without a root zone.
+// country describes one country. If there is no root zone, only Code is known.
 type country struct {
 	Code              registry.Country
 	Operator, Contact string
@@ -21,10 +21,10 @@ type country struct {
 	Health            health
 }
 
-// health is whether a country proves its answers now.
+// health describes whether a country's registry currently returns verifiable responses.
 type health struct {
 	Tone, Label, Sentence string
-	Proof                 resolver.Proof // zero unless it is healthy
+	Proof                 resolver.Proof // zero unless the registry is healthy
 }
 
 func (e *Explorer) countries() (all []country) {
@@ -62,7 +62,7 @@ func (e *Explorer) overview(ctx context.Context) page {
 	}{all, e.basis()}}
 }
 
-// healthOf leaves out the resolver's own words: they may name addresses that are not public.
+// healthOf returns a country's health. It omits the resolver's error text, which may contain private addresses.
 func (e *Explorer) healthOf(ctx context.Context, c country) health {
 	return e.health.get(ctx, c.Code, func(ctx context.Context) health {
 		p, _, err := e.config.Resolver.Inspect(ctx, c.Code)
@@ -81,8 +81,9 @@ func (e *Explorer) healthOf(ctx context.Context, c country) health {
 	})
 }
 
-// atANode returns the result of ask for the first node of a country at which it succeeds. If a node is silent, atANode asks the
-// next one too, and the silent one can still succeed: all nodes may be slow. So calls of ask can overlap.
+// atANode calls ask on a country's nodes, and returns the first successful result. The requests are hedged: if a node stalls,
+// atANode also tries the next one, but keeps waiting for the first, since all nodes may be slow. Calls of ask can therefore run
+// concurrently.
 func atANode[V any](ctx context.Context, e *Explorer, c country,
 	ask func(context.Context, *client.Client, resolver.Registry) (V, error)) (none V, _ error) {
 	r, err := e.config.Trust.Registry(ctx, c.Code)

@@ -11,23 +11,24 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file keeps a node's pages from contradicting its API. The API shows a write at once, but the resolver has a cache, and
-// gets the proof of a write only with the next checkpoint.
+// This file keeps a node's explorer pages consistent with its API. The API shows a write immediately, but the pages use a
+// resolver, which has a cache and gets the proof of a write only with the next checkpoint.
 
 var errUnpublished = errors.New("the record's last change cannot be proved yet")
 
 var unpublished = message(http.StatusServiceUnavailable, "Record has just changed",
 	"This record has changed, and the registry can't prove the change yet. Try again in a minute.")
 
-// current is Resolver.Find, with a result that has every change that this server has.
+// current is like Resolver.Find, but its result includes every change that this server has applied. It returns errUnpublished if
+// such a change cannot be proved yet.
 func (e visit) current(ctx context.Context, id registry.ID, q resolver.Query) (*resolver.Result, error) {
 	r, err := e.config.Resolver.Find(ctx, string(id), q)
 	if !e.isOutdated(id, r, err) {
 		return r, err
 	}
 
-	// Fresh is not enough: between an erasure and the next checkpoint, the node has no proof of the record at all. A late
-	// result will do if it has the change, as when the cluster has no leader.
+	// Query.Fresh is not enough: between an erasure and the next checkpoint, the node has no proof of the record at all. A result
+	// that is reported as Late, as when the cluster has no leader, is acceptable if it includes the change.
 	var late atomic.Bool
 	q.Linearizable = true
 	q.Late = func(registry.Country) { late.Store(true) }
@@ -45,7 +46,7 @@ func (e visit) isOutdated(id registry.ID, r *resolver.Result, err error) bool {
 	return r != nil && e.config.Outdated != nil && e.config.Outdated(id, r)
 }
 
-// cachedStrands returns a passport's strands as the resolver's cache has them now, or nil. It makes no request.
+// cachedStrands returns a passport's strands from the resolver's cache, or nil if they are not cached. It makes no request.
 func (e visit) cachedStrands(ctx context.Context, id registry.ID) []wire.Strand {
 	onlyCached := func(registry.Country) error { return errOutdated }
 	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Miss: onlyCached})

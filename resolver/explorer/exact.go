@@ -12,18 +12,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file turns a visitor's text into the searches that a node's indexes can answer.
+// This file converts a visitor's search text into queries that a node's indexes support.
 
 var (
-	// leiForm matches an LEI without spaces, alone or with its label. Its group is the LEI.
+	// leiForm matches an LEI without spaces, with or without an "LEI:" prefix. It captures the LEI.
 	leiForm = regexp.MustCompile(`^(?:LEI:?)?([0-9A-Z]{18}[0-9]{2})[.·]?$`)
 
-	// addressForm matches a domain, alone or in a URL. Its group is the domain.
+	// addressForm matches a domain, alone or in a URL. It captures the domain.
 	addressForm = regexp.MustCompile(`^(?:https?://)?((?:[\pL\pM\pN-]+\.)+[\pL\pM\pN-]+|localhost:[0-9]+)\.?(?:[/?#].*)?$`)
 )
 
-// exactQueries returns the searches by LEI or domain that a visitor's text may stand for. The text may still be a name, as
-// "Booking.com" is.
+// exactQueries returns the LEI or domain queries for a search text, or nil if it looks like neither. A text that looks like a
+// domain may also be a name, such as "Booking.com".
 func exactQueries(typed string) []wire.OrganisationQuery {
 	if lei := leiForm.FindStringSubmatch(strings.ToUpper(strings.Join(strings.Fields(typed), ""))); lei != nil {
 		return []wire.OrganisationQuery{{Status: registry.OrgActive, Limit: perPage, LEI: lei[1]}}
@@ -34,7 +34,7 @@ func exactQueries(typed string) []wire.OrganisationQuery {
 		return nil
 	}
 	domain, err := idna.Lookup.ToASCII(match[1])
-	if err != nil { // as for localhost with its port
+	if err != nil { // for example, localhost:PORT
 		domain = match[1]
 	}
 
@@ -48,10 +48,11 @@ func exactQueries(typed string) []wire.OrganisationQuery {
 	return []wire.OrganisationQuery{query, other}
 }
 
-// nameStart returns the text with which the names that a visitor means begin. A name may lack a final full stop.
+// nameStart returns the name prefix to search for. It drops trailing full stops, which the registered name may lack.
 func nameStart(typed string) string { return cmp.Or(strings.TrimRight(typed, "."), typed) }
 
-// withOtherArticle adds "the" to the start of a name, or removes it. It returns "" for a text that is probably no name.
+// withOtherArticle adds a leading "the" to a name, or removes it if present. It returns "" if the text is empty, or looks like a
+// domain or an LEI.
 func withOtherArticle(typed string) string {
 	if typed == "" || exactQueries(typed) != nil {
 		return ""
@@ -62,7 +63,7 @@ func withOtherArticle(typed string) string {
 	return "the " + nameStart(typed)
 }
 
-// sameName compares whole names, without their article, legal form, full stops and commas.
+// sameName reports whether two names are equal, ignoring a leading "the", the legal form, full stops and commas.
 func sameName(a, b string) bool {
 	plain := func(name string) string {
 		words := strings.Fields(strings.NewReplacer(".", "", ",", " ").Replace(names.Fold(name)))

@@ -1,6 +1,6 @@
-// Package explorer serves the pages in which people look at the network: its countries, their logs and accredited
-// organisations, and one record with its proof. Nodes and resolvers serve it under Path. It holds no key, and its
-// pages have no script. Whatever it says of a record is proved by a resolver.
+// Package explorer serves web pages for browsing the network: its countries, their logs and accredited organisations, and
+// individual records with their proofs. Nodes and resolvers serve the pages under Path. The explorer holds no key, and its pages
+// have no scripts. All record data that it shows is verified by a resolver.
 package explorer
 
 import (
@@ -20,42 +20,44 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Path is where the pages are.
+// Path is the URL prefix of the explorer's pages.
 const Path = "/explorer/"
 
-// Anybody can open the pages, and a page can cause requests to registries. So each visitor has a budget, and all have one.
+// The pages are public, and a page can cause requests to registries. Those requests are therefore rate-limited, both per visitor
+// and in total.
 const (
 	asksPerSecond, asksAtOnce = 1, 100
-	visitors                  = 10 // who can use their whole budgets at a time
+	visitors                  = 10 // the total limit, as a multiple of one visitor's limit
 	deadline                  = 5 * time.Second
 )
 
-// Config says what an Explorer shows.
+// Config configures an Explorer.
 type Config struct {
 	Resolver *resolver.Resolver
-	Trust    resolver.Trust // that of Resolver
+	Trust    resolver.Trust // the Trust that Resolver uses
 
 	// Zone returns the root zone in force, or nil if there is none.
 	Zone func() *federation.Zone
 
-	// Countries returns the countries that Trust has without a root zone.
+	// Countries returns the countries in Trust. It is used when there is no root zone.
 	Countries func() []registry.Country
 
-	// OnlyCountry returns the one country whose DID documents this server has. It is nil at a resolver, which has all.
+	// OnlyCountry returns the only country whose DID documents this server serves. It is nil on a resolver, which serves all
+	// countries.
 	OnlyCountry func() registry.Country
 
-	// Outdated reports whether this server has a change of a record that a result lacks. It is nil at a resolver, whose API
-	// shares the cache with the pages.
+	// Outdated reports whether this server has applied a change to the record that the result lacks. It is nil on a resolver,
+	// whose API and pages share one cache.
 	Outdated func(registry.ID, *resolver.Result) bool
 
-	// Basis names where Trust has its keys from without a root zone, as in "this resolver's trust file".
+	// Basis describes the source of Trust's keys when there is no root zone, such as "this resolver's trust file".
 	Basis string
 
 	Clients   *limit.Clients
-	Transport http.RoundTripper // for a registry that Trust gives none
+	Transport http.RoundTripper // used for registries that have no transport in Trust
 }
 
-// Explorer is safe for concurrent use.
+// Explorer serves the explorer's pages. It is safe for concurrent use.
 type Explorer struct {
 	config    Config
 	each, all *limit.Rates
@@ -64,7 +66,7 @@ type Explorer struct {
 	orders    recent[orders]
 }
 
-// New returns an Explorer. It asks nobody before a page is opened.
+// New returns an Explorer. It makes no requests until a page is opened.
 func New(c Config) *Explorer {
 	return &Explorer{config: c, each: limit.NewRates(asksPerSecond, asksAtOnce),
 		all:    limit.NewRates(visitors*asksPerSecond, visitors*asksAtOnce),
@@ -77,7 +79,7 @@ var files embed.FS
 
 var pages = template.Must(template.New("").Funcs(Words).ParseFS(files, "pages/*.html"))
 
-// ServeStyle answers with the style sheet of the pages.
+// ServeStyle serves the pages' style sheet.
 func ServeStyle(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "pages/style.css") }
 
 func serveFile(w http.ResponseWriter, r *http.Request, name string) {
@@ -85,16 +87,16 @@ func serveFile(w http.ResponseWriter, r *http.Request, name string) {
 	http.ServeFileFS(httpservice.NoStoreForErrors(w), r, files, name)
 }
 
-// page is what a template gets.
+// page is the data passed to a page's template.
 type page struct {
 	template string
 	status   int
 	Title    string
-	Typed    string // in the search field
+	Typed    string // the text in the search field
 	Content  any
 }
 
-// message is a page of one sentence.
+// message returns a page that shows only a title and a short text.
 func message(status int, title, text string) page {
 	return page{template: "message", status: status, Title: title, Content: text}
 }
@@ -103,13 +105,13 @@ var errBusy = errors.New("the explorer is busy")
 
 var busy = message(http.StatusTooManyRequests, "Too many lookups", "The explorer is busy. Try again in a minute.")
 
-// visit is the explorer as one client uses it.
+// visit is an Explorer together with the client that it is serving, for per-client rate limits.
 type visit struct {
 	*Explorer
 	from limit.Source
 }
 
-// ask takes one question to a registry from the budgets.
+// ask charges one registry request to the visitor's and the total rate limits. It returns errBusy if either is exhausted.
 func (e visit) ask(registry.Country) error { return e.spend(1) }
 
 func (e visit) spend(questions float64) error {
@@ -119,7 +121,7 @@ func (e visit) spend(questions float64) error {
 	return nil
 }
 
-// Router is what Mount needs of a server. A path that ends in * covers all that begin so.
+// Router is the part of a server that Mount uses. A path that ends in * matches every path with that prefix.
 type Router interface {
 	Handle(path string, handle func(http.ResponseWriter, *http.Request) error)
 }
@@ -141,7 +143,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 
 	switch {
 	case !below:
-		h.Set("Location", "explorer/") // relative, as all links are: a proxy may put the pages under a path of its own
+		h.Set("Location", "explorer/") // relative, like all links, because a proxy may add a path prefix
 		w.WriteHeader(http.StatusFound)
 		return nil
 	case route == "style.css":
@@ -163,7 +165,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Cache-Control", "no-store")
 	w.WriteHeader(max(p.status, http.StatusOK))
-	_, _ = w.Write(body.Bytes()) // an error means that the client has gone
+	_, _ = w.Write(body.Bytes()) // an error means that the client has disconnected
 	return nil
 }
 
@@ -187,7 +189,7 @@ func (e visit) page(ctx context.Context, route string, r *http.Request) page {
 	return e.organisations(ctx, c, q.Get("name"), q.Get("after"))
 }
 
-// basis names where the keys of registries and witnesses come from.
+// basis describes the source of the trusted registry and witness keys, for display.
 func (e *Explorer) basis() string {
 	if e.config.Zone() != nil {
 		return "the root zone, the list of countries signed by the federation's board"

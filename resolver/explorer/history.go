@@ -16,8 +16,8 @@ import (
 // history is a page of a record's operations, newest first.
 type history struct {
 	Operations []operation
-	Earlier    uint64 // the number of operations before them
-	Newer      bool   // there are operations after them
+	Earlier    uint64 // the number of older operations
+	Newer      bool   // there are newer operations
 }
 
 type operation struct {
@@ -26,16 +26,17 @@ type operation struct {
 	Decisions []decision // made after this operation and before the next, newest first
 }
 
-// decision is a statement of the registry's operator about an organisation.
+// decision is an accreditation decision that the registry's operator made about an organisation.
 type decision struct {
 	orgStatus
 	Time time.Time
 }
 
-// errOutdated means that a cached result does not fit the record's history: the record has changed, or was erased.
+// errOutdated means that a cached result does not match the record's history: the record has changed, or was erased.
 var errOutdated = errors.New("the record has changed since it was fetched")
 
-// historyOf returns the last operations of r whose numbers are below before, or the newest if that is no number.
+// historyOf returns one page of r's history: the last operations whose sequence numbers are below before. If before is not a
+// number, it returns the newest page.
 func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string) (*history, error) {
 	record, err := e.config.Resolver.History(ctx, r, resolver.Query{Miss: e.ask})
 	if err != nil {
@@ -66,7 +67,7 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string)
 	return h, nil
 }
 
-// sameVersion reports whether a history ends with the operation that r shows, and an organisation's also with its decision.
+// sameVersion reports whether the replayed history ends at r's head and, for an organisation, with r's accreditation status.
 func sameVersion(r *resolver.Result, replay *registry.Replay) bool {
 	if r.Head != replay.Lineage().Head {
 		return false
@@ -77,7 +78,8 @@ func sameVersion(r *resolver.Result, replay *registry.Replay) bool {
 	return o == nil || o.Status == status && o.Reason == last.Reason
 }
 
-// decisionsOf returns the decisions about an organisation, newest first, by the seq of the operation that they follow.
+// decisionsOf returns an organisation's accreditation decisions, newest first, keyed by the sequence number of the preceding
+// operation.
 func decisionsOf(organisation *proof.Subject) map[uint64][]decision {
 	decisions := map[uint64][]decision{}
 	for _, s := range slices.Backward(organisation.Statuses()) {

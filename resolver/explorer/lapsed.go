@@ -13,14 +13,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file finds organisations whose accreditation has lapsed, so that a visitor can tell a revoked provider from a typo.
-// Their records are unchecked text, so only a whole name, domain or LEI finds them.
+// This file finds organisations whose accreditation has lapsed, so that a visitor can distinguish a revoked provider from a typo.
+// The text in their records is not vetted, so they are found only by an exact name, domain or LEI.
 
 // lapsedCandidates is how many organisations of any status one search for a name, domain or LEI examines.
 const lapsedCandidates = 50
 
-// hasLapsed reports whether an organisation is suspended, revoked, or under review after a change of identity. An applicant
-// has had no accreditation, so it has lost none. s may be nil.
+// hasLapsed reports whether an organisation is suspended, revoked, or under review after a change of identity. It is false for an
+// applicant that was never accredited. s may be nil.
 func hasLapsed(s *wire.AccreditationStatus) bool {
 	if s == nil || s.Status == registry.OrgActive {
 		return false
@@ -28,7 +28,7 @@ func hasLapsed(s *wire.AccreditationStatus) bool {
 	return s.Epoch > 0 && !decline.Is(s.Status, s.Reason)
 }
 
-// scanLapsed returns the lapsed organisations that have a visitor's text as their name, domain or LEI.
+// scanLapsed returns the lapsed organisations whose name, domain or LEI equals the search text.
 func scanLapsed(ctx context.Context, node *client.Client, typed string) ([]wire.Record, error) {
 	if typed == "" {
 		return nil, nil

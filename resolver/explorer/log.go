@@ -16,7 +16,7 @@ import (
 // cosigner is a witness or an auditor.
 type cosigner struct {
 	Name   string
-	Signed time.Time // zero if the checkpoint lacks its signature
+	Signed time.Time // zero if it has not cosigned the checkpoint
 }
 
 // logPage is the content of a log's page.
@@ -26,7 +26,7 @@ type logPage struct {
 	Cosigners  []cosigner
 	Growth     *chart
 
-	node *client.Client // the source of Checkpoint; nil if there is none
+	node *client.Client // the node that served Checkpoint; nil if no node responded
 }
 
 // readCheckpoint returns a page with a node's newest checkpoint and its cosigners.
@@ -49,13 +49,13 @@ func readCheckpoint(ctx context.Context, node *client.Client, r resolver.Registr
 	return content, nil
 }
 
-// log shows a country's newest checkpoint, also one that lacks its quorum: the page tells who is missing.
+// log shows a country's newest checkpoint, even if it lacks a witness quorum. The page then shows which cosigners are missing.
 func (e visit) log(ctx context.Context, c country) page {
 	if e.ask(c.Code) != nil {
 		return busy
 	}
 
-	content, _ := atANode(ctx, e.Explorer, c, readCheckpoint) // the page says if no node has answered
+	content, _ := atANode(ctx, e.Explorer, c, readCheckpoint) // if no node responds, the page reports that
 	content.country = c
 	if content.node != nil {
 		content.Growth = e.growth.get(ctx, c.Code, func(ctx context.Context) *chart {
@@ -71,7 +71,7 @@ func (e visit) log(ctx context.Context, c country) page {
 	return page{template: "log", Title: "Public log for " + countryName(c.Code), Content: content}
 }
 
-// point says that a log had so many entries at a time.
+// point is the log's size at one time.
 type point struct {
 	time time.Time
 	size int64
@@ -82,7 +82,7 @@ const (
 	leavesPerTile = 256
 )
 
-// sample reads the times of entries that lie evenly over the log, so its cost does not grow with the log.
+// sample reads the timestamps of a fixed number of evenly spaced log entries, so its cost does not grow with the log.
 func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (points []point, err error) {
 	var leaves []merkle.Leaf
 	n := min(samples, c.Size)
@@ -104,14 +104,14 @@ func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (point
 	return points, nil
 }
 
-// chart is a line in a square of 100 by 100.
+// chart plots the log's growth as a polyline in a 100 by 100 viewport.
 type chart struct {
 	Line     string
 	From, To time.Time
 	Size     int64
 }
 
-// draw returns nil unless time has passed between the points.
+// draw plots the points. It returns nil if there are fewer than two, or if they span no time.
 func draw(points []point) *chart {
 	if len(points) < 2 || !points[len(points)-1].time.After(points[0].time) {
 		return nil

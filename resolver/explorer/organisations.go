@@ -21,28 +21,28 @@ import (
 
 const (
 	perPage      = 20
-	perCountry   = 6 // in a search of all countries
+	perCountry   = 6 // rows per country in a search of all countries
 	proofsAtOnce = 4
 
-	// rowCost is the part of a question that the proof of one row takes from a visitor's budget. Rows are few and mostly cached,
-	// unlike the identifiers that a visitor can make up.
+	// rowCost is the fraction of a request that verifying one result row charges to the visitor's rate limit. Rows are cheap
+	// because they are few and mostly cached, unlike identifiers, which a visitor can make up.
 	rowCost = 0.1
 
-	scanTime = 2 * time.Second // after it, a scan waits for no page but its first
+	scanTime = 2 * time.Second // how long a scan may take; its first page is exempt
 )
 
 var notAName = message(http.StatusBadRequest, "Invalid search", "Enter the start of an organisation's name, its domain or its LEI.")
 
-// listing is a page of one country's accredited organisations. The list is a node's word, and each row is proved.
-// So a node can leave an organisation out, but cannot add or alter one.
+// listing is a page of one country's accredited organisations. The list comes unverified from a node, but each row is verified. A
+// node can therefore omit an organisation, but cannot add or alter one.
 type listing struct {
 	country
 	Name, Next string
 	Proved     []*resolver.Result
 	Lapsed     []lapsedRow // exact matches that are not accredited
 	Unproved   int
-	Unfinished bool // the search has stopped before the page was full
-	Truncated  bool // the search by domain or LEI has stopped early
+	Unfinished bool // the search stopped before the page was full
+	Truncated  bool // the search by domain or LEI stopped early
 }
 
 // lapsedRow is an organisation that has lost its accreditation.
@@ -69,10 +69,12 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	return page{template: "organisations", Title: "Accredited organisations in " + countryName(c.Code), Content: found}
 }
 
-// search shows the accredited organisations of all countries whose names begin with name, or that have it as their domain
-// or LEI, and then the exact matches that have lost their accreditation. It names the countries that it could not search.
+// search searches all countries. It shows the accredited organisations whose name begins with the given text, or whose domain or
+// LEI equals it. Exact matches that have lost their accreditation follow. The page also lists the countries that could not be
+// searched.
 func (e visit) search(ctx context.Context, name string) page {
-	// A search counts once for all registries. Otherwise a large federation would use up a budget in one search.
+	// Charge one request for the whole search. Otherwise, in a large federation, one search would exhaust the visitor's rate
+	// limit.
 	if e.ask("") != nil {
 		return busy
 	}
@@ -113,7 +115,8 @@ func (e visit) search(ctx context.Context, name string) page {
 	return p
 }
 
-// list asks a node for accredited organisations, and proves each. After an error, the listing has only its country and name.
+// list queries a node for accredited organisations, and verifies each result. On error, the listing has only its country and name
+// set.
 func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
 	l := listing{country: c, Name: q.Name}
 	q.Status = registry.OrgActive
@@ -131,7 +134,7 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 		}
 	}
 
-	// A slow registry has used up most of the deadline for its list.
+	// Start a new deadline for the proofs, since a slow registry may have used most of the first one on the list.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 	defer cancel()
 
@@ -166,14 +169,14 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 	return l, nil
 }
 
-// matches are what one node says to a search.
+// matches holds one node's unverified search results.
 type matches struct {
 	exact, listed wire.OrganisationPage
-	byArticle     []wire.Record // their names have "The" and the search does not, or the other way round
+	byArticle     []wire.Record // names that match after adding or removing a leading "The"
 	lapsed        []wire.Record
 }
 
-// scanAll sends the queries of a search side by side, because the registry may be slow or far away.
+// scanAll sends the queries of a search concurrently, because the registry may be slow or far away.
 func (e visit) scanAll(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (matches, error) {
 	var found matches
 	var scans errgroup.Group
@@ -199,7 +202,7 @@ func (e visit) scanAll(ctx context.Context, node *client.Client, q wire.Organisa
 	scans.Go(func() (err error) {
 		sorted := q
 		sorted.Name = nameStart(q.Name)
-		sorted.ByName = q.Name == "" // a search for a name has that order anyway
+		sorted.ByName = q.Name == "" // a name search is already sorted by name
 		found.listed, err = e.scan(ctx, node, sorted)
 		return err
 	})
@@ -208,7 +211,7 @@ func (e visit) scanAll(ctx context.Context, node *client.Client, q wire.Organisa
 	return found, err
 }
 
-// scanExact returns the organisations that have a visitor's text as their domain or LEI. Next is not empty if there may be more.
+// scanExact returns the organisations whose domain or LEI equals the search text. Next is not empty if there may be more.
 func (e visit) scanExact(ctx context.Context, node *client.Client, typed string) (found wire.OrganisationPage, _ error) {
 	queries := exactQueries(typed)
 	results := make([]wire.OrganisationPage, len(queries))
@@ -230,8 +233,9 @@ func (e visit) scanExact(ctx context.Context, node *client.Client, typed string)
 	return found, nil
 }
 
-// scan reads a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's budget.
-// If the budget or the time runs out, or a later page fails, scan returns what it has, and Next says where to continue.
+// scan pages through a node's list until it has q.Limit organisations. Each page after the first is charged to the visitor's rate
+// limit. If that limit or scanTime is reached, or a later page fails, scan returns the partial result, with Next set to the
+// cursor at which to continue.
 func (e visit) scan(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (found wire.OrganisationPage, _ error) {
 	limit, stop := context.WithTimeout(ctx, scanTime)
 	defer stop()
@@ -260,7 +264,8 @@ func (e visit) scan(ctx context.Context, node *client.Client, q wire.Organisatio
 	return found, nil
 }
 
-// prove asks the registry again if the resolver's cache differs from what a node has said.
+// prove resolves and verifies an organisation that a node has listed. It bypasses the resolver's cache if the cached record
+// differs from the listed one.
 func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
 	q := resolver.Query{RecordOnly: true, Miss: func(registry.Country) error { return e.spend(rowCost) }}
 	r, err := e.current(ctx, said.ID, q)

@@ -9,19 +9,20 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// recent keeps a value for each country, so that visitors share the work for it.
+// recent is a short-lived cache of one value per country, so that visitors share the work of computing it.
 type recent[V any] struct {
 	life    time.Duration
-	entries sync.Map // of *entry[V]
+	entries sync.Map // registry.Country -> *entry[V]
 }
 
 type entry[V any] struct {
-	mu    sync.Mutex // held while the value is made
+	mu    sync.Mutex // held while the value is computed
 	value V
 	until time.Time
 }
 
-// get calls find if the country's value is too old. find does not end when the visitor goes, since others wait for it.
+// get returns the country's cached value, and first calls find if the value has expired. find is not cancelled when the visitor
+// disconnects, since other visitors may be waiting for it.
 func (r *recent[V]) get(ctx context.Context, c registry.Country, find func(context.Context) V) V {
 	stored, _ := r.entries.LoadOrStore(c, new(entry[V]))
 	e := stored.(*entry[V])

@@ -28,17 +28,17 @@ type recordPage struct {
 	Asked         registry.ID
 	Home          registry.Country
 	Basis         string
-	Providers     map[registry.ID]string // names
-	History       *history               // nil if it cannot be proved now
+	Providers     map[registry.ID]string // provider ID -> name
+	History       *history               // nil if the history could not be verified
 	Accreditation *orgStatus             // nil unless the record is an organisation's
 
-	// Proof hides that of Result, which also reflects the proofs of the providers in other countries.
+	// Proof covers this record alone. It shadows Result.Proof, which also reflects the proofs of providers in other countries.
 	Proof resolver.Proof
 
 	DocumentURL, JWKSetURL string
 }
 
-// unproved says why a country gives no answer.
+// unproved returns a message for visitors that explains why a country's registry returned no verifiable response.
 func (e *Explorer) unproved(ctx context.Context, c country) string {
 	if h := e.healthOf(ctx, c); h.Tone != "good" {
 		return "The registry of " + countryName(c.Code) + " can't be used right now. " + h.Sentence
@@ -46,7 +46,7 @@ func (e *Explorer) unproved(ctx context.Context, c country) string {
 	return "We can't reach the registry of " + countryName(c.Code) + ". Try again later."
 }
 
-// find answers the search field, which takes an identifier, or an organisation's name, domain or LEI.
+// find handles the search form, which accepts an identifier, or an organisation's name, domain or LEI.
 func (e visit) find(ctx context.Context, typed, before string) page {
 	id, err := input.ID(firstID(typed))
 	if err == nil {
@@ -62,8 +62,8 @@ func (e visit) find(ctx context.Context, typed, before string) page {
 	return e.search(ctx, name)
 }
 
-// firstID returns the first identifier in a pasted text, such as a link, a key's ID or a line of JSON. Without one, it returns
-// the text.
+// firstID returns the first identifier in a pasted text, such as a link, a key ID or a line of JSON. If there is none, it returns
+// the text unchanged.
 func firstID(typed string) string {
 	return cmp.Or(wholeID.FindString(encodedColon.ReplaceAllString(typed, ":")), typed)
 }
@@ -75,8 +75,8 @@ var (
 
 var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4})`)
 
-// lookUp shows one record, or its absence, with what the proof says. before selects a page of its history. fresh
-// bypasses the resolver's cache.
+// lookUp returns the page for one record, or for its absence, with details of the proof. before selects a page of the record's
+// history. fresh bypasses the resolver's cache.
 func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh bool) page {
 	r, err := e.current(ctx, id, resolver.Query{Miss: e.ask, Fresh: fresh})
 	status := http.StatusOK
@@ -122,11 +122,12 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 		content.JWKSetURL = base + wire.PathRecords + string(id) + wire.SuffixJWKS
 	}
 	if r.Head != "" && !content.Proof.Stale {
-		// The wait for a provider's country may have used up the deadline.
+		// Start a new deadline, since waiting for a provider's registry may have used up the first one.
 		historyCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 		defer cancel()
 
-		// The history's proof may also show that a strand or its provider has changed.
+		// Fetching the history may reveal that a strand or its provider has changed, so compare the cached strands before and
+		// after.
 		strands := e.cachedStrands(historyCtx, id)
 		content.History, err = e.historyOf(historyCtx, r, before) // after an error, the page says that the history is missing
 		strandsChanged := strands != nil && !reflect.DeepEqual(strands, e.cachedStrands(historyCtx, id))
@@ -138,7 +139,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 	return page{template: "record", status: status, Title: titleOf(r), Content: content}
 }
 
-// baseURL returns the server that answers programs about the records of a country: this one, or else a node of that country.
+// baseURL returns the base URL of the API that serves a country's records: this server, or else one of that country's nodes.
 func (e *Explorer) baseURL(ctx context.Context, home registry.Country) string {
 	if e.config.OnlyCountry != nil && e.config.OnlyCountry() != home {
 		if r, err := e.config.Trust.Registry(ctx, home); err == nil && len(r.Nodes) > 0 {
@@ -148,8 +149,8 @@ func (e *Explorer) baseURL(ctx context.Context, home registry.Country) string {
 	return ".."
 }
 
-// providerNames returns the names of the strands' providers. Anybody can register any name, so a provider that is not proved to
-// be accredited has none.
+// providerNames returns the names of the strands' providers. Anybody can register any name, so it omits providers whose
+// accreditation is not verified.
 func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[registry.ID]string {
 	found := make([]*resolver.Result, len(strands))
 	asked := map[registry.ID]bool{}
@@ -165,7 +166,7 @@ func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[reg
 			return err
 		})
 	}
-	_ = work.Wait() // the page shows the identifier instead
+	_ = work.Wait() // for a failed lookup, the page shows the provider's ID
 
 	names := map[registry.ID]string{}
 	for _, r := range found {
@@ -182,7 +183,8 @@ func (p recordPage) Undoable() bool {
 	return (p.Status == registry.Deactivated || isMoving) && time.Now().Before(p.FinalAt.Millis().Time())
 }
 
-// ForeignProof returns the proof of a provider in another country, which can be older than the record's. It is zero for any other.
+// ForeignProof returns the proof for a provider in another country, which can be older than the record's own proof. It returns
+// the zero Proof for other providers.
 func (p recordPage) ForeignProof(provider registry.ID) resolver.Proof { return p.Proofs[provider] }
 
 // Stolen reports whether the organisation has declared a listed key stolen.

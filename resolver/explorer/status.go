@@ -6,11 +6,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// orgStatus is the one status that the pages show for an organisation, or for a decision about it.
+// orgStatus is the status that the pages display for an organisation, or for an accreditation decision.
 type orgStatus struct {
 	Label, Tone string
-	Warning     string // why its details cannot be relied on; empty if it is accredited
-	Reason      string // the operator's public reason for the decision that has led to this status
+	Warning     string // why the organisation's details are unreliable; empty if it is accredited
+	Reason      string // the operator's public reason for the decision behind this status
 }
 
 var (
@@ -45,7 +45,7 @@ func statusOf(r *resolver.Result) *orgStatus {
 	return new(decided(o.Status, o.Reason))
 }
 
-// decided returns the status that an operator's statement gives.
+// decided returns the display status for an operator's accreditation decision.
 func decided(status registry.OrgStatus, reason string) orgStatus {
 	s := statusAwaiting
 	switch {

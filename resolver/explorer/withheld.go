@@ -10,21 +10,22 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// orders are the organisations that a country withholds, as its registry publishes them.
+// orders is a registry's published list of organisations whose details it withholds, or the error from fetching that list.
 type orders struct {
 	withheld []wire.Withholding
 	err      error
 }
 
-// withheldRecord is all that is shown of a withheld organisation.
+// withheldRecord is the only data that the page of a withheld organisation shows.
 type withheldRecord struct {
 	ID        registry.ID
-	Status    orgStatus // without a reason
-	Reference string    // empty if the registry could not be asked
+	Status    orgStatus // with Reason left empty
+	Reference string    // empty if the registry could not be queried
 }
 
-// withheldPage returns the page that replaces an organisation's, if its registry withholds it. The registry's word counts only
-// if the suspension or revocation is proved, so it can hide neither a passport nor an accredited organisation.
+// withheldPage returns the page to show instead of an organisation's record, if its registry withholds the record. The registry's
+// list is honoured only for an organisation that is provably suspended or revoked, so a registry cannot hide a passport or an
+// accredited organisation.
 func (e *Explorer) withheldPage(ctx context.Context, c country, r *resolver.Result) (_ page, withheld bool) {
 	if r.Organisation == nil || !wire.MayWithhold(r.Organisation.Status) {
 		return page{}, false

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Words are the functions of the templates. Other pages in this style use them too.
+// TemplateFuncs are the helper functions of the explorer's templates. Other pages in the same style use them too.
 var Words = template.FuncMap{
 	"country":  countryName,
 	"number":   number,
@@ -56,7 +56,7 @@ var withheldReasons = map[registry.Withheld]string{
 	registry.CountryUnverifiable: "The registry of COUNTRY, the provider's country, is sending invalid proofs.",
 }
 
-// withheldReason says why a strand has no endpoint.
+// withheldReason explains to a visitor why a strand has no endpoint.
 func withheldReason(s wire.Strand) string {
 	reason := cmp.Or(withheldReasons[s.Withheld], string(s.Withheld))
 	return strings.ReplaceAll(reason, "COUNTRY", countryName(s.Provider.Country()))

@@ -28,29 +28,29 @@ import (
 // country's database. A resolver has no such database: it fetches each record from its country's registry, verifies the proof
 // that comes with it, and caches the result.
 
-// APIConfig is what an API needs beside its lookup.Config. Zero numbers mean the defaults.
+// APIConfig holds the settings that an API needs in addition to lookup.Config. Numeric fields that are zero use their defaults.
 type APIConfig struct {
 	Resolver *resolver.Resolver
 
-	// Follows says that the Resolver follows countries. Without that, GET /v1/changes is refused.
+	// FollowsLogs reports whether the Resolver follows any country's log. If it is false, GET /v1/changes is rejected.
 	Follows bool
 
 	// Countries returns the countries that the home page lists. It may be nil.
 	Countries func(context.Context) []registry.Country
 
-	// Deadline is the timeout for the lookup of one identifier at the registries. In a batch, it is how long the identifier's
-	// country may send nothing.
+	// Deadline is the timeout for looking up one identifier at the registries. In a batch, it is instead an idle timeout: how
+	// long the identifier's country may send no data.
 	Deadline time.Duration
 
-	// NodeTimeout is the Resolver's Options.Silence. If it is set, the message of a timeout names it.
+	// NodeTimeout is the Resolver's Options.Silence. If it is set, timeout errors mention it.
 	NodeTimeout time.Duration
 
-	// MaxUnmarkedAge is the greatest age of a key set or a DID document, whose stock clients ignore that it is stale. Default
-	// proof.MaxAge.
+	// MaxStaleKeyAge is the maximum age at which a stale JWK set or DID document is served, since standard clients ignore that it
+	// is flagged as stale. The default is proof.MaxAge.
 	MaxUnmarkedAge time.Duration
 
-	// MissesPerSecond is the sustained rate of cache misses that one address may cause. The burst allows for a whole batch.
-	// One identifier may use a tenth of both. Negative: no limit.
+	// MissesPerSecond is the sustained rate of cache misses that one client address may cause. The burst allows for a whole
+	// batch. A single identifier may use a tenth of the rate and of the burst. A negative value means no limit.
 	MissesPerSecond int
 }
 
@@ -60,8 +60,8 @@ const (
 	DefaultMissesPerSecond = 100
 )
 
-// API is the HTTP server of a resolver. It has a node's routes for DID Resolution, records, their keys and bundles, batches and
-// monitoring, and its own route for changes. It is safe for concurrent use.
+// API is a resolver's HTTP server. It serves the same routes as a node for DID Resolution, records, keys, bundles, batches and
+// monitoring, and adds the change feed. It is safe for concurrent use.
 type API struct {
 	*lookup.Server
 	records *resolverRecords
@@ -81,7 +81,7 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 		p.missesByID = limit.NewBuckets[missedID](rate/missShares, burst/missShares)
 	}
 
-	// Cached responses never idle out, because a resolver may have to read and decode a stored proof to render one again.
+	// Set no idle expiry for cached responses, because rendering one again may require reading and decoding a stored proof.
 	shared, err := lookup.NewServer(p.resources, p, lookup.Options{})
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 
 	s := &API{Server: shared, records: p}
 	s.Refusals("misses")                                // creates the counter at 0
-	s.ReportInUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
+	s.ReportInUse("lines", func() float64 { return 0 }) // a resolver accepts no writes, but exports a node's metrics
 
 	get := []string{http.MethodGet, http.MethodHead}
 	s.Route(get, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
@@ -101,8 +101,8 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 	return s, nil
 }
 
-// notServedByResolver answers a request for a node's route. It also gets those with a wrong method, because its wildcard
-// matches them.
+// notServedByResolver handles requests for routes that only a node serves. Its wildcard routes also match requests with a wrong
+// method for a valid path, which get a 405.
 func (s *API) notServedByResolver(c *echo.Context) error {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
@@ -121,15 +121,15 @@ func (s *API) notServedByResolver(c *echo.Context) error {
 		"/openapi.yaml marks with x-dcann-resolver: use a registry node for histories, searches and writes")
 }
 
-// missBurstSeconds is the burst of cache misses, in seconds of their rate. By default it covers the largest batch of passports,
-// and the lookups of the providers that these passports name.
+// missBurstSeconds is the allowed burst of cache misses, as a multiple of MissesPerSecond. By default it covers the largest batch
+// of passports, plus the lookups of their providers.
 const missBurstSeconds = 120
 
-// missShares is how many identifiers it takes to use up the misses of an address. A stranger can make a company ask for one
-// passport again and again, as with a token under an unknown key. That must not stop the lookups of other customers.
+// Each identifier may use 1/missShares of a client address's cache-miss limit. An attacker can make a company look up one
+// passport repeatedly, for example by sending tokens with an unknown key. That must not block the lookups of other customers.
 const missShares = 10
 
-// missedID is an identifier that one address asks for.
+// missedID is the rate-limit key for one client address's cache misses of one identifier.
 type missedID struct {
 	from netip.Prefix
 	id   registry.ID
@@ -141,12 +141,13 @@ type resolverRecords struct {
 	resources *lookup.Resources
 	clock     interface{ Now() time.Time }
 
-	// The rate limits on cache misses: of an address, and of each identifier at an address. Both are nil if there are none.
+	// The rate limits on cache misses, per client address and per address and identifier. Both are nil if misses are unlimited.
 	misses     *limit.Rates
 	missesByID *limit.Buckets[missedID]
 }
 
-// ReadBarrier never waits, and returns empty freshness headers. A resolver takes these headers from each record's proof.
+// ReadBarrier never waits, and returns empty freshness headers, because a resolver derives those headers from each record's
+// proof.
 func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.Freshness) (lookup.AsOf, error) {
 	if f.MinIndex != (wire.Cursor{}) {
 		return lookup.AsOf{}, lookup.Invalid("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
@@ -174,24 +175,24 @@ func (p *resolverRecords) View(r *http.Request, w lookup.Query) (*view.Record, e
 	return batchLookups{records: p}.View(r, w)
 }
 
-// batchLookups is what the lookups of one batch share. For a single lookup, only records is set.
+// batchLookups is the state that the lookups of one batch share. For a single lookup, only records is set.
 type batchLookups struct {
 	records *resolverRecords
 	batch   *resolver.Batch  // can be nil
-	after   *resolver.Cursor // asks for the tokens to watch; can be nil
+	after   *resolver.Cursor // if not nil, each result includes the tokens to watch in the change feed
 }
 
 // View implements lookup.Viewer.
 func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error) {
 	p := b.records
-	stamp := new(resolver.Stamp) // Find notes in it what the result depends on, so that Current can detect a change
+	stamp := new(resolver.Stamp) // Find records the result's dependencies here, so that Current can detect a change
 	q := p.query(r, w, stamp)
 	q.Batch = b.batch
 	q.After = b.after
 
 	began := time.Now()
 	ctx := r.Context()
-	if b.batch != nil { // on a slow line, its identifiers wait for each other
+	if b.batch != nil { // use an idle timeout: on a slow link, a batch's lookups queue behind each other
 		q.Silence = p.Deadline
 	} else {
 		var cancel func()
@@ -206,7 +207,7 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 		return nil, resolverRefusal(w.ID, p.withLimit(err, began))
 	}
 	if w.KeysOnly {
-		found.Strands = nil // or those with a foreign provider would make the response incomplete
+		found.Strands = nil // otherwise a strand with a foreign provider would make the response incomplete
 	}
 	if w.Unmarked {
 		if err := p.dropOutdated(found, w.Bare); err != nil {
@@ -221,8 +222,8 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 	return v, err
 }
 
-// dropOutdated applies MaxUnmarkedAge. It refuses an older record. A bare response also loses the endpoints of an older foreign
-// provider.
+// dropOutdated enforces MaxStaleKeyAge. It returns an error if an active record is stale and older than that. If bare is set, it
+// also withholds the endpoints of foreign providers whose proofs are too old.
 func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error {
 	isOutdated := func(proved resolver.Proof) bool {
 		return proved.Stale && time.Duration(p.Now()-proved.AsOf.Millis())*time.Millisecond > p.MaxUnmarkedAge
@@ -248,20 +249,21 @@ func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error 
 	return nil
 }
 
-// query converts a lookup into the resolver's query. stamp may be nil. The resolver calls Miss before it asks a registry.
+// query converts a lookup.Query into a resolver.Query. stamp may be nil. The query's Miss callback applies the client's rate
+// limit before the resolver contacts a registry.
 func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.Version, Time: w.Time, Linearizable: w.Fresh, Hint: w.Hint, Stamp: stamp,
 		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
-// withLimit adds the setting that governs a timeout to its message. The lookup has started at began.
+// withLimit appends the name and value of the responsible setting to a timeout error's message. began is the start of the lookup.
 func (p *resolverRecords) withLimit(err error, began time.Time) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok || cause.Of(e) != cause.Timeout {
 		return err
 	}
 
-	named := *e // other lookups share the error
+	named := *e // copy it, because other lookups share the error
 	switch {
 	case time.Since(began) >= p.Deadline:
 		named.Detail += fmt.Sprintf(" (this resolver's setting 'deadline' is %s)", p.Deadline)
@@ -309,7 +311,8 @@ func (p *resolverRecords) tooManyMisses(wait time.Duration, detail string) error
 	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Detail: detail, Cause: cause.RateLimit}
 }
 
-// viewOf converts a verified record into the form that a node's state returns. An erased one has only ID, Kind and Status.
+// viewOf converts a verified record into the view.Record that a node's state would return. An erased record has only ID, Kind and
+// Status.
 func viewOf(r *resolver.Result) *view.Record {
 	v := &view.Record{
 		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To, Head: r.Head, Seq: r.Seq,
@@ -331,8 +334,8 @@ func viewOf(r *resolver.Result) *view.Record {
 		v.Keys = lookup.WithoutStolen(v, r.Keyring)
 	}
 
-	// A strand points to data in a provider's vault. The resolver's result has its full URLs, but a view has the provider's
-	// base URLs, to which rendering appends the strand's path. So the path is cut off here.
+	// A strand points to data in a provider's vault. The resolver's result holds the strand's full URLs, but a view holds the
+	// provider's base URLs, and rendering appends the strand's path. So remove the path here.
 	for _, s := range r.Strands {
 		shown := view.Strand{Acceptance: &registry.AcceptanceState{Accepted: s.Accepted}, Withheld: s.Withheld}
 		shown.Digest = s.Digest
@@ -346,22 +349,23 @@ func viewOf(r *resolver.Result) *view.Record {
 	return v
 }
 
-// rolesAndEndpoints returns the members of an organisation's record that documents need. Result.Content would also parse its keys.
+// rolesAndEndpoints decodes only the fields of an organisation's record that DID documents need. Result.Content would also parse
+// the keys.
 func rolesAndEndpoints(r *resolver.Result) *registry.Record {
 	var members struct {
 		Roles     []registry.Role     `json:"roles"`
 		Endpoints []registry.Endpoint `json:"endpoints"`
 	}
-	_ = wire.Decode(r.Record, &members) // it was parsed when it was verified; a record that is gone is empty
+	_ = wire.Decode(r.Record, &members) // already parsed once during verification; empty if the record is gone
 	return &registry.Record{Roles: members.Roles, Endpoints: members.Endpoints}
 }
 
-// Resolution returns the result of DID Resolution for a proved record, as a node sends it.
+// DIDResolutionJSON returns the DID Resolution result for a verified record, in the form that a node sends.
 func Resolution(r *resolver.Result) []byte {
 	return lookup.ResolutionResult(viewOf(r), r.Proof.AsOf.Millis())
 }
 
-// index describes a resolver.
+// index returns the content of a resolver's home page.
 func (p *resolverRecords) index(ctx context.Context) lookup.HomePage {
 	page := lookup.HomePage{Resolver: true}
 	if p.Countries != nil {

@@ -13,28 +13,29 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file answers POST /v1/resolve at a resolver, which fetches each record from the registry of its country. The response
-// has one line of NDJSON for each identifier.
+// This file handles POST /v1/resolve at a resolver, which fetches each record from its country's registry. The response has one
+// NDJSON line for each identifier.
 //
-// A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. So a slow country
-// delays only the writing of the response, which keeps the order of the request, and not the lookups in other countries.
+// A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. A slow country therefore
+// does not delay the lookups in other countries. It delays only the writing of the response, whose lines are in request order.
 const (
-	batchFetches   = 64      // goroutines of a batch; with more countries than that, each country still gets one
-	countryFetches = 16      // the most goroutines for one country
-	bufferPerID    = 2 << 10 // bytes for each identifier, to buffer lines until they are written
+	batchFetches   = 64      // goroutines per batch; if there are more countries, each still gets one
+	countryFetches = 16      // maximum goroutines per country
+	bufferPerID    = 2 << 10 // bytes per identifier for buffering lines until they are written
 
-	// flushEvery is how long finished lines are collected at most. On a slow line, a client would take the wait for a full
-	// buffer for silence.
+	// flushEvery is the longest time for which finished lines are buffered. If the link to a registry is slow, waiting for a full
+	// buffer would look like a stall to the client.
 	flushEvery = time.Second
 )
 
-// pendingLine is a line of a batch. It is ready when done is closed. If text is nil then, the buffer had no room for it.
+// pendingLine is one response line of a batch. It is ready when done is closed. If text is then nil, the line did not fit in the
+// buffer.
 type pendingLine struct {
 	text []byte
 	done chan struct{}
 }
 
-// fetchedBatch is a batch that a resolver is answering. The context of its Request ends when the handler returns.
+// fetchedBatch is a batch request in progress. Its Request's context is cancelled when the handler returns.
 type fetchedBatch struct {
 	*lookup.Batch
 	lookups *batchLookups
@@ -57,18 +58,19 @@ func (p *resolverRecords) answerBatch(b *lookup.Batch, after *resolver.Cursor) e
 		return err
 	}
 
-	// NewBatch tells the resolver all identifiers, so that it can prefetch their proofs.
+	// Pass all identifiers to the resolver up front, so that it can prefetch their proofs.
 	lookups := &batchLookups{records: p, batch: p.Resolver.NewBatch(b.IDs), after: after}
 	var fetching, closing sync.WaitGroup
 	defer closing.Wait()
 	ctx, stop := context.WithCancel(b.Request.Context())
 	defer stop()
 	b.Request = b.Request.WithContext(ctx)
-	b.BypassCache = after != nil // a rendered record has no tokens
+	b.BypassCache = after != nil // cached responses lack the change feed's watch tokens
 
 	batch := &fetchedBatch{Batch: b, lookups: lookups}
 	batch.start(&fetching)
-	// Close the resolver's batch as soon as all is fetched. Otherwise a slow client would keep other batches from prefetching.
+	// Close the resolver's batch as soon as all records are fetched. Otherwise a slow client would keep other batches from
+	// prefetching.
 	closing.Go(func() {
 		fetching.Wait()
 		lookups.batch.Close()
@@ -129,7 +131,7 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 		line := &b.lines[i]
 		w.WithoutDeadline(func() {
 			<-line.done
-			if line.text == nil { // it was not buffered. The cache has its record by now, but an outdated one if the lookup has failed
+			if line.text == nil { // not buffered, so render it again; its record is cached by now, though outdated if the lookup failed
 				alone := *b.lookups
 				alone.batch = nil
 				out = b.AppendLine(out, b.IDs[i], alone)

@@ -14,11 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// bundle answers GET /v1/records/{did}/bundle at a resolver. A bundle is the proof of a record against the transparency log of
-// its registry. A long bundle has several pages. The resolver fetches and verifies all pages, and sends one, as a node does.
+// bundle handles GET /v1/records/{did}/bundle at a resolver. A bundle is the proof of a record against its registry's
+// transparency log. A long bundle has several pages. The resolver fetches and verifies all pages, and sends the requested one, as
+// a node does.
 //
-// A bundle also proves the history of the registry's policy (its signed settings). A node skips the first policy_from entries
-// of that history. A resolver ignores the parameter, and sends them all.
+// A bundle also proves the history of the registry's policy (its signed settings). A node skips the first policy_from entries of
+// that history. A resolver ignores the parameter, and sends them all.
 func (p *resolverRecords) bundle(c *echo.Context) error {
 	r := c.Request()
 	id, err := lookup.IDParam(c)
@@ -67,8 +68,8 @@ func (p *resolverRecords) bundle(c *echo.Context) error {
 	return answer.Send(c, p.resources, lookup.AsOf{Staleness: lookup.StalenessValue(age, ageKnown)})
 }
 
-// pageFrom returns the page of a bundle that begins at the record's entry number from. pages has one page in each line. The
-// error's kind is Conflict if no page begins there.
+// pageFrom returns the bundle page that starts at the record's entry with the index from. pages holds one page per line. The
+// error's kind is Conflict if no page starts there.
 func pageFrom(pages []byte, from uint64) (*proof.Bundle, error) {
 	for text := range bytes.Lines(pages) {
 		if b, err := proof.ParseBundle(text); err == nil && b.Record.From == from {

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// changes answers GET /v1/changes, a long poll for what the logs of the followed countries show.
+// changes handles GET /v1/changes, the change feed: a long poll for the changes in the logs of the followed countries.
 func (p *resolverRecords) changes(c *echo.Context) error {
 	r := c.Request()
 	q, err := lookup.ParseQuery(r, wire.ParamAfter, wire.ParamWait)
@@ -54,7 +54,7 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 
 	// ServePage lets only a few requests build their pages at a time.
 	return p.resources.ServePage(c, lookup.AsOf{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.Page) error {
-		changes, _ := p.Resolver.Changes(waiting, cursor)          // at once, since the wait has ended
+		changes, _ := p.Resolver.Changes(waiting, cursor)          // does not block, since the wait has ended
 		limits.Charge(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
 		out.Body = lookup.AppendJSON(nil, changes)
 		return out.CheckIn(ctx)
@@ -74,7 +74,7 @@ func (p *resolverRecords) untilClosed(parent context.Context, timeout time.Durat
 	return ctx, cancel
 }
 
-// changesCursor returns the parameter after, or nil. The error's kind is Invalid.
+// changesCursor parses the query parameter "after". It returns nil if the parameter is absent. The error's kind is Invalid.
 func changesCursor(q url.Values) (*resolver.Cursor, error) {
 	if !q.Has(wire.ParamAfter) {
 		return nil, nil

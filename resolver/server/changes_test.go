@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// openAt opens a resolver for a registry, and returns it with that registry's node.
+// openAt starts a fake node for the registry r, and opens a resolver that is pinned to it.
 func openAt(t *testing.T, r *rogue.Registry, config Config) (*Server, *rogue.Node) {
 	node := rogue.NewNode()
 	t.Cleanup(node.Close)
@@ -32,7 +32,7 @@ func openAt(t *testing.T, r *rogue.Registry, config Config) (*Server, *rogue.Nod
 	return s, node
 }
 
-// following polls twice a second.
+// following configures a resolver that follows the test registry's log, and polls it twice a second.
 var following = Config{MinFree: 1, Refresh: time.Second, Follow: []registry.Country{rogue.Country}}
 
 func getFromLoopback(s *Server, path string) *httptest.ResponseRecorder {
@@ -57,7 +57,8 @@ func TestStopEndsWaitForChanges(t *testing.T) {
 	}
 }
 
-// A page of changes takes about 500 KB, which is outside the memory budget until the request has its turn.
+// A change feed page takes about 500 KB. A queued request is not yet charged to the memory budget, so it must not build its page
+// early.
 func TestQueuedRequestsForChangesHoldNoPage(t *testing.T) {
 	const requests, mostBytes = 100, 100 << 10
 	r := rogue.New()

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Checks returns the resolver's checks. A failing country is only a warning, because the others are still served.
+// Checks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are still
+// served.
 func (s *Server) Checks() readiness.List {
 	evidence := s.fetchLog.Evidence()
 	return append(zonewatch.Checks(s.zone, s.config.Zone.Now()),
@@ -27,7 +28,7 @@ func (s *Server) checkZone() error {
 	if s.zone == nil {
 		return nil
 	}
-	// A valid zone answers Untrusted ("not listed") for a country that cannot exist.
+	// Look up a country that cannot exist. A valid zone returns Untrusted ("not listed"), so any other error is the zone's own.
 	if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
 		return zonewatch.WithCause(s.zone, err)
 	}

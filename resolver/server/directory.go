@@ -20,13 +20,13 @@ import (
 // This file lists the countries that a resolver serves, and their providers (which run vaults) and attestors (which confirm
 // identities), for the explorer and the web wallet.
 //
-// A resolver learns the countries from the root zone, the signed list of all registries. Without a root zone, it is "pinned":
-// it has the keys and nodes from a local trust file.
+// A resolver learns the countries from the root zone, the signed list of all registries. A resolver without a root zone is
+// "pinned": it takes the keys and nodes from a local trust file.
 
 // API returns the HTTP server, to which a program may add routes of its own.
 func (s *Server) API() *API { return s.api }
 
-// Country is a country that the resolver answers for.
+// Country is a country that the resolver serves.
 type Country struct {
 	Code     registry.Country
 	Operator string   // empty without a root zone
@@ -35,8 +35,8 @@ type Country struct {
 	transport http.RoundTripper // nil without a root zone
 }
 
-// Countries returns the countries that the resolver can answer for now, sorted by code. A pinned resolver has the countries of
-// Config.Trust. Any other has those of the root zone, and so has none until the first zone has arrived.
+// Countries returns the countries that the resolver can currently serve, sorted by code. A pinned resolver serves the countries
+// in Config.Trust. Otherwise the countries come from the root zone, so the list is empty until the first zone has arrived.
 func (s *Server) Countries(ctx context.Context) (all []Country) {
 	trust := s.config.Pinned
 	operators := map[registry.Country]string{}
@@ -83,15 +83,15 @@ func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper
 }
 
 const (
-	maxProviders = 1000 // of one country
+	maxProviders = 1000 // per country
 	proofsAtOnce = 8
 )
 
-// Active returns a country's active providers or attestors. Each record is verified, but the list is not: a node can omit an
-// organisation, though it cannot add one. An error means that the list is incomplete, as it is beyond 1,000 entries. The result
-// then still has those that were verified.
+// ActiveOrganisations returns a country's active providers or attestors. Each record is verified, but the list is not: a node can
+// omit an organisation, though it cannot add one. An error means that the list is incomplete, for example because it exceeds
+// 1,000 entries. The organisations that were verified are then still returned.
 //
-// The registry examines all its organisations for this list, 10,000 a second at its default rate limit.
+// The registry scans all its organisations for this list, at 10,000 per second under its default rate limit.
 func (s *Server) Active(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
 	listed, listErr := s.listActive(ctx, c, role, maxProviders)
 
@@ -127,7 +127,7 @@ func (s *Server) verifyListed(ctx context.Context, claimed client.DirectoryEntry
 	return r, nil
 }
 
-// IsActive reports whether p is an active provider or attestor, as role says.
+// IsActive reports whether p is active in the given role, which must be provider or attestor.
 func IsActive(p grant.Party, role registry.Role) bool {
 	switch role {
 	case registry.RoleProvider:
@@ -144,9 +144,9 @@ func (s *Server) listActive(ctx context.Context, c Country, role registry.Role, 
 		Country:     c.Code,
 		Nodes:       c.Nodes,
 		Transport:   c.transport,
-		PageTimeout: 5 * s.config.NodeTimeout, // NodeTimeout is meant for a single record
+		PageTimeout: 5 * s.config.NodeTimeout, // NodeTimeout is sized for a single record, not a page
 	}
-	if r.Transport == nil { // only a country from the root zone comes with a transport
+	if r.Transport == nil { // only countries from the root zone have their own transport
 		r.Transport = s.transport
 	}
 	return r.Active(ctx, role, limit)

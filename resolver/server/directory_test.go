@@ -44,8 +44,8 @@ func writeJSON(w http.ResponseWriter, body any) {
 	w.Write(rogue.Must(wire.Encode(body)))
 }
 
-// sparseList is a node whose list of organisations has the pages 0 to 4, and only the vault on page 2. It fails from the page
-// failsAt on.
+// sparseList is a fake node whose organisation list has pages 0 to 4. All pages are empty, except that page 2 lists the vault.
+// Requests fail from the page failsAt onwards.
 func sparseList(r *rogue.Registry, failsAt int) http.HandlerFunc {
 	view := r.Seal()
 	return func(w http.ResponseWriter, request *http.Request) {

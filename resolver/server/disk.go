@@ -13,16 +13,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file handles a full or failing disk. Pebble retries a failed flush or compaction immediately and for ever, and
-// pebble.Open waits for a flush. So without this code a resolver would spin, or hang at its start.
+// This file handles a full or failing disk. Pebble retries a failed flush or compaction immediately and indefinitely, and
+// pebble.Open waits for a flush. Without this code, a resolver would spin, or hang at startup.
 
-// retryPause is the time between two of Pebble's attempts.
+// retryPause is the delay between Pebble's retries of a failed flush or compaction.
 const retryPause = 250 * time.Millisecond
 
 // backgroundErrors tracks the errors of Pebble's flushes and compactions. It is safe for concurrent use.
 type backgroundErrors struct {
 	log   *slog.Logger
-	first chan error // gets the first failure
+	first chan error // receives the first error
 
 	mu             sync.Mutex
 	last           error
@@ -51,7 +51,7 @@ func (b *backgroundErrors) fail(err error) {
 func (b *backgroundErrors) recent() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	const window = 20 * retryPause // while a fault lasts, Pebble's retries fail much more often than that
+	const window = 20 * retryPause // during a fault, Pebble's retries fail many times within this window
 	if time.Since(b.failed) >= window {
 		return nil
 	}
@@ -82,8 +82,8 @@ func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, err
 	}
 }
 
-// checkRoomToOpen refuses a disk that has no room to flush the write-ahead logs into tables. Pebble would end the process if it
-// could not write its manifest. dir is the data directory, and path the database in it. The error's kind is Unavailable.
+// checkRoomToOpen fails if the disk has no room to flush the write-ahead logs into tables. Pebble would exit the process if it
+// could not write its manifest. dir is the data directory, and path is the database inside it. The error's kind is Unavailable.
 func checkRoomToOpen(dir, path string) error {
 	const margin = 1 << 20
 	need := uint64(margin)         // plus the size of the largest write-ahead log

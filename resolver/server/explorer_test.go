@@ -50,11 +50,11 @@ func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
 		"We can't reach the registry of XA", "It is recent.", "Operation 0", "!can't get a current proof")
 }
 
-// A page has five seconds, so a search at a slow registry cannot send its requests one after another.
+// A page has a deadline of five seconds, so a search at a slow registry must send its requests concurrently.
 func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
-	const requests = 6 // for a domain with and without www. and for a name, among the accredited organisations and among all
+	const requests = 6 // (domain, www.domain, name) × (accredited organisations, all organisations)
 	var arrived atomic.Int32
-	var queries sync.Map // a hedge repeats a query, and must not count
+	var queries sync.Map // distinct queries, so that hedged duplicates are not counted
 	allArrived := make(chan struct{})
 
 	r := rogue.New()
@@ -84,7 +84,7 @@ func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
 	expectPage(t, explore(resolverOf(t, r, node.URL), "record?id=shop.example"), "No results")
 }
 
-// Each node is silent for so long that the explorer asks the next one too. It must still take the first one's response.
+// Each node is so slow that the explorer hedges to the next node. It must still accept the first node's response.
 func TestExplorerSearchesSlowRegistry(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -148,7 +148,7 @@ func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
 
-// The cached result is that of the deactivated passport, which could be erased at any moment.
+// The resolver has cached the passport while it was deactivated, and could be erased at any moment.
 func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
 	r := rogue.New()
 	r.Skew = -registry.DefaultRecoveryWindow - time.Hour
@@ -172,7 +172,8 @@ func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
 
-// The result comes from the cache, and the history from the registry. The page must not show the older of the two.
+// The record comes from the cache, and its history from the registry. If the history is newer, the page must show the newer
+// record.
 func TestExplorerShowsChangeThatHistoryReveals(t *testing.T) {
 	for name, row := range map[string]struct {
 		change func(*rogue.Registry)

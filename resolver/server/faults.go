@@ -16,9 +16,9 @@ import (
 // This file reports to /readyz whether the resolver's store can be read. A load balancer sends no lookups to a resolver that is
 // not ready, so no lookup would ever show that a fault has ended. Each readiness check therefore retries the failed read.
 
-// damageAdvice tells the operator what to do about a corrupt records/, the directory of the Pebble database. The resolver does
-// not delete the database by itself, because it is more than a cache. It also has the number of log entries that the resolver
-// has seen of each record. A registry that later shows fewer entries has rolled the record back.
+// damageAdvice tells the operator what to do if records/, the Pebble database, is corrupt. The resolver does not delete the
+// database by itself, because it is more than a cache: it also stores how many log entries the resolver has seen for each record.
+// Those counts detect a registry that later rolls a record back.
 const damageAdvice = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
 	"a log that is rolled back, but forgets what it has proved of each record"
 
@@ -28,7 +28,7 @@ const filesCheckedFor = time.Second
 
 // faults holds the known faults of a store. It is safe for concurrent use.
 type faults struct {
-	damage atomic.Pointer[error]  // corruption in one of Pebble's files; it stays until a restart
+	damage atomic.Pointer[error]  // corruption in one of Pebble's files; cleared only by a restart
 	unread atomic.Pointer[[]byte] // the key of the last row that could not be read
 
 	mu      sync.Mutex // held while the files are read, so that only one caller reads them
@@ -41,7 +41,7 @@ func (f *faults) noteDamage(i pebble.DataCorruptionInfo) {
 	f.damage.Store(new(cause.FileDamaged.Errorf("%s is damaged: stop the resolver; %s", filepath.Base(i.Path), damageAdvice)))
 }
 
-// checkReadable returns why look-ups fail to read the store, or nil.
+// checkReadable returns an error if lookups cannot read the store.
 func (s *store) checkReadable() error {
 	if damage := s.faults.damage.Load(); damage != nil {
 		return *damage
@@ -61,8 +61,8 @@ func (s *store) checkReadable() error {
 	return s.checkFiles()
 }
 
-// checkFiles checks that the part of the store outside Pebble can be read: the last checkpoint of each registry's transparency
-// log, and the evidence against registries that have misbehaved.
+// checkFiles checks that the store's files outside Pebble can be read: the last checkpoint of each registry's transparency log,
+// and the evidence against registries that have misbehaved.
 func (s *store) checkFiles() error {
 	f := &s.faults
 	f.mu.Lock()

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-const maxRecipients = 10_000 // of one country
+const maxRecipients = 10_000 // per country
 
-// Recipients returns the first 10,000 active recipients of a country: the companies that are accredited to receive people's
-// data. If there are more, it logs a warning. The list is not verified: call Prove for each identifier.
+// Companies returns the IDs of a country's first 10,000 active companies, the organisations that are accredited to receive
+// people's data. If there are more, it logs a warning. The list is not verified: call FindFresh for each identifier.
 func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, err error) {
 	listed, err := s.listActive(ctx, c, registry.RoleRecipient, maxRecipients)
 	if errors.Is(err, client.ErrTooManyOrganisations) {
@@ -27,7 +27,7 @@ func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, 
 	return ids, nil
 }
 
-// Prove fetches and verifies the current record, bypassing the cache. The errors are those of resolver.Find.
+// FindFresh fetches and verifies the current record, bypassing the cache. The errors are those of resolver.Find.
 func (s *Server) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
 	return s.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true})
 }

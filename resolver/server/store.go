@@ -53,7 +53,8 @@ func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logge
 
 func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
 	o := &pebble.Options{FS: disk, CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log},
-		// With an earlier format, Pebble takes corruption in its write-ahead log for the log's end, and drops the writes after it.
+		// With an older format, Pebble mistakes corruption in its write-ahead log for the end of that log, and drops the later
+		// writes.
 		FormatMajorVersion: pebble.FormatWALSyncChunks}
 	const bitsPerKey = 10
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(bitsPerKey)
@@ -77,7 +78,8 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, %s", path, err, damageAdvice)
 	}
 
-	// pebble.Open creates its write-ahead log before it raises the format version. A flush starts one in the new format.
+	// pebble.Open creates its write-ahead log before it raises the format version. Flush, so that a new write-ahead log starts in
+	// the new format.
 	if _, err := db.AsyncFlush(); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
@@ -85,7 +87,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	return s, nil
 }
 
-// isUnwritable reports whether err is from a full or read-only disk, or a missing permission, and so not from corruption.
+// isUnwritable reports whether err is caused by a full or read-only disk or by file permissions, rather than by corruption.
 func isUnwritable(err error) bool {
 	full := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 	return full || errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrPermission)
@@ -135,10 +137,10 @@ func (s *store) read(key []byte) ([]byte, error) {
 		return nil, err
 	}
 	defer closer.Close()
-	return bytes.Clone(value[8:]), nil // without the time of the write
+	return bytes.Clone(value[8:]), nil // strip the write timestamp
 }
 
-// Update implements resolver.Cache. It waits for an fsync, unless it stores an answer, which can be fetched again.
+// Update implements resolver.Cache. It waits for an fsync, except when it stores a cached response, which can be fetched again.
 func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte) []byte) error {
 	key := rowKey(shelf, k)
 	if key == nil {
@@ -155,7 +157,7 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	switch {
 	case bytes.Equal(value, old):
 		return nil
-	case value == nil: // synced, because a dropped answer must not come back after a crash
+	case value == nil: // synced, so that a deleted response cannot reappear after a crash
 		return s.db.Delete(key, pebble.Sync)
 	}
 	if err := s.checkWritable(); err != nil {
@@ -171,10 +173,10 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	return s.db.Set(key, row, pebble.Sync)
 }
 
-// check returns why the store does not work, or nil.
+// check returns an error if the store cannot be read or written.
 func (s *store) check() error { return cmp.Or(s.checkReadable(), s.checkWritable()) }
 
-// checkWritable refuses writes while the disk is too full or flushes fail. They would otherwise block.
+// checkWritable returns an error while the disk is too full or flushes are failing. Writes would otherwise block.
 func (s *store) checkWritable() error {
 	if err := s.checkSpace(); err != nil {
 		return err
@@ -192,10 +194,10 @@ func (s *store) checkSpace() error {
 	return nil
 }
 
-// sync makes the answers durable, which Update writes without an fsync.
+// sync makes the cached responses durable. Update writes them without an fsync.
 func (s *store) sync() error {
 	if s.checkSpace() != nil {
-		return nil // the disk is too full, so Update is storing no answers
+		return nil // the disk is too full, so Update is storing no responses
 	}
 	return s.db.LogData(nil, pebble.Sync)
 }
@@ -203,8 +205,8 @@ func (s *store) sync() error {
 // sweepRoom is the free space that a sweep needs, because Pebble writes a tombstone for each deletion.
 const sweepRoom = 64 << 20
 
-// sweep deletes the answers that are older than age. It takes no lock: an answer that is refreshed meanwhile may be deleted
-// too, and is then fetched again. sweep reads all other rows as well, so that it finds corruption before a lookup does.
+// sweep deletes the cached responses that are older than age. It takes no lock: a response that is refreshed meanwhile may be
+// deleted too, and is then fetched again. sweep also reads all other rows, so that it finds corruption before a lookup does.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := vfsutil.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil

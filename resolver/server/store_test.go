@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// mustSucceed panics if a step of the set-up fails. rogue.Must does the same for a step with a result.
+// mustSucceed panics if a setup step fails. It is like rogue.Must, for calls that return only an error.
 func mustSucceed(err error) {
 	if err != nil {
 		panic(err)
@@ -34,8 +34,8 @@ func mustSucceed(err error) {
 // setOne is an update that stores a value of one byte.
 func setOne([]byte) []byte { return []byte{1} }
 
-// A sweep deletes cached answers above a given age, but nothing on the store's other shelves (kinds of data). A store on a
-// full disk can be read, but not written.
+// A sweep deletes cached responses above a given age, but nothing on the store's other shelves (kinds of data). A store on a full
+// disk can be read, but not written.
 func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
@@ -58,7 +58,7 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	s = open(math.MaxUint64) // with this reserve, every disk is full
 	defer s.db.Close()
 	for shelf, want := range wantKept {
-		// Each value is one byte long, so the lengths count the values.
+		// Each value is one byte long, so the sum of the lengths is the number of values.
 		n := len(rogue.Must(s.Get(shelf, resolver.Key{0}))) + len(rogue.Must(s.Get(shelf, resolver.Key{1})))
 		if n != want {
 			t.Errorf("the sweep kept %d %s, want %d", n, shelf, want)
@@ -85,7 +85,7 @@ func TestCorruptTableFailsReadAndHealthCheck(t *testing.T) {
 	}
 }
 
-// fullDiskFS is a disk that has room for everything but tables, while full is set.
+// fullDiskFS is a file system on which creating a table file fails with ENOSPC while full is set.
 type fullDiskFS struct {
 	vfs.FS
 	full *atomic.Bool
@@ -132,7 +132,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	mustSucceed(s.db.Close())
 }
 
-// A count protects against the rollback of a record. So Get may return it only once it is durable.
+// A record's entry count protects against a rollback, so Get may return a count only once it is durable.
 func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 	t.Parallel()
 	dir, disk := t.TempDir(), vfs.NewCrashableMem()
@@ -142,7 +142,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 
 	s := open(disk)
 	defer s.db.Close()
-	s.syncing.Add(100) // as in a batch, whose syncs are apart
+	s.syncing.Add(100) // simulate many concurrent writes, so that fsyncs are delayed
 	var writing sync.WaitGroup
 	defer writing.Wait()
 
@@ -170,7 +170,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 	}
 }
 
-// The health check names a checkpoint file with truncated JSON. Its result is cached for filesCheckedFor.
+// The health check's error names a checkpoint file that contains truncated JSON. The result is cached for filesCheckedFor.
 func TestHealthCheckFindsCorruptCheckpoint(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
@@ -210,7 +210,7 @@ func overwrite(dir, pattern string, at int64) {
 	rogue.Must(f.WriteAt([]byte("damage"), at))
 }
 
-// Pebble would take the damage for the end of the log, and drop all counts after it.
+// By default, Pebble would mistake the corruption for the end of the write-ahead log, and drop all counts after it.
 func TestCorruptWriteAheadLogFailsOpen(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The registry claims to withhold its vault and its passport. The explorer follows that only for a proved suspension or revocation.
+// The registry lists both a provider and a passport as withheld. The explorer honours that only for an organisation that is
+// provably suspended or revoked.
 func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 	const reference = "case &lt;12&gt;"
 	labels := map[registry.OrgStatus]string{

@@ -1,4 +1,4 @@
-// Package telemetry has the metrics of a server's resolver, and logs when its lookups in a country fail, and when they recover.
+// Package telemetry provides metrics for a server's resolver, and logs when its lookups in a country fail and recover.
 package telemetry
 
 import (
@@ -19,15 +19,15 @@ import (
 )
 
 const (
-	repeatAfter    = time.Minute // for the same kind of failure in one country
-	shortestOutage = time.Second // one failing record among good ones must not log a recovery each time
+	repeatAfter    = time.Minute // minimum interval between log lines for one kind of failure in one country
+	shortestOutage = time.Second // so that one failing record among good ones does not log a recovery each time
 )
 
-// FetchLog takes the results of a resolver's fetches, and logs and counts them. It is safe for concurrent use.
+// FetchLog logs and counts the results of a resolver's fetches. It is safe for concurrent use.
 type FetchLog struct {
 	counts *prometheus.CounterVec
 	log    *slog.Logger
-	cache  resolver.Dir // has the evidence
+	cache  resolver.Dir // the directory that holds the evidence files
 
 	mu      sync.Mutex
 	logged  map[failure]time.Time
@@ -43,7 +43,7 @@ type failure struct {
 type outage struct {
 	began    time.Time
 	failures int
-	cause    string // of the first failure, whose own line the rate limit may have dropped
+	cause    string // the first failure's error, whose own log line may have been suppressed
 	logged   bool
 }
 
@@ -58,13 +58,14 @@ func NewFetchLog(log *slog.Logger, cache resolver.Dir, metrics prometheus.Regist
 	return l
 }
 
-// Evidence counts the files with evidence. Files with a dot in their name, such as temporary ones, are none.
+// EvidenceCount returns the number of evidence files against misbehaving logs. It ignores files with a dot in their name, such as
+// temporary files.
 func (l *FetchLog) Evidence() int {
 	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // absent until a log misbehaves
 	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }
 
-// Observe takes the calls of resolver.Options.OnFetch.
+// Observe records the result of one fetch. Use it as resolver.Options.OnFetch.
 func (l *FetchLog) Observe(country registry.Country, e *resolver.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

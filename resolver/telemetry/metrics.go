@@ -13,7 +13,7 @@ import (
 // This file has the metrics of a server's traffic to the registries: its hedged requests, its circuit breakers, and
 // the logs that it follows.
 
-// FollowMetrics returns the gauge for the results of resolver.Resolver.FollowLag.
+// FollowMetrics returns a gauge of each followed log's lag. Pass resolver.Resolver.FollowLag as lags.
 func FollowMetrics(lags func() map[registry.Country]time.Duration) metric.Func {
 	return func(s metric.Scrape) {
 		for country, lag := range lags() {
@@ -24,25 +24,25 @@ func FollowMetrics(lags func() map[registry.Country]time.Duration) metric.Func {
 	}
 }
 
-// TransportSource is resolver.Resolver.Stats.
+// TransportSource returns a resolver's transport statistics by country. It has the signature of resolver.Resolver.Stats.
 type TransportSource func() map[registry.Country]resolver.CountryStats
 
-// TransportMetrics is a prometheus.Collector. Of several resolvers, it sums the hedges, and shows the worst state. It is safe
-// for concurrent use.
+// TransportMetrics is a prometheus.Collector for hedged requests and circuit breaker states. With several resolvers, it sums
+// their hedges, and reports the worst breaker state. It is safe for concurrent use.
 type TransportMetrics struct {
 	metric.Func
 	mu      sync.Mutex
 	sources []TransportSource
 }
 
-// NewTransportMetrics returns the metrics of a resolver.
+// NewTransportMetrics returns a collector for one resolver's transport statistics.
 func NewTransportMetrics(source TransportSource) *TransportMetrics {
 	m := &TransportMetrics{sources: []TransportSource{source}}
 	m.Func = m.collect
 	return m
 }
 
-// Add includes a further resolver of the same server.
+// Add includes another resolver of the same server in the metrics.
 func (m *TransportMetrics) Add(source TransportSource) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

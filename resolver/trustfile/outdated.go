@@ -10,16 +10,18 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// remembered is how long an unknown log is reported without a further lookup. It is above the resolver's longest backoff.
+// remembered is how long the warning about an unknown log lasts without another lookup. It exceeds the resolver's longest
+// backoff.
 const remembered = 15 * time.Minute
 
-// unknownLog records that a registry has answered from a log that these signers lack.
+// unknownLog records that a registry has responded from a log that signers does not list.
 type unknownLog struct {
 	signers *proof.Trust
 	seen    time.Time
 }
 
-// Observe takes the calls of resolver.Options.OnFetch. Cached answers hide an outdated file from the callers of a resolver.
+// Observe detects that the trust file lacks a registry's current log. Use it as resolver.Options.OnFetch: cached responses would
+// otherwise hide the outdated file from the resolver's callers.
 func (f *File) Observe(country registry.Country, failure *resolver.Error) {
 	switch {
 	case failure == nil || failure.Kind == resolver.Absent:
@@ -29,7 +31,7 @@ func (f *File) Observe(country registry.Country, failure *resolver.Error) {
 	}
 }
 
-// Warnings says if the file has become unusable, or if Observe has found that it lacks a log.
+// Warnings returns warnings for the operator if the file has become unusable, or if Observe has found that it lacks a log.
 func (f *File) Warnings() []string {
 	warnings := f.watched.Warnings("trust")
 	for country, value := range f.unknown.Range {

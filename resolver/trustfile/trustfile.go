@@ -1,5 +1,5 @@
-// Package trustfile gives a server, or dcann watch, the current content of its trust file. The file changes when a registry is
-// restored or gets a new key, and the process must not need a restart for that.
+// Package trustfile reloads the trust file of a server, or of dcann watch, when it changes. The file changes when a registry is
+// restored or gets a new key, and that must not require a restart.
 package trustfile
 
 import (
@@ -25,10 +25,11 @@ type content struct {
 	pinned  resolver.Trust
 }
 
-// Nodes returns the nodes for resolver.Pinned.
+// NodesFunc returns the node URLs to pass to resolver.Pinned for a parsed trust file.
 type Nodes func(*proof.Trust) []string
 
-// Open reads the file. An empty path stands for a file without logs. nodes is nil if a root zone has the nodes.
+// Open reads the trust file at path. An empty path is treated as a file that lists no logs. nodes is nil if the node URLs come
+// from a root zone.
 func Open(path string, nodes Nodes) (*File, error) {
 	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodes) })
 	if err != nil {
@@ -55,15 +56,16 @@ func read(path string, nodes Nodes) (c content, _ error) {
 	return c, err
 }
 
-// Signers returns the same pointer until the file changes.
+// Signers returns the parsed trust file. It returns the same pointer until the file changes.
 func (f *File) Signers() *proof.Trust { return f.watched.Value().signers }
 
-// Registry implements resolver.Trust, for a file that was opened with a path and nodes.
+// Registry implements resolver.Trust. It requires that Open was called with a path and nodes.
 func (f *File) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
 	return f.watched.Value().pinned.Registry(ctx, country)
 }
 
-// Demanding is resolver.Demanding for signers that can change, such as File.Signers.
+// OverrideSigners is like resolver.Demanding, which overrides the signers that the root zone requires, but the signers can
+// change. Pass a function such as File.Signers.
 func Demanding(zone resolver.Federation, signers func() *proof.Trust) resolver.Federation {
 	return &demanding{Federation: zone, signers: signers}
 }
@@ -74,7 +76,7 @@ type demanding struct {
 	current atomic.Pointer[combined]
 }
 
-// combined is the result of resolver.Demanding for these signers.
+// combined caches the result of resolver.Demanding for one version of the signers.
 type combined struct {
 	resolver.Trust
 	signers *proof.Trust

@@ -26,7 +26,7 @@ var (
 	customers = flag.Int("customers", 100_000, "length of the long list; 1,000 with -short")
 )
 
-// registryBench is a directory with one node's data, and with the files of its users.
+// registryBench is the benchmark's fixture: a directory that holds one node's data and the clients' files.
 type registryBench struct {
 	*testing.B
 	dir, address string
@@ -49,7 +49,8 @@ func (b registryBench) write(name string, lines ...string) {
 	}
 }
 
-// watch starts a watch, and waits for the end of its first round. removals gets the time of each line with a removed key.
+// watch starts dcann watch, and waits for its first round to end. removals receives the time of each output line that reports a
+// removed key.
 func (b registryBench) watch(program, arguments string) (_ *proc.Process, removals <-chan time.Time) {
 	out, in, err := os.Pipe()
 	if err != nil {
@@ -75,7 +76,8 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 	return p, times
 }
 
-// shortWatches is how many watches of ten customers each program runs. One alone uses too little CPU time for steps of 10 ms.
+// shortWatches is how many ten-customer watches each program runs. A single one uses too little CPU time to measure at a
+// resolution of 10 ms.
 const shortWatches = 10
 
 func meanCPUTime(all []*proc.Process) time.Duration {
@@ -152,7 +154,7 @@ func BenchmarkWatch(t *testing.B) {
 	b.ReportMetric(float64(rogue.Must(long.PeakMemory()))/1e6, "peak-MB")
 	long.Stop(os.Interrupt)
 
-	// The baseline finds all that the first round has stored, as any later round would.
+	// The baseline program reuses the first round's state file, so this measures a later round, not a first one.
 	round := b.command(other, "watch --trust trust.txt --until-now --state all.db tenth.txt")
 	proc.Output(b, round)
 	b.ReportMetric(10*(round.ProcessState.UserTime()+round.ProcessState.SystemTime()).Seconds(), "other-round-s")

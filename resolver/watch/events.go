@@ -9,35 +9,35 @@ import (
 	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
-// This file decides which lines a Watch writes. With Env.Table, a consumer can keep a table from them alone. Each run sends all
-// results again, so it does not matter which lines of an earlier run the consumer has lost.
+// This file decides which events a Watch reports. With Env.TableMode, a consumer can maintain a table of results from the events
+// alone. Each run sends all results again, so it does not matter if the consumer has lost events from an earlier run.
 
-// Event is a line of the output. Its JSON form leaves out the answer.
+// Event is one line of a Watch's output. Its JSON form omits the lookup result.
 type Event struct {
 	Kind    EventKind           `json:"event"`
 	Time    wire.Time           `json:"time"`
 	ID      registry.ID         `json:"-"`
-	Fresh   *bool               `json:"fresh,omitzero"`    // of Result and Freshness
-	Until   wire.Time           `json:"until,omitzero"`    // of Heartbeat
-	Changes []recorddiff.Change `json:"changes,omitempty"` // of Result, since the answer in the state file
-	Source  any                 `json:"-"`                 // of Result: Answer.Source
+	Fresh   *bool               `json:"fresh,omitzero"`    // set for Result and Freshness
+	Until   wire.Time           `json:"until,omitzero"`    // set for Heartbeat
+	Changes []recorddiff.Change `json:"changes,omitempty"` // set for Result: changes since the stored result
+	Source  any                 `json:"-"`                 // set for Result: LookupResult.Source
 }
 
-// EventKind says what an Event means for a table.
+// EventKind tells a consumer how to apply an Event to its table of results.
 type EventKind string
 
-// Without Env.Table, the only kind is Result.
+// The kinds of Event. Without Env.TableMode, only Result is reported.
 const (
 	Start     EventKind = "start"     // discard all rows
 	Result    EventKind = "result"    // insert or replace a row
 	Freshness EventKind = "freshness" // a row is no longer known to be fresh, or is fresh again
-	Removed   EventKind = "removed"   // a row has left the list
+	Removed   EventKind = "removed"   // delete a row, which was removed from the list
 	Heartbeat EventKind = "heartbeat" // the fresh rows may be used until Event.Until
 )
 
 const (
-	freshFor       = 90 * time.Second // a usable row lacks no change that is older
-	lease          = 10 * time.Second // how long a heartbeat counts; an idle registry's 60 s must fit into the rest of freshFor
+	freshFor       = 90 * time.Second // a usable row includes every change older than this
+	lease          = 10 * time.Second // how long a heartbeat is valid; freshFor-lease must cover an idle registry's 60 s
 	heartbeatEvery = 2 * time.Second
 )
 
@@ -53,15 +53,15 @@ func (w *Watch) tellTable(e Event) error {
 	return w.tell(e)
 }
 
-// tellResult reports an answer that has changes, or that the table lacks.
+// reportResult reports a lookup result if it has changes or, in table mode, if it differs from the last reported result.
 func (w *Watch) tellResult(r *row, found Answer, changed []recorddiff.Change) error {
-	isNews := changed != nil
+	mustReport := changed != nil
 	if w.env.Table {
 		digest := digestOf(found)
-		isNews = isNews || digest != r.reported
+		mustReport = mustReport || digest != r.reported
 		r.reported = digest
 	}
-	if !isNews {
+	if !mustReport {
 		return nil
 	}
 
@@ -71,7 +71,8 @@ func (w *Watch) tellResult(r *row, found Answer, changed []recorddiff.Change) er
 
 var digestSeed = maphash.MakeSeed()
 
-// digestOf covers all of an answer but its proof. That is more than its facts, which leave out finalAt and a strand's outage.
+// digestOf hashes a whole lookup result except its proof. That covers more than recorddiff.Facts, which omit finalAt and a
+// strand's outage.
 func digestOf(found Answer) uint64 {
 	if found.Refusal != nil {
 		return maphash.String(digestSeed, string(found.Refusal.Kind)+string(found.Refusal.Country))
@@ -79,11 +80,11 @@ func digestOf(found Answer) uint64 {
 
 	record := *found.Record
 	record.Proof = nil
-	text, _ := wire.Encode(record) // it was decoded
+	text, _ := wire.Encode(record) // cannot fail: the record was decoded from JSON
 	return maphash.Bytes(digestSeed, text)
 }
 
-// oldestFresh returns the oldest row.asOf that stays fresh throughout a lease which begins now.
+// oldestFresh returns the oldest row.asOf that stays fresh for the whole of a lease that begins now.
 func oldestFresh(now time.Time) wire.Time {
 	return wire.Time(registry.MillisOf(now.Add(lease - freshFor)))
 }

@@ -13,15 +13,16 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file follows the logs of the countries in which that is cheaper than rounds, and decides from their changes which rows
-// need a lookup. resolver.Resolver.Changes states the contract.
+// This file follows the change feed of each country for which that is cheaper than polling in rounds, and decides from the
+// changes which rows need a lookup. resolver.Resolver.Changes documents the feed's guarantees.
 
 const (
-	// followFrom is how many rows must depend on a country before its log is followed, if rounds are shortestRest apart.
+	// followFrom is the number of rows that must depend on a country before its log is followed. The threshold grows in
+	// proportion if rounds are more than shortestRest apart.
 	followFrom = 100
 
-	// longestLag is how long a follower may fail before its country's rows return to the rounds. These report an outage, and
-	// also work where only the log cannot be read.
+	// longestLag is how long following a country's log may fail before its rows are polled in rounds again. Rounds report
+	// outages, and also work if only the log is unreadable.
 	longestLag = 15 * time.Second
 )
 
@@ -29,16 +30,16 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	asOf     map[registry.Country]wire.Time // only the countries whose changes are all applied, and whose follower works
+	asOf     map[registry.Country]wire.Time // only countries whose log is followed without failure and fully applied
 }
 
-// page is what one call of Resolver.Changes returns.
+// page is the result of one Resolver.Changes call.
 type page struct {
 	wire.Changes
 	next resolver.Cursor
 }
 
-// followCountries begins to follow each country on which enough rows depend. It never stops following one.
+// followCountries starts following the log of each country on which enough rows depend. It never stops following a log.
 func (w *Watch) followCountries(ctx context.Context) {
 	if w.env.Feed == nil {
 		return
@@ -83,7 +84,8 @@ func readPages(ctx context.Context, from *resolver.Resolver, pages chan<- page) 
 	}
 }
 
-// applyPage marks the rows that a page concerns. The other tracked rows are then current as of that page.
+// applyPage schedules lookups for the rows that a change feed page affects. The other tracked rows are then current as of that
+// page.
 func (w *Watch) applyPage(p page) {
 	changed := map[string]bool{}
 	for _, token := range p.Changed {
@@ -116,7 +118,7 @@ func (w *Watch) applyPage(p page) {
 	}
 }
 
-// covers returns the time up to which the feed vouches for a row, or 0 if the row is left to its own lookups.
+// covers returns the time up to which the change feed shows a row to be current, or 0 if the row must be polled.
 func (f *feed) covers(r *row) wire.Time {
 	if !r.tracked {
 		return 0
@@ -129,7 +131,7 @@ func (f *feed) covers(r *row) wire.Time {
 	return oldest
 }
 
-// markChanged requests a lookup of each row that has one of these tokens or countries.
+// markChanged schedules a lookup for each row that depends on one of the changed tokens or countries.
 func markChanged(rows []*row, changed map[string]bool) {
 	if len(changed) == 0 {
 		return
@@ -151,7 +153,7 @@ func markChanged(rows []*row, changed map[string]bool) {
 	}
 
 	for _, matched := range byToken {
-		if len(matched) == 1 { // otherwise the token is a provider's
+		if len(matched) == 1 { // a token that several rows share belongs to a provider
 			matched[0].want(urgent)
 		}
 	}
@@ -162,10 +164,11 @@ func (r *row) want(p priority) {
 	r.tracked = false
 }
 
-// track notes what a new result depends on, and how long it lasts. Its lookup has begun at began.
+// track records which tokens and countries a row's new result depends on, and when the row is next due. began is the start of the
+// lookup.
 func (r *row) track(found Answer, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
-	if found.Tokens != nil { // otherwise the old ones still reveal a removed key, as while a provider's country is down
+	if found.Tokens != nil { // else keep the old tokens (a provider's country may be down): they still reveal a removed key
 		r.tokens = found.Tokens
 	}
 
@@ -185,7 +188,8 @@ func (r *row) track(found Answer, began time.Time) {
 		}
 	}
 
-	// No leaf of the log shows that a node hides a strand, or that finalAt has passed. The daily lookups are spread out.
+	// Look each row up daily, and at finalAt, because the log does not show that a node hides a strand or that finalAt has
+	// passed. Jitter spreads out the daily lookups.
 	r.due = wire.Time(registry.MillisOf(r.asOf.Millis().Time().Add(18*time.Hour + rand.N(6*time.Hour))))
 	if record.FinalAt != 0 {
 		r.due = min(r.due, record.FinalAt)

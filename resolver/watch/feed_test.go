@@ -20,7 +20,7 @@ func TestTrackedRowIsDueWithinADay(t *testing.T) {
 	}
 }
 
-// A provider's customers must not delay a removed key.
+// Looking up all customers of a changed provider must not delay the report of one customer's removed key.
 func TestOnlyOwnChangeIsUrgent(t *testing.T) {
 	rows := []*row{
 		{tokens: []string{"xz:alice", "xz:vault"}}, {tokens: []string{"xz:bob", "xz:vault"}},
@@ -34,7 +34,7 @@ func TestOnlyOwnChangeIsUrgent(t *testing.T) {
 	}
 }
 
-// The feed may list a change while the row's first lookup is under way, and its tokens are not yet known.
+// The feed may list a change while the row's first lookup is still running, before the row's tokens are known.
 func TestChangeDuringLookupIsNotMissed(t *testing.T) {
 	env := Env{Now: time.Now, Say: t.Logf}
 	w, err := Open(env, List{Items: []Item{{ID: "alice"}}}, State{File: t.TempDir() + "/state"})

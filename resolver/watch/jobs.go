@@ -12,54 +12,54 @@ import (
 	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
-// This file looks rows up in batches, reports their changes, and then stores their answers.
+// This file looks up rows in batches, reports their changes, and then stores their results.
 
 // Request is a batch of lookups.
 type Request struct {
 	Items  []Item
 	After  *resolver.Cursor // for resolver.Query; nil until the feed has a cursor
-	Urgent bool             // the feed has shown the change, so the lookups need not wait for the next checkpoint
+	Urgent bool             // the feed has already shown the change, so do not wait for the next checkpoint
 }
 
-// Answer is the result of one lookup. It has a Record or a Refusal.
+// LookupResult is the result of one lookup. Either Record or Refusal is set.
 type Answer struct {
 	Record  *wire.Record
-	Status  string   // of Record, as the user is to see it
-	Tokens  []string // resolver.Result.Watch
+	Status  string   // the record's status, for display
+	Tokens  []string // the change feed tokens to watch: see resolver.Result.Watch
 	Refusal *registry.Error
 
-	Source any // what the caller needs to print it
+	Source any // opaque data that the caller uses to print the result
 }
 
-// priority says why a row is looked up. Each priority has one job at a time, so a removed key waits neither for a round, nor
-// for the customers of a provider that has changed.
+// priority is the urgency of a row's lookup. One job runs at a time for each priority, so reporting a removed key waits neither
+// for a round, nor for the lookups of all customers of a changed provider.
 type priority int
 
 const (
 	inRound priority = iota // in the next round, unless the feed covers the row
 	soon                    // the row is new or due, or shares a change with other rows
-	urgent                  // the feed has shown a change of this row alone
+	urgent                  // the feed has shown a change that affects only this row
 )
 
 var priorities = []priority{urgent, soon, inRound}
 
-// batchRows is how many rows a job has at most. Their answers are stored together.
+// batchRows is the maximum number of rows in a job. Their results are stored in one transaction.
 const batchRows = 1000
 
-// job is one call of Env.Resolve.
+// job is one batch of lookups, made by one call to Env.Resolve.
 type job struct {
 	priority priority
 	rows     []*row
 	began    time.Time
 	shared   map[registry.ID]recorddiff.Facts
-	changed  map[string]bool // what the feed has listed since the job's cursor
+	changed  map[string]bool // tokens and countries that the feed has listed since the job's cursor
 
 	// The job's goroutine sets these.
 	answers []Answer
 	err     error
 }
 
-// startJobs starts a job for each priority that has none, and has rows to look up.
+// startJobs starts a job for each priority that has rows to look up and no running job.
 func (w *Watch) startJobs(ctx context.Context) error {
 	for _, p := range priorities {
 		if w.jobs[p] != nil {
@@ -108,12 +108,12 @@ func (w *Watch) start(ctx context.Context, j *job) (err error) {
 	w.jobs[j.priority] = j
 	w.workers.Go(func() {
 		j.answers, j.err = w.env.Resolve(ctx, request)
-		w.finished <- j // it has room for all jobs
+		w.finished <- j // never blocks: the channel has a slot for each priority
 	})
 	return nil
 }
 
-// finish takes the answers of a job.
+// finish reports and stores the results of a completed job.
 func (w *Watch) finish(j *job) error {
 	delete(w.jobs, j.priority)
 
@@ -125,7 +125,7 @@ func (w *Watch) finish(j *job) error {
 		var facts recorddiff.Facts
 		facts, r.failure = j.outcome(i)
 		if facts == nil {
-			if j.priority != inRound { // the feed has put its last result in doubt
+			if j.priority != inRound { // the row's last result may be outdated, so it is no longer fresh
 				r.asOf = 0
 			}
 			continue
@@ -136,7 +136,7 @@ func (w *Watch) finish(j *job) error {
 		answers = append(answers, j.answers[i])
 		seen = append(seen, recorddiff.Seen{ID: r.ID, Facts: facts, Shared: j.shared[r.ID]})
 	}
-	markChanged(j.rows, j.changed) // the feed has gone on meanwhile, and did not know their new tokens
+	markChanged(j.rows, j.changed) // apply feed changes that arrived before the rows' new tokens were known
 
 	err := w.store.Update(seen, func(i int, isFirst bool, changed []recorddiff.Change) error {
 		if isFirst {
@@ -150,9 +150,10 @@ func (w *Watch) finish(j *job) error {
 	return w.shared.Keep(seen)
 }
 
-// outcome returns the facts of the job's row i, or else why it has none. A row of an untrusted country has both.
+// outcome returns the facts for the job's row i, or the reason why there are none. For a row in an untrusted country it returns
+// both.
 func (j *job) outcome(i int) (recorddiff.Facts, *failure) {
-	if i >= len(j.answers) { // the refusal of a whole request says nothing of a record
+	if i >= len(j.answers) { // the whole request failed, which says nothing about this record
 		return nil, &failure{outage{registry.Unavailable, cause.Of(j.err)}, j.err.Error()}
 	}
 

@@ -10,15 +10,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Journal is a reading of one registry's journal, which is not verified.
+// LogReader reads the entries of one registry's log from its event stream, without verifying them.
 type Journal struct {
 	Registry     *client.Client
-	Linearizable func() (*client.Client, error) // makes another client of that registry, whose reads are linearizable
+	Linearizable func() (*client.Client, error) // returns another client of that registry, with linearizable reads
 	Follow       client.Follow
-	IDs          []registry.ID // the records to show; all if it is empty
+	IDs          []registry.ID // the records to show; empty means all
 }
 
-// Read calls show with each wanted entry. Those of IDs carry their identifier.
+// Read calls show for each log entry that matches IDs. It sets the identifier in the entries of those records.
 func (j Journal) Read(ctx context.Context, show func(wire.Event) error) (err error) {
 	known := map[wire.Subject]registry.ID{}
 	for _, id := range j.IDs {

@@ -11,44 +11,44 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file keeps the rows of a Watch in step with the files of its list.
+// This file keeps the rows of a Watch in sync with the files that list its identifiers.
 
-// List is what a Watch resolves. It has each identifier once.
+// List holds the identifiers that a Watch resolves, without duplicates.
 type List struct {
 	Items     []Item
-	Malformed int    // rows with other text in place of an identifier
-	Version   string // what VersionOf returned before the list was read
+	Malformed int    // number of rows that hold no valid identifier
+	Version   string // the result of FilesVersion just before the list was read
 }
 
-// Item is an identifier of a list.
+// Item is an identifier in a List, with its line number.
 type Item struct {
 	ID   registry.ID
 	Line int
 }
 
-// row is what this run knows about an item.
+// row is the in-memory state of one watched identifier.
 type row struct {
 	Item
-	unlisted time.Time // since when the list has lacked it; zero if it is listed
-	removed  bool      // it is no longer watched, although the running round may still have it
+	unlisted time.Time // when it disappeared from the list; zero while it is listed
+	removed  bool      // no longer watched, although the running round may still refer to it
 
-	wanted  priority // of its next lookup
-	busy    bool     // a job has it
-	failure *failure // of its last lookup
+	wanted  priority // priority of the next lookup
+	busy    bool     // a running job is looking it up
+	failure *failure // why the last lookup failed, or nil
 
-	tokens    []string           // of its last result that had any: see resolver.Result.Watch
-	countries []registry.Country // of its record and its providers
-	tracked   bool               // the feed lists one of the tokens for each change since its last result
-	asOf      wire.Time          // its last result includes every change up to this time
-	due       wire.Time          // once asOf has passed this time, it needs a lookup even without a change
+	tokens    []string           // from the last result that had tokens: see resolver.Result.Watch
+	countries []registry.Country // the countries of the record and its providers
+	tracked   bool               // the feed will list one of the tokens for any change since the last result
+	asOf      wire.Time          // the last result includes every change up to this time
+	due       wire.Time          // once asOf passes this time, look it up even without a change
 
-	reported uint64 // the digest of the result that Env.Table has got in this run, or 0
-	fresh    bool   // as Env.Table has it
+	reported uint64 // digest of the result last reported in table mode, or 0
+	fresh    bool   // the freshness last reported in table mode
 }
 
 const (
 	checkListEvery = 5 * time.Second
-	keepUnlisted   = 10 * time.Second // how long a row is still watched, since its list may have been read half written
+	keepUnlisted   = 10 * time.Second // grace period for an unlisted row, in case the list was read half written
 )
 
 type watchedList struct {
@@ -60,7 +60,7 @@ type watchedList struct {
 	checked time.Time
 }
 
-// VersionOf returns a text that changes whenever one of these files does.
+// FilesVersion returns a string of the files' sizes and modification times, which changes whenever one of the files does.
 func VersionOf(files []string) (version string) {
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil {
@@ -70,7 +70,7 @@ func VersionOf(files []string) (version string) {
 	return version
 }
 
-// replace takes a new version of the list. Its new rows get this priority.
+// replace switches to a new version of the list. Newly listed rows get the priority first.
 func (l *watchedList) replace(list List, first priority) {
 	known := make(map[registry.ID]*row, len(l.rows))
 	for _, r := range l.rows {
@@ -97,8 +97,8 @@ func (l *watchedList) replace(list List, first priority) {
 	l.checked = time.Now()
 }
 
-// checkList reads the list again if it has changed, and drops the rows that have left it. Their last answers stay in the
-// state file, so a row that returns is compared with what it was.
+// checkList rereads the list if it has changed, and drops the rows that are no longer listed. Their last results stay in the
+// state file, so a row that is listed again is compared with its earlier result.
 func (w *Watch) checkList() error {
 	l := &w.list
 	if l.files == nil || time.Since(l.checked) < checkListEvery {
@@ -128,7 +128,8 @@ func (w *Watch) checkList() error {
 	return nil
 }
 
-// hasLeft reports whether a row can be dropped. A busy one stays, or its result would follow the event Removed.
+// hasLeft reports whether an unlisted row can be dropped. A row with a running lookup is kept, or its result would be reported
+// after its Removed event.
 func (r *row) hasLeft() bool {
 	return !r.unlisted.IsZero() && time.Since(r.unlisted) >= keepUnlisted && !r.busy
 }

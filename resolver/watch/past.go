@@ -12,34 +12,34 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file finds the past journal entries of a few records, without reading those of all others. A record's history has the
-// position of each operation.
+// This file finds the past log entries of a few records without reading the whole log. It uses each record's history, which gives
+// the log position of each operation.
 
-// shortGap is the number of entries that take about as long to read as another request.
+// shortGap is the number of log entries that take about as long to read as making another request.
 const shortGap = 1000
 
-// Locating costs two requests for each identifier, and tells the registry whom the user watches. So it is only for a few
-// identifiers, and for a journal that would take long to read. The help of dcann watch states both numbers.
+// Locating a record's entries costs two requests per identifier, and reveals to the registry whom the user watches. So it is used
+// only for a few identifiers, and only if the log would take long to read. The help of dcann watch states both numbers.
 const (
 	maxLocated  = 10
 	longJournal = 50_000
 )
 
-// span is the journal's positions from first to last, with both ends.
+// span is an inclusive range of log positions.
 type span struct{ first, last uint64 }
 
-// errUnlisted means that a record has entries whose positions its history does not give.
+// errUnlisted means that a record has moved, so its history does not give the positions of all its log entries.
 var errUnlisted = errors.New("the record has moved")
 
-// readPast calls show with the published entries of the records, and with some others. It returns the cursor at which the
-// caller goes on. That is the start, if locating the entries is not worthwhile, or is impossible: for a passport that has moved or
-// was erased, or without a published log.
+// readPast calls show for the records' published log entries, and for some unrelated entries in between. It returns the cursor
+// from which the caller must continue. That is the start of the log if locating the entries is not worthwhile or is impossible:
+// for a passport that has moved or was erased, or without a published log.
 func (j Journal) readPast(ctx context.Context, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
 	if len(ids) > maxLocated {
 		return wire.Cursor{}, nil
 	}
 
-	// The histories must have all entries before the checkpoint, whichever node responds.
+	// Use linearizable reads, so that the histories include all entries before the checkpoint, whichever node responds.
 	reg, err := j.Linearizable()
 	if err != nil {
 		return wire.Cursor{}, err
@@ -55,7 +55,7 @@ func (j Journal) readPast(ctx context.Context, ids []registry.ID, show func(wire
 	}
 	spans, end, err := locate(ctx, reg, ids)
 	if err != nil || end == 0 {
-		return wire.Cursor{}, nil // the whole journal has the same entries, and reading it reports a lasting failure
+		return wire.Cursor{}, nil // fall back to reading the whole log, which reports a persistent failure
 	}
 
 	for _, part := range joinSpans(spans, end) {
@@ -67,8 +67,8 @@ func (j Journal) readPast(ctx context.Context, ids []registry.ID, show func(wire
 	return wire.Cursor{Epoch: about.Timeline.Epoch, Next: end}, nil
 }
 
-// locate returns spans that cover all entries of the records before the position end. That is the size of the published log,
-// or 0 if the log is short.
+// locate returns spans that cover all of the records' log entries before the position end. end is the size of the published log,
+// or 0 if the log is short enough to read whole.
 func locate(ctx context.Context, reg *client.Client, ids []registry.ID) (spans []span, end uint64, err error) {
 	signed, err := reg.Checkpoint(ctx)
 	if err != nil {
@@ -104,7 +104,7 @@ func spansOf(ctx context.Context, reg *client.Client, id registry.ID) (spans []s
 			return nil, err
 		case entry.Arrival != "":
 			return nil, errUnlisted
-		case record.Kind == registry.Organisation: // its statuses lie anywhere between its create and its last change
+		case record.Kind == registry.Organisation: // status entries can be anywhere between creation and the last change
 			return []span{{entry.Position, record.Position}}, nil
 		}
 		spans = append(spans, span{entry.Position, entry.Position})
@@ -112,7 +112,7 @@ func spansOf(ctx context.Context, reg *client.Client, id registry.ID) (spans []s
 	return spans, nil
 }
 
-// joinSpans sorts spans, cuts them off before end, and joins those that overlap or have a short gap.
+// joinSpans sorts spans, truncates them before end, and merges spans that overlap or are at most shortGap apart.
 func joinSpans(spans []span, end uint64) (joined []span) {
 	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.first, b.first) })
 	for _, next := range spans {

@@ -13,27 +13,29 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file resolves the rows that the feed does not cover, in rounds. The end of each round reports the outages.
+// This file polls the rows that the change feed does not cover. A round is one pass over all those rows. Outages are reported at
+// the end of each round.
 
-// shortestRest is the least pause between two rounds that have no interval.
+// shortestRest is the minimum pause between two rounds if Env.RoundInterval is 0.
 const shortestRest = 5 * time.Second
 
 type rounds struct {
 	running bool
 	began   time.Time
-	next    time.Time // when the next one begins
-	ended   int       // how many
+	next    time.Time // start of the next round
+	ended   int       // number of completed rounds
 
 	left   []*row         // the rows that the running round has not reached
-	looked int            // how many it has looked up
-	first  map[string]int // the first answers since the last round, by status
+	looked int            // number of rows looked up in the running round
+	first  map[string]int // counts of first-time results since the last round, by status
 
-	missing   map[string]int  // how many had no answer after the last round, by kind
-	warned    map[outage]bool // those that have been reported, since their kind of failure began
-	untrusted int             // identifiers whose country the trust file or the zone lacks
+	missing   map[string]int  // counts of rows without a result after the last round, by error kind
+	warned    map[outage]bool // outages already reported, until their error kind has cleared
+	untrusted int             // number of identifiers whose country is not in the trust file or zone
 }
 
-// nextOfRound returns the next batch of the running round, or of one that is due. It ends a round that has none.
+// nextOfRound returns the next batch of rows to poll, and first starts a round if one is due. It ends the round if no rows are
+// left.
 func (w *Watch) nextOfRound() (rows []*row) {
 	round := &w.rounds
 	if !round.running {
@@ -89,7 +91,7 @@ func (w *Watch) endRound() {
 		return
 	}
 
-	// The pause is as long as this round took for the rows that the next one has too.
+	// Pause for as long as this round spent on the rows that the next round must poll again.
 	again := 0
 	for _, r := range w.list.rows {
 		if w.needsRound(r) && again < round.looked {
@@ -100,13 +102,13 @@ func (w *Watch) endRound() {
 	round.next = time.Now().Add(max(perRow*time.Duration(again), shortestRest))
 }
 
-// failure is why a row has no answer, or is not watched.
+// failure describes why a row's lookup returned no result, or why the row is not watched.
 type failure struct {
 	outage
 	text string
 }
 
-// outage is why an identifier has no answer.
+// outage classifies a failed lookup, so that equal failures are reported together.
 type outage struct {
 	kind  registry.Kind
 	cause cause.Cause
@@ -116,7 +118,7 @@ func (o outage) compare(other outage) int {
 	return cmp.Or(cmp.Compare(o.kind, other.kind), cmp.Compare(o.cause, other.cause))
 }
 
-// tellOfOutages warns once of each cause for which identifiers have no answer, and says when all that is over.
+// reportOutages warns once for each cause of failed lookups, and reports when all lookups succeed again.
 func (w *Watch) tellOfOutages() {
 	round := &w.rounds
 	missing := map[outage]int{}
@@ -150,7 +152,7 @@ func (w *Watch) tellOfOutages() {
 	round.missing = byKind
 }
 
-// Failure returns an error if the last round has left identifiers without an answer.
+// LastRoundError returns an error if the last round left any identifier without a result, or if the list has malformed lines.
 func (w *Watch) Failure() error {
 	round := &w.rounds
 	_, total, causes := text.Tally(round.missing)

@@ -12,28 +12,28 @@ import (
 	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
-// This file chooses where dcann watch keeps the last answers. Without --state, they are in watch/ in the wallet directory:
+// This file chooses where dcann watch stores the last results. Without --state, they are under watch/ in the wallet directory:
 //
-//	HASH.db          a list in files, named after their paths; from earlier releases, also a list without a name
-//	unnamed/HASH.db  a list without a name, such as a pipe, named after its identifiers
-//	shared-HASH.db   the newest answers of those lists: see recorddiff.Shared
+//	HASH.db          for a list in regular files; HASH covers their paths. Earlier releases also put unnamed lists here
+//	unnamed/HASH.db  for an unnamed list, such as a pipe; HASH covers its identifiers
+//	shared-HASH.db   the newest results of all versions of an unnamed list: see recorddiff.Shared
 
-// State says where the last answers are kept.
+// StateConfig determines the state file, in which a Watch stores the last results.
 type State struct {
-	File   string // if it is empty, the other fields choose one
+	File   string // if empty, a default path is derived from the other fields
 	Wallet string // the wallet directory, or ""
 
-	Args  []string // the identifiers and lists, as the user has named them
-	Lists []string // those of Args that are lists
+	Args  []string // the identifiers and lists, as given on the command line
+	Lists []string // the elements of Args that are lists
 
-	Unverified bool   // the answers are those of Registry, without proofs
-	Registry   string // its URL
+	Unverified bool   // the results come straight from Registry, without proofs
+	Registry   string // the registry's URL
 }
 
-// keepUnnamed is how long the file of one version of a list outlasts its last use. It covers a monthly job.
+// keepUnnamed is how long the state file of an unnamed list is kept after its last use. It is long enough for a monthly job.
 const keepUnnamed = 35 * 24 * time.Hour
 
-// openStore opens State.File, or its default.
+// openStore opens state.File, or the default state file.
 func (w *Watch) openStore(state State) (err error) {
 	path := state.File
 	if path == "" && state.Wallet == "" {
@@ -56,13 +56,13 @@ func (w *Watch) openStore(state State) (err error) {
 
 	if w.shared != "" {
 		now := w.env.Now()
-		_ = os.Chtimes(path, now, now) // a run without changes writes nothing
+		_ = os.Chtimes(path, now, now) // record the use, since a run without changes writes nothing
 		removeUnused(filepath.Join(state.Wallet, "watch", "unnamed"), now.Add(-keepUnnamed))
 	}
 	return nil
 }
 
-// defaultState returns the files for a list without --state.
+// defaultState returns the paths of the state files to use without --state. shared is empty unless the list is unnamed.
 func (w *Watch) defaultState(state State) (own string, shared recorddiff.Shared) {
 	dir := filepath.Join(state.Wallet, "watch")
 	hash := sha256.New()
@@ -83,11 +83,12 @@ func (w *Watch) defaultState(state State) (own string, shared recorddiff.Shared)
 	return own, recorddiff.Shared(filepath.Join(dir, sharedName(state)))
 }
 
-// sharedName is made of what stays the same when a job's identifiers change. So a look at one typed identifier does not take
-// a change away from the nightly pipe.
+// sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
+// change. A manual check of one identifier therefore uses another file than a nightly job that reads a pipe, and cannot consume
+// that job's changes.
 func sharedName(state State) string {
 	hash := sha256.New()
-	if state.Unverified { // a node and a resolver give different facts
+	if state.Unverified { // a node's and a resolver's results differ, so keep them apart
 		fmt.Fprintln(hash, "unverified", state.Registry)
 	}
 	for _, list := range state.Lists {
@@ -96,8 +97,8 @@ func sharedName(state State) string {
 	return fmt.Sprintf("shared-%.8x.db", hash.Sum(nil))
 }
 
-// removeUnused deletes the state files in dir that were last used before a time. The shared file has their identifiers too.
-// What cannot be deleted is left to the next run.
+// removeUnused deletes the state files in dir that were last used before the given time. The shared file still has the results
+// for their identifiers. A file that cannot be deleted is left for the next run.
 func removeUnused(dir string, before time.Time) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
@@ -107,7 +108,7 @@ func removeUnused(dir string, before time.Time) {
 		}
 
 		path := filepath.Join(dir, entry.Name())
-		if store, err := recorddiff.Open(path); err == nil { // otherwise a running command has it, or it is not ours
+		if store, err := recorddiff.Open(path); err == nil { // skip files that are in use, or are not state files
 			_ = store.Close()
 			_ = os.Remove(path)
 		}
@@ -119,7 +120,7 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// lastingFiles returns the absolute paths of args, if all are plain files.
+// lastingFiles returns the absolute paths of args if all are regular files, and nil otherwise.
 func lastingFiles(args []string) (paths []string) {
 	for _, arg := range args {
 		info, unknown := os.Stat(arg)

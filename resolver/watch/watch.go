@@ -1,8 +1,9 @@
-// Package watch follows changes for dcann watch. A [Watch] resolves a list of identifiers, and reports how their answers differ
-// from the last ones, which it keeps in a file. A [Journal] reads the entries of one registry.
+// Package watch implements dcann watch. A [Watch] resolves a list of identifiers, and reports how each result differs from the
+// previous one, which it stores in a state file. A [LogReader] reads the log entries of one registry.
 //
-// Start at Watch.run. A row is resolved in rounds (round.go), unless the verified change feed covers it (feed.go). The file has
-// only answers, and each is stored after its changes were reported. Every run begins with a whole round, so a kill loses nothing.
+// Start reading at Watch.run. Each identifier (a row) is polled in rounds (round.go), unless the verified change feed covers it
+// (feed.go). The state file holds only results, and each is stored after its changes were reported. Every run begins with a full
+// round, so killing the process loses no change.
 package watch
 
 import (
@@ -15,45 +16,47 @@ import (
 	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
-// Env is what a Watch needs from its caller.
+// Env holds the callbacks and settings that a Watch needs from its caller.
 type Env struct {
 	Now    func() time.Time
 	Say    func(format string, args ...any) // reports a warning or progress
 	Report func(Event) error                // writes a line of the output
 
-	// Resolve returns the answers of a request, in its order. If the whole request fails, it returns those that it has got,
-	// and the error. Up to three calls run at once.
+	// Resolve looks up a request's items, and returns the results in the same order. If the whole request fails, it returns the
+	// results received so far, and the error. Up to three calls run concurrently.
 	Resolve func(context.Context, Request) ([]Answer, error)
 
 	// NextRound is called before each round but the first.
 	NextRound func()
 
-	// Feed is the resolver behind Resolve. The Watch chooses the countries that it follows. It is nil if nothing is verified.
+	// Feed is the resolver that Resolve uses, for its change feed. The Watch chooses which countries it follows. Feed is nil if
+	// results are not verified.
 	Feed *resolver.Resolver
 
-	// Reread returns the list again. It is called when a file in State.Lists has changed, if all of them are regular files.
+	// Reread reads the list again. It is called when a file in StateConfig.Lists has changed, if all of them are regular files.
 	Reread func() (List, error)
 
-	Every time.Duration // between the starts of two rounds; if 0, each pause is as long as a round takes
-	Table bool          // report all kinds of Event, and not only the results that have changes
+	Every time.Duration // between round starts; if 0, each pause is as long as a round takes
+	Table bool          // report all kinds of Event, not only changed results
 }
 
-// Watch reports the changes of the answers for a list. Only the goroutine of Run or Once uses its fields.
+// Watch resolves a list of identifiers, and reports changes in the results. Only the goroutine that calls Run or Once uses its
+// fields.
 type Watch struct {
 	env    Env
 	store  *recorddiff.Store
-	shared recorddiff.Shared // only for a list without a name
+	shared recorddiff.Shared // set only for an unnamed list, such as a pipe
 
 	list   watchedList
 	rounds rounds
 	feed   feed
 
-	jobs     map[priority]*job // the lookups under way
+	jobs     map[priority]*job // the running jobs
 	finished chan *job
 	workers  sync.WaitGroup
 }
 
-// Open opens the file with the last answers of a list.
+// Open returns a Watch for list, and opens its state file.
 func Open(env Env, list List, state State) (*Watch, error) {
 	w := &Watch{env: env, jobs: map[priority]*job{}, finished: make(chan *job, len(priorities))}
 	w.rounds = rounds{first: map[string]int{}, warned: map[outage]bool{}}
@@ -65,10 +68,11 @@ func Open(env Env, list List, state State) (*Watch, error) {
 	return w, nil
 }
 
-// Close closes the file with the last answers.
+// Close closes the state file.
 func (w *Watch) Close() error { return w.store.Close() }
 
-// Once runs one round of the list as it was opened. An outage is no error of the round: see Failure.
+// Once runs a single round over the list that was passed to Open. Failed lookups do not make it return an error: see
+// LastRoundError.
 func (w *Watch) Once(ctx context.Context) error {
 	w.env.Feed = nil
 	w.list.files = nil
@@ -83,12 +87,12 @@ func (w *Watch) Once(ctx context.Context) error {
 func (w *Watch) Run(ctx context.Context) error {
 	err := w.run(ctx, func() bool { return false })
 	if ctx.Err() != nil {
-		return nil // the usual end of dcann watch
+		return nil // cancellation is the normal way to stop dcann watch
 	}
 	return err
 }
 
-// run is the event loop. Lookups and the wait for the feed run beside it, so that a slow country delays no heartbeat.
+// run is the event loop. Lookups and change feed polls run on other goroutines, so that a slow country cannot delay a heartbeat.
 func (w *Watch) run(ctx context.Context, isDone func() bool) error {
 	defer w.workers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -110,7 +114,7 @@ func (w *Watch) run(ctx context.Context, isDone func() bool) error {
 
 		select {
 		case j := <-w.finished:
-			if ctx.Err() != nil { // its lookups were cancelled
+			if ctx.Err() != nil { // the job's lookups were cancelled
 				return ctx.Err()
 			}
 			if err := w.finish(j); err != nil {

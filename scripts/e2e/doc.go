@@ -1,4 +1,5 @@
-// Package e2e has what the end-to-end suites share: their TestMain, running commands and servers, and reading the manual.
+// Package e2e holds the helpers that the end-to-end suites share: their TestMain, running commands and servers, and reading the
+// manual.
 //
-// `.ci/run NAME` runs one of the directories below. README.md describes their harnesses.
+// Each subdirectory is a suite, which `.ci/run NAME` runs. README.md describes their harnesses.
 package e2e

@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// sharedDir lasts as long as the test program.
+// sharedDir is a temporary directory that exists until the test binary exits.
 var sharedDir string
 
 // SharedDir returns a directory for files that all tests of a suite share. Main removes it.
 func SharedDir() string { return sharedDir }
 
-// Main is the TestMain of a suite that types commands. Its tests run at the top of the repository, as a reader of the
-// manual does, so their paths are relative to that.
+// Main is the TestMain of a suite that runs commands. It changes to the repository's root, where a reader of the manual would run
+// them, so the tests' paths are relative to the root.
 func Main(m *testing.M) {
 	code, err := run(m)
 	if err != nil {
@@ -38,18 +38,18 @@ func run(m *testing.M) (code int, err error) {
 		return 0, err
 	}
 
-	// This applies to everything that the tests build, the commands of the README included. Linking takes
-	// half the time.
+	// Omit debug information, which halves the link time. This applies to everything that the tests build, including the README's
+	// commands.
 	if os.Getenv("GOFLAGS") == "" {
 		os.Setenv("GOFLAGS", "-ldflags=-w")
 	}
 
-	// No command of a test writes to the user's own wallet directory. Only those of the manual wait for
-	// their proofs.
+	// Keep test commands out of the user's own wallet directory. Also disable waiting for proofs, which only the manual's
+	// commands do.
 	os.Setenv("XDG_DATA_HOME", filepath.Join(sharedDir, "share"))
 	os.Setenv("DCANN_PROOF_WAIT", "0")
 
-	// The tests wait most of the time, so more of them run at once than there are processors, unless -parallel is given.
+	// The tests mostly wait, so by default run more of them in parallel than there are cores. -parallel overrides this.
 	_ = flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0)))
 
 	code = m.Run()

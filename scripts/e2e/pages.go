@@ -9,36 +9,37 @@ import (
 	"testing"
 )
 
-// The pages whose commands TestPages cannot type, or only in part.
+// The manual pages whose commands TestPages cannot run, or can run only in part.
 const (
-	// Running sets up real servers below the heading Servers. scripts/release/check-running.sh types those commands.
+	// RunningPage sets up real servers below ServersHeading. scripts/release/check-running.sh runs those commands.
 	Running = "docs/running.md"
-	// FirstDay needs a release and systemd. scripts/release/check-first-day.sh types its commands.
+	// FirstDayPage needs a release and systemd. scripts/release/check-first-day.sh runs its commands.
 	FirstDay = "docs/guides/first-day.md"
-	// Installing needs a release and root. scripts/release/check.sh types its commands.
+	// InstallingPage needs a release and root. scripts/release/check.sh runs its commands.
 	Installing = "docs/installing.md"
-	// Units continues Installing, and has the same check.
+	// UnitsPage continues InstallingPage, and the same script runs its commands.
 	Units = "docs/reference/units.md"
-	// Backups needs three servers and a bucket. TestBackupsPage types its commands.
+	// BackupsPage needs three servers and a bucket. TestBackupsPage runs its commands.
 	Backups = "docs/backups.md"
-	// Containers needs a release and a container engine. The suite containers types its commands.
+	// ContainersPage needs a release and a container engine. The suite "containers" runs its commands.
 	Containers = "docs/guides/containers.md"
-	// Upgrading needs two releases. The suite runbook types its commands.
+	// UpgradingPage needs two releases. The suite "runbook" runs its commands.
 	Upgrading = "docs/upgrading.md"
-	// OlderData needs the packages. scripts/release/check-packages.sh types its commands.
+	// OlderDataPage needs the packages. scripts/release/check-packages.sh runs its commands.
 	OlderData = "docs/reference/older-data.md"
 )
 
-// Servers is the heading at which Running leaves the laptop.
+// ServersHeading is the heading in RunningPage after which the commands need real servers instead of one machine.
 const Servers = "\n## Three servers\n"
 
-// ProcedurePages have the operator's procedures. Their commands name machines and need systemd, so the suite runbook types them.
+// ProcedurePages are the pages with the operator's procedures. Their commands name hosts and need systemd, so the suite "runbook"
+// runs them.
 var ProcedurePages = []string{
 	"docs/operating.md", "docs/runbook.md", "docs/disaster.md",
 	"docs/guides/keys.md", "docs/guides/restoring.md",
 }
 
-// ShellBlock finds commands and, if a text block follows, the sample of their output.
+// ShellBlock matches an sh block in Markdown. It captures the commands and, if a text block follows, their sample output.
 var ShellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?")
 
 // Pages returns the paths of the README and of all pages under docs.
@@ -58,12 +59,12 @@ func Pages(t *testing.T) []string {
 var (
 	heading = regexp.MustCompile(`\n###? `)
 
-	// shellCommand matches a line, with the indented lines and the "done" that continue it.
+	// shellCommand matches one command: a line, plus the indented lines and the "done" that continue it.
 	shellCommand = regexp.MustCompile(`(?m)^\S.*(?:\n .*|\ndone$)*`)
 )
 
-// Procedures returns the commands of each section and subsection of ProcedurePages and Upgrading in their order, by its title.
-// It also has the founding of Running. A loop, or a chain with &&, is one command.
+// Procedures maps the title of each section and subsection of ProcedurePages and UpgradingPage to its commands, in order. It also
+// includes the section "Founding a registry" of RunningPage. A loop, or a chain with &&, is one command.
 func Procedures(t *testing.T) map[string][]string {
 	t.Helper()
 	const founding = "Founding a registry"

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Root returns the top of the repository: the nearest directory at or above the working directory that has a go.mod.
-// It panics outside a checkout, where no suite can run.
+// Root returns the repository's root: the nearest directory at or above the working directory that has a go.mod. It panics
+// outside a checkout, where no suite can run.
 func Root() string {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -26,7 +26,7 @@ func Root() string {
 	}
 }
 
-// ReadFile returns a file of this repository, by its path from the top.
+// ReadFile returns the content of a file, whose path is relative to the repository's root.
 func ReadFile(t *testing.T, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(Root(), filepath.FromSlash(path)))

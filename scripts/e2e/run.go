@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Command returns a command that runs in dir, with further variables.
+// Command returns a command that runs in dir, with env added to the current environment.
 func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = dir
@@ -24,10 +24,10 @@ func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Timeout ends a program that hangs, such as a page that waits for a server in a loop.
+// Timeout is how long Run lets a program run. It stops hangs, such as a manual page's loop that waits for a server.
 const Timeout = 10 * time.Minute
 
-// Run runs a program and returns its output. If the program fails, so does the test, and shows the output.
+// Run runs a program and returns its output. If the program fails, Run fails the test and shows the output.
 func Run(t testing.TB, dir string, env []string, name string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
@@ -39,8 +39,8 @@ func Run(t testing.TB, dir string, env []string, name string, args ...string) st
 	return out
 }
 
-// StartServer starts a command that runs a server of dcann, and adds --ready-file to it. It returns the process and its base
-// URL when the server is ready. The process is killed with the test.
+// StartServer adds --ready-file to a dcann server command, and starts it. It returns the process and its base URL once the server
+// is ready. The process is killed when the test ends.
 func StartServer(t testing.TB, cmd *exec.Cmd) (p *proc.Process, url string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "ready.json")
@@ -57,8 +57,8 @@ func StartServer(t testing.TB, cmd *exec.Cmd) (p *proc.Process, url string) {
 	return p, ready.HTTP
 }
 
-// Serve runs a server of dcann, and returns its base URL when it is ready. The server is stopped with the test,
-// and must exit without an error.
+// Serve starts a dcann server, and returns its base URL once it is ready. When the test ends, the server gets SIGTERM, and must
+// exit without an error.
 func Serve(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()
 	p, url := StartServer(t, Command(dir, env, proc.Binary(t), args...))
@@ -70,14 +70,14 @@ func Serve(t *testing.T, dir string, env []string, args ...string) string {
 	return url
 }
 
-// StartNode serves a node to try things on, and returns its base URL and data directory.
+// StartNode starts a single development node, and returns its base URL and data directory.
 func StartNode(t *testing.T) (url, data string) {
 	t.Helper()
 	data = filepath.Join(t.TempDir(), "d")
 	return Serve(t, "", nil, "serve", "--dev", "--country", "xz", "--data", data, "--http", "127.0.0.1:0", "--admin", "off"), data
 }
 
-// AwaitLog waits until the log of p matches a pattern, and returns the match and its groups.
+// AwaitLog waits until the server log of p matches a pattern, and returns the match and its groups.
 func AwaitLog(t *testing.T, p *proc.Process, pattern string) (found []string) {
 	t.Helper()
 	want := regexp.MustCompile(pattern)

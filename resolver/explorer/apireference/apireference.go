@@ -1,7 +1,8 @@
-// Package apireference serves the browsable reference of the HTTP API: Swagger UI, showing the server's own openapi.yaml.
-// All files are embedded, and all links are relative, so the page works offline and under a proxy's path prefix.
+// Package apireference serves the browsable reference of the HTTP API: Swagger UI, showing the server's own openapi.yaml. All
+// files are embedded, and all links are relative, so the page works offline and under a proxy's path prefix.
 //
-// The directory swagger-ui has the version and the notices of Swagger UI, which its Go module lacks. Releases ship them.
+// The directory swagger-ui holds Swagger UI's version number and licence notices, which its Go module lacks. Releases include
+// them.
 //
 // Never mount the page on a wallet's origin. Any script there could use the holder's keys.
 package apireference
@@ -25,7 +26,7 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// Path is where the page is.
+// Path is the URL path of the API reference.
 const Path = "/docs/"
 
 // Server is the kind of server whose operations the page shows.
@@ -37,7 +38,7 @@ const (
 	Resolver Server = "resolver"
 )
 
-// policy allows no inline script, and no request to another origin.
+// policy is the Content-Security-Policy. It allows no inline script, and no request to another origin.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src data: blob:; connect-src 'self'; " +
 	"form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
 
@@ -81,7 +82,7 @@ func Mount(r explorer.Router, server Server) {
 	})
 }
 
-// ownFile returns a loader for a file of the directory page, in which {{server}} stands for the kind of server.
+// ownFile returns a loader for a file in the embedded directory "page". The loader replaces {{server}} with the kind of server.
 func ownFile(name string, server Server) func() (content, error) {
 	return sync.OnceValues(func() (content, error) {
 		text, err := page.ReadFile("page/" + name)
@@ -126,7 +127,7 @@ func (f file) serve(w http.ResponseWriter, r *http.Request) error {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("X-Robots-Tag", "noindex")
-	h.Set("Cache-Control", "public, no-cache") // the files of one release must not be mixed with those of another
+	h.Set("Cache-Control", "public, no-cache") // revalidate, so that files from different releases are never mixed
 	h.Set("Vary", "Accept-Encoding")
 
 	body := c.plain

@@ -15,7 +15,7 @@ func (r routes) Handle(path string, handle func(http.ResponseWriter, *http.Reque
 	r[path] = handle
 }
 
-// get requests a file of the page. header has pairs of a name and a value.
+// get requests one of the page's files. header holds alternating header names and values.
 func (r routes) get(t *testing.T, name string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	request := httptest.NewRequest(http.MethodGet, Path+name, nil)

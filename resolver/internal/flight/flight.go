@@ -1,5 +1,5 @@
-// Package flight runs work on goroutines that belong to the resolver instead of the caller. Several callers can wait
-// for the same work. The work continues when they give up, so that a retry finds it done.
+// Package flight runs work on goroutines that belong to the resolver instead of the caller. Several callers can wait for the same
+// work. The work continues if they all stop waiting, so that a retry finds it already done.
 package flight
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// Runner owns the goroutines of flights.
+// Runner owns the goroutines on which flights run, and cancels them on Close.
 type Runner struct {
 	life context.Context
 	end  context.CancelFunc
@@ -20,7 +20,7 @@ type Runner struct {
 	running sync.WaitGroup
 }
 
-// NewRunner returns a Runner. The caller closes it.
+// NewRunner returns a Runner. The caller must close it.
 func NewRunner() *Runner {
 	r := new(Runner)
 	r.life, r.end = context.WithCancel(context.Background())
@@ -53,12 +53,12 @@ func (r *Runner) Close() {
 	r.running.Wait()
 }
 
-// Flight is one piece of work. Its result is shared, so callers must not modify it.
+// Flight is one unit of background work that several callers can wait for. Its result is shared, so callers must not modify it.
 type Flight[T any] struct {
 	work func(context.Context) (T, error)
 
-	waiting atomic.Int64 // callers that are in Wait
-	left    atomic.Bool  // a caller has given up
+	waiting atomic.Int64 // number of callers in Wait
+	left    atomic.Bool  // at least one caller has stopped waiting
 
 	done  chan struct{} // closed once the fields below are set
 	value T
@@ -80,7 +80,8 @@ type abandonedKey struct{}
 
 func (f *Flight[T]) isAbandoned() bool { return f.left.Load() && f.waiting.Load() == 0 }
 
-// Abandoned reports whether ctx belongs to a flight whose callers have all given up. Another caller can still join it.
+// IsAbandoned reports whether ctx belongs to a flight whose callers have all stopped waiting. Another caller can still join the
+// flight.
 func Abandoned(ctx context.Context) bool {
 	isAbandoned, inFlight := ctx.Value(abandonedKey{}).(func() bool)
 	return inFlight && isAbandoned()
@@ -95,7 +96,7 @@ func growStack() {
 	runtime.KeepAlive(&frame)
 }
 
-// Start starts a flight that no other caller joins, and returns it.
+// Start runs f on r without deduplication, and returns f.
 func (f *Flight[T]) Start(r *Runner) *Flight[T] {
 	r.Go(func(ctx context.Context) {
 		f.run(ctx)
@@ -104,10 +105,10 @@ func (f *Flight[T]) Start(r *Runner) *Flight[T] {
 	return f
 }
 
-// ErrUnfinished is the error of Wait if the caller's context ends first. The work continues.
+// ErrUnfinished is returned by Wait if the caller's context ends first. The work continues.
 var ErrUnfinished = cause.Timeout.Errorf("the work has not finished in time")
 
-// Wait returns the result, or ErrUnfinished.
+// Wait blocks until the flight ends, and returns its result. If ctx ends first, it returns ErrUnfinished.
 func (f *Flight[T]) Wait(ctx context.Context) (none T, _ error) {
 	f.waiting.Add(1)
 	defer f.waiting.Add(-1)

@@ -47,34 +47,34 @@ func (g *Group[T]) Len() int {
 	return len(g.running)
 }
 
-// FreshAtOnce is how many flights of one name a FreshGroup runs at a time.
+// MaxFreshFlights is the number of flights with the same name that a FreshGroup runs concurrently.
 const FreshAtOnce = 2
 
-// FreshGroup deduplicates work for callers that need it to start after their call. They cannot join a running flight,
-// so they share the next one. Any number of callers therefore causes at most FreshAtOnce fetches per round trip.
+// FreshGroup deduplicates work for callers that need the work to start after their call. Such callers cannot join a running
+// flight, so they share the next one. Any number of callers therefore causes at most MaxFreshFlights fetches per round trip.
 type FreshGroup[T any] struct {
 	runner *Runner
 	outage error
 
 	mu      sync.Mutex
 	running map[string]int
-	waiting map[string]*Flight[T] // starts when a running flight of its name ends
+	waiting map[string]*Flight[T] // queued; starts when a running flight with the same name ends
 }
 
-// NewFreshGroup returns an empty FreshGroup. If a flight fails with the error outage, the waiting flight gets the same
-// error without running. Otherwise its callers would wait for a second timeout.
+// NewFreshGroup returns an empty FreshGroup. If a flight's error matches outage, the queued flight fails with the same error
+// without running. Otherwise its callers would wait for a second timeout.
 func NewFreshGroup[T any](r *Runner, outage error) *FreshGroup[T] {
 	return &FreshGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
 
-// Next returns the queued flight with this name, or nil.
+// Queued returns the flight with this name that is waiting to start, or nil.
 func (g *FreshGroup[T]) Next(name string) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.waiting[name]
 }
 
-// Join returns a flight of this name that starts after the call: f, or one that is waiting already.
+// Join returns a flight with this name that starts after the call: either f, or a flight that is already queued.
 func (g *FreshGroup[T]) Join(name string, f *Flight[T]) *Flight[T] {
 	if waiting := g.enqueue(name, f); waiting != nil {
 		return waiting

@@ -1,26 +1,26 @@
 package follow
 
-// Facts are what a Table knows about some subjects. Positions count a log's leaves from 0.
+// Facts summarise a Table's entries for a set of subjects, as input to Decide. Leaf positions start at 0.
 type Facts struct {
-	From, To int64 // each leaf from position From to To-1 has been read
+	From, To int64 // the table has read all leaves in [From, To)
 
-	// Each field below is the log size just after a leaf in that range, or 0 if there is no such leaf.
+	// Each field below is the log size just after the described leaf, or 0 if the range has no such leaf.
 	LastChange  int64 // the last leaf that changes any of the subjects
-	LastBarrier int64 // the last leaf that may affect every answer, such as a policy
+	LastBarrier int64 // the last leaf that may affect every response, such as a policy change
 }
 
-// Verdict says whether an answer's subjects have changed since the answer was proved.
+// Verdict reports whether a response's subjects have changed since the response was proved.
 type Verdict int
 
-// The results of Decide. Only Unchanged extends an answer's TTL.
+// The results of Decide. Only Unchanged extends a cached response's TTL.
 const (
-	Unknown   Verdict = iota // the log cannot show whether the answer is current
+	Unknown   Verdict = iota // the log cannot show whether the response is current
 	Unread                   // the leaves before Facts.From must be read first
 	Unchanged                // unchanged up to the log size Facts.To
 	Changed
 )
 
-// Decide reports whether an answer is still current. provedAt is the size of the same log when the answer was proved.
+// Decide reports whether a cached response is still current. provedAt is the size of the same log when the response was proved.
 func Decide(f Facts, provedAt int64) Verdict {
 	switch {
 	case f.LastChange > provedAt:

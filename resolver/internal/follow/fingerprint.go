@@ -7,11 +7,12 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Fingerprint stands for the content of a log up to some size. It tells a log from the branch that a rollback has left behind.
-// It is too short to expose a registry that forks on purpose: witnesses do that.
+// Fingerprint is a short digest of a log's content up to some size. It distinguishes the log from a branch that a rollback has
+// abandoned. It is too short to expose a registry that forks on purpose: witnesses do that.
 //
-// Callers store it inside their cursors. It has the sign bit, 31 bits of the log's root, and the time of the last leaf in Unix
-// seconds. Cursors of 0.21.0 have a positive number in its place: the time of their checkpoint's proof, in milliseconds.
+// Callers store it inside their cursors. It consists of the sign bit (always set), 31 bits of the log's root hash, and the time
+// of the last leaf in Unix seconds. Cursors from release 0.21.0 hold a positive number instead: the time of their checkpoint's
+// proof, in milliseconds.
 type Fingerprint int64
 
 func fingerprintOf(log merkle.Log, last merkle.Leaf) Fingerprint {
@@ -19,7 +20,7 @@ func fingerprintOf(log merkle.Log, last merkle.Leaf) Fingerprint {
 	return math.MinInt64 | Fingerprint(binary.BigEndian.Uint32(root[:]))<<32 | Fingerprint(uint32(last.Time()/1000))
 }
 
-// Second returns the time of the last leaf, in Unix seconds.
+// UnixSeconds returns the time of the last leaf, in Unix seconds.
 func (f Fingerprint) Second() int64 {
 	if f >= 0 {
 		return int64(f) / 1000
@@ -27,13 +28,13 @@ func (f Fingerprint) Second() int64 {
 	return int64(uint32(f))
 }
 
-// Matches reports whether a caller's fingerprint agrees with the one that a Table has for the same size.
+// Matches reports whether f, from a caller's cursor, agrees with known, a Table's fingerprint for the same log size.
 func (f Fingerprint) Matches(known Fingerprint) bool {
 	if f < 0 {
 		return f == known
 	}
 
-	// The time of a proof is that of the last leaf, or the slightly earlier one of a witness.
+	// f is from an old cursor, and holds a proof's time. That is the last leaf's time, or a witness's slightly earlier time.
 	later := known.Second() - f.Second()
 	return later == 0 || later == 1
 }

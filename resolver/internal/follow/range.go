@@ -8,7 +8,7 @@ import (
 // Range is a sequence of verified leaves. Only Verify creates a Range, so no unverified leaf can enter a Table.
 type Range struct {
 	leaves       []merkle.Leaf
-	fingerprints []Fingerprint // of the log after each leaf
+	fingerprints []Fingerprint // the log's fingerprint after each leaf
 	end          merkle.Log
 }
 
@@ -29,12 +29,12 @@ func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash
 	return Range{leaves, fingerprints, end}, nil
 }
 
-// End returns the log after the last leaf.
+// End returns the state of the log after the range's last leaf.
 func (r Range) End() merkle.Log { return r.end }
 
 func (r Range) from() int64 { return r.end.Size() - int64(len(r.leaves)) }
 
-// Erased returns the records that the leaves erase.
+// ErasedSubjects returns the keys of the records that the range's leaves erase.
 func (r Range) Erased() (subjects []merkle.Key) {
 	for _, leaf := range r.leaves {
 		if leaf.Type() == merkle.TypeErase {

@@ -17,13 +17,13 @@ type Table struct {
 	from, to int64
 	barrier  int64
 	changes  map[ShortKey]int64 // the log size just after the subject's last leaf
-	leaves   []leafRow          // from position from on
+	leaves   []leafRow          // leaves[i] is the leaf at position from+i
 }
 
-// leafRow is what a Table keeps of a leaf.
+// leafRow is the part of a leaf that a Table stores.
 type leafRow struct {
 	subject     ShortKey
-	fingerprint Fingerprint // of the log that ends with this leaf
+	fingerprint Fingerprint // fingerprint of the log that ends with this leaf
 }
 
 // NewTable returns a Table that covers at most capacity leaves. When it is full, it drops the oldest quarter.
@@ -37,7 +37,7 @@ type ShortKey uint64
 // Shorten returns the ShortKey of a subject.
 func Shorten(subject merkle.Key) ShortKey { return ShortKey(binary.BigEndian.Uint64(subject[:])) }
 
-// Facts returns what the table knows about these subjects.
+// Facts returns the table's range, and the positions of the last changes that affect these subjects.
 func (t *Table) Facts(subjects ...merkle.Key) Facts {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -49,8 +49,8 @@ func (t *Table) Facts(subjects ...merkle.Key) Facts {
 	return f
 }
 
-// Changed returns the subjects that the leaves from position from to to-1 change, sorted, and each once. kept is false if the
-// table does not have all those leaves.
+// ChangedSubjects returns the subjects changed by the leaves in [from, to), sorted and without duplicates. kept is false if the
+// table does not cover that whole range.
 func (t *Table) Changed(from, to int64) (keys []ShortKey, kept bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -59,7 +59,7 @@ func (t *Table) Changed(from, to int64) (keys []ShortKey, kept bool) {
 	}
 
 	for _, leaf := range t.leaves[from-t.from : to-t.from] {
-		if t.changes[leaf.subject] > from { // not the subject of a seal or a barrier
+		if t.changes[leaf.subject] > from { // skips the leaves of seals and barriers
 			keys = append(keys, leaf.subject)
 		}
 	}
@@ -67,7 +67,7 @@ func (t *Table) Changed(from, to int64) (keys []ShortKey, kept bool) {
 	return slices.Compact(keys), true
 }
 
-// Fingerprint returns that of the log at a size. kept is false if the table does not have the last leaf of that log.
+// Fingerprint returns the log's fingerprint at the given size. kept is false if the table lacks the leaf at position size-1.
 func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -77,7 +77,7 @@ func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
 	return t.leaves[size-1-t.from].fingerprint, true
 }
 
-// Oldest returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
+// OldestKept returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
 func (t *Table) Oldest() int64 { return max(0, t.Facts().To-t.capacity*3/4) }
 
 // Add extends the table at either end. If r neither overlaps nor adjoins the table, it replaces the table's content.

@@ -29,7 +29,8 @@ func rangeOf(t *testing.T, leaves []merkle.Leaf, from, to int64) Range {
 	return r
 }
 
-// The table grows at both ends, overflows and meets gaps. Its verdicts must be those of a scan of the leaves.
+// The table grows at both ends, overflows, and receives ranges with gaps. Its verdicts must always match a linear scan of the
+// leaves.
 func TestTableAgreesWithScan(t *testing.T) {
 	const capacity, subjects = 40, 100
 	random := rand.New(rand.NewPCG(1, 2))

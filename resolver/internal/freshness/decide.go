@@ -1,60 +1,58 @@
-// Package freshness decides whether a resolver may serve a cached answer. Decide is the whole rule. It does no I/O: the resolver
-// gathers the facts, in answercache_freshness.go. Package rollback lists what an answer had to satisfy before it was cached.
+// Package freshness decides whether a resolver may serve a cached response. The whole rule is in Decide, which does no I/O: the
+// resolver gathers the facts in answercache_freshness.go. Package rollback lists the checks that a response must pass before it
+// is cached.
 package freshness
 
 import "time"
 
-// Verdict says what to do with a cached answer.
+// Verdict says what to do with a cached response.
 type Verdict int
 
 // The results of Decide.
 const (
-	Fetch Verdict = iota // do not serve it
+	Fetch Verdict = iota // do not serve the cached response
 	Fresh                // serve it
 	Stale                // serve it, marked as stale
 )
 
-// Trust says how the keys that verified an answer relate to those that are trusted now.
+// Trust describes how the keys that verified a response relate to the currently trusted keys.
 type Trust int
 
-// The values of Trust.
 const (
 	KeysWithdrawn Trust = iota
-	KeysKept            // the root zone has changed, but still lists all of them
+	KeysKept            // the root zone has changed, but still lists all the keys
 	SameTrust
 )
 
-// Log says which of its country's logs proved an answer. Each restore of a registry starts a new log.
+// Log identifies which of a country's logs proved a response. Each restore of a registry starts a new log.
 type Log int
 
-// The values of Log.
 const (
 	OlderLog Log = iota
 	PreviousLog
 	CurrentLog
 )
 
-// Zone says how the root zone that the registry follows relates to the resolver's.
+// Zone describes how the registry's version of the root zone relates to the resolver's version.
 type Zone int
 
-// The values of Zone.
 const (
-	SplitZone Zone = iota // they contradict each other
+	SplitZone Zone = iota // the two versions contradict each other
 	NewerZone
-	KnownZone // the same or an earlier one, or there is no root zone
+	KnownZone // the registry's is the same or older, or there is no root zone
 )
 
-// Facts describe one cached answer, and what the resolver has learnt since. The zero Facts yield Fetch.
+// Facts describe one cached response, and what the resolver has learnt since fetching it. The zero Facts yield Fetch.
 type Facts struct {
 	Now     time.Time
-	Fetched time.Time // or the time of the last poll that found no change in a followed log
+	Fetched time.Time // time of the fetch, or of the last log poll that found no change
 	Sealed  time.Time // the registry's signed timestamp, in whole milliseconds
 
-	Outage bool // the country cannot give a current proof
+	Outage bool // the registry cannot supply a current proof
 
-	Absent     bool // the answer proves that the record does not exist
+	Absent     bool // the response proves that the record does not exist
 	Sanctioned bool // the record is a suspended or revoked organisation
-	Incomplete bool // an earlier release stored the answer without fields that this release needs
+	Incomplete bool // an earlier release stored the response without fields that this release needs
 
 	Trust Trust
 	Log   Log
@@ -62,22 +60,22 @@ type Facts struct {
 
 	RecordChanged   bool // a later change to the record or one of its strands is known
 	ProviderChanged bool // a later change to the provider of a strand is known
-	CanRejoin       bool // the answer has what is needed to recompute that provider's endpoints
+	CanRejoin       bool // the response has the data to recompute that provider's endpoints
 }
 
-// Limits are the greatest ages of an answer.
+// Limits are the maximum ages of a cached response.
 type Limits struct {
 	TTL        time.Duration // since the fetch
-	AbsenceTTL time.Duration // the same for a proof of absence, if that is shorter
-	MaxAge     time.Duration // since the seal
-	MaxStale   time.Duration // since the fetch and the seal, during an outage
+	AbsenceTTL time.Duration // replaces TTL for a proof of absence, if shorter
+	MaxAge     time.Duration // since the registry's signed timestamp
+	MaxStale   time.Duration // replaces TTL and MaxAge during an outage
 }
 
-// Decide returns what to do with a cached answer. Unless the facts change, Fresh and Stale hold from f.Fetched to just before
-// until.
+// Decide returns what to do with a cached response. Unless the facts change, a Fresh or Stale verdict is valid in the interval
+// [f.Fetched, until).
 //
-// A stale answer survives routine events: a new root zone that keeps its keys, one restore, and a change to a provider. In the
-// last case, the caller must withhold that provider's endpoints.
+// During an outage, a response may still be served as stale after routine events: a new root zone that keeps its keys, one
+// restore, or a change to a provider. In the last case, the caller must withhold that provider's endpoints.
 func Decide(f Facts, l Limits) (_ Verdict, until time.Time) {
 	refuted := f.RecordChanged || f.Trust == KeysWithdrawn || f.Log == OlderLog || f.Zone == SplitZone
 	superseded := f.Trust != SameTrust || f.Log != CurrentLog || f.Zone != KnownZone
@@ -101,14 +99,14 @@ func Decide(f Facts, l Limits) (_ Verdict, until time.Time) {
 		verdict, until = Fresh, f.expiry(l.TTL, l.MaxAge)
 	}
 
-	clockSetBack := f.Now.Before(f.Fetched) // so the answer's age is unknown
+	clockSetBack := f.Now.Before(f.Fetched) // the response's age is then unknown
 	if clockSetBack || !f.Now.Before(until) {
 		return Fetch, time.Time{}
 	}
 	return verdict, until
 }
 
-// expiry returns the first moment at which the fetch is ttl old, or the seal is older than maxAge.
+// expiry returns the first moment at which f.Fetched is ttl old, or f.Sealed is older than maxAge.
 func (f Facts) expiry(ttl, maxAge time.Duration) time.Time {
 	sealExpires := f.Sealed.Add(maxAge.Truncate(time.Millisecond) + time.Millisecond)
 	return f.Fetched.Add(min(ttl, sealExpires.Sub(f.Fetched)))

@@ -11,7 +11,7 @@ func TestDecide(t *testing.T) {
 	aged := func(d time.Duration) func(*Facts) { return func(f *Facts) { f.Now = fetched.Add(d) } }
 	sealAged := func(d time.Duration) func(*Facts) { return func(f *Facts) { f.Sealed = f.Now.Add(-d) } }
 
-	// Each case changes an answer that was just fetched, and has the verdicts without and with an outage.
+	// Each case modifies the facts of a newly fetched response, and lists the expected verdicts without and with an outage.
 	for name, c := range map[string]struct {
 		change         func(*Facts)
 		normal, outage Verdict

@@ -9,12 +9,12 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// HighWater is the most that was proved of one subject. Its stored form is:
+// HighWater is the high-water mark of one subject: the newest state that the resolver has seen proved. Its stored form is:
 //
-//	chain (32 bytes) ‖ status (1 byte) ‖ count (varint) ‖ epoch (varint) ‖ iat (varint)
+//	chain (32 bytes) ‖ status (1 byte) ‖ count (varint) ‖ timeline number (varint) ‖ iat (varint)
 type HighWater struct {
 	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's Status
-	Epoch          uint64 // restore epoch of the log that proved it
+	Epoch          uint64 // timeline of the log that proved this state
 	Iat            uint64 // for a strand: issue time of the provider's last acceptance or withdrawal
 }
 
@@ -39,16 +39,16 @@ func ParseHighWater(raw []byte) (c HighWater, ok bool) {
 	return c, raw == nil || err == nil && r.Len() == 0
 }
 
-// ErrBehind says that a proof has fewer entries than an earlier one.
+// ErrFewerEntries means that a proof has fewer entries than an earlier proof of the same subject.
 var ErrBehind = errors.New("the proof has fewer entries than an earlier one")
 
-// Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge
-// accepts a lower count from a later log, so call Decide first.
+// Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge accepts a
+// lower count from a later timeline, so call Decide first.
 func (c HighWater) Merge(proved HighWater) (HighWater, error) {
 	switch {
 	case proved.Count < c.Count && proved.Epoch <= c.Epoch:
 		return c, ErrBehind
-	case proved.Iat != 0 && proved.Iat < c.Iat: // a replay; auditors cannot detect it from the log's leaves
+	case proved.Iat != 0 && proved.Iat < c.Iat: // a replayed statement; auditors cannot detect it from the log's leaves
 		return c, fmt.Errorf("the registry has logged an outdated statement again: "+
 			"the provider's statement about a strand is %d s older than one that was proved before", c.Iat-proved.Iat)
 	}

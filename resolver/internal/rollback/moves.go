@@ -7,34 +7,34 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file checks that a passport's histories in several countries are consistent. A source registry
-// is one that the passport has left. It closes the passport's history, and later purges it.
+// This file checks that a passport's histories in several countries are consistent. A stay is one period that a passport spends
+// in a country. A source registry is one that the passport has left. It closes the passport's history, and later purges it.
 
-// History summarises what one country has proved of a passport that has moved.
+// History summarises a moved passport's history, as proved by one country.
 type History struct {
 	Country registry.Country
-	Epoch   uint64        // restore epoch of the log that proved it; 0 for a country's first log
+	Epoch   uint64        // timeline of the log that proved it; 0 for a country's first log
 	Head    registry.OpID // empty after a purge
 
 	Openings  map[registry.Country]merkle.Opening  // the passport's entries in each country, including this one
-	ClosedIn  map[registry.Country]uint64          // the epoch of the log in which each source registry last closed the history
+	ClosedIn  map[registry.Country]uint64          // the timeline in which each source registry last closed the history
 	ClosedAt  map[registry.Country]registry.Millis // the time of that closing
-	Transfers []registry.OpID                      // including undone ones
+	Transfers []registry.OpID                      // transfer operations, including undone ones
 }
 
 func (a History) purged() bool { return a.Head == "" }
 
-// Fit says how a history relates to a source registry's history.
+// Continuity describes whether a passport's history continues the history that a source registry closed.
 type Fit int
 
-// The results of History.Fit.
+// The results of History.ContinuityWith.
 const (
 	Continues  Fit = iota
-	OtherStage     // they show different stages of the move: one country may be lagging
+	OtherStage     // the histories show different stages of the move: one country may be lagging
 	Contradicts
 )
 
-// Fit compares a with the history that a source registry had when the passport left it.
+// ContinuityWith compares a with the history that a source registry had when the passport left it.
 func (a History) Fit(source History) Fit {
 	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
 	closed := source.Openings[source.Country] // the same part, as the source registry has it
@@ -48,23 +48,23 @@ func (a History) Fit(source History) Fit {
 	return Contradicts
 }
 
-// continuesRepeated reports whether the source registry lost the move that a continues in a restore, and then closed
-// the passport again in a later log. The source's history may then have any length. The history that a continues is
-// still valid, because the source's earlier log signed it.
+// continuesRepeated reports whether a continues a move that the source registry lost in a restore, and then repeated by closing
+// the passport again in a later timeline. The source's history may then have any length. The history that a continues is still
+// valid, because the source's earlier log signed it.
 func (a History) continuesRepeated(source History) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
-	if !known { // the answer was cached by an earlier release
+	if !known { // the response was cached by an earlier release
 		closedAgainIn = source.Epoch
 	}
 	return a.Openings[source.Country].Count > 0 && a.ClosedIn[source.Country] < closedAgainIn && !source.knowsLaterStay(a)
 }
 
-// continuesReclosed reports whether a restored source registry has closed, for a second time, a transfer that a
-// contains. That happens if the backup has the transfer but not its closing. The restored leader closes the transfer
-// before it starts the new log, so ClosedIn names the old log.
+// continuesReclosed reports whether a restored source registry has closed one of a.Transfers for a second time. That happens if
+// the backup contains the transfer but not its closing. The restored leader closes the transfer before it starts the new
+// timeline, so ClosedIn still names the old timeline.
 //
-// An operation's ID commits to all earlier operations. So a contains everything that the holder signed in the source's
-// history.
+// An operation's ID commits to all earlier operations. The history a therefore contains everything that the holder signed in the
+// source's history.
 func (a History) continuesReclosed(source History) bool {
 	closedIn, livedThere := a.ClosedIn[source.Country]
 	if !livedThere || closedIn >= source.Epoch {
@@ -77,9 +77,9 @@ func (a History) continuesReclosed(source History) bool {
 	return closedAgain && slices.Contains(a.Transfers, source.Head)
 }
 
-// knowsLaterStay reports whether a, a source registry's history, includes a stay in another country that the
-// destination's history lacks. If so, the passport has returned to the source, and the destination's history predates
-// that return. The result is false after a purge.
+// includesLaterStay reports whether a, a source registry's history, includes a stay in another country that the destination's
+// history lacks. If so, the passport has returned to the source, and the destination's history predates that return. The result
+// is false after a purge.
 func (a History) knowsLaterStay(destination History) bool {
 	for country, opening := range a.Openings {
 		if country != a.Country && opening.Count > destination.Openings[country].Count {
@@ -89,15 +89,15 @@ func (a History) knowsLaterStay(destination History) bool {
 	return false
 }
 
-// restoredSince reports whether a's registry was restored after it closed the passport's earlier stay there, as
-// recorded in the source registry's history. If the source has purged its history, any restore counts.
+// restoredSince reports whether a's registry was restored after it closed the passport's earlier stay there, as recorded in the
+// source registry's history. If the source has purged its history, it reports whether a's registry was ever restored.
 func (a History) restoredSince(source History) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
 	return (livedThere || source.purged()) && closedIn < a.Epoch
 }
 
-// ShowsEarlierStay reports whether a, which says that the passport has moved, predates the move out of the source
-// registry. This happens when a passport returns to a country: a lagging node there still shows the outdated pointer
+// ShowsEarlierStay reports whether a, a history that ends with a move abroad, predates the passport's move out of the source
+// registry. This happens when a passport returns to a country: a lagging node there still serves the outdated "moved" pointer
 // from the first stay.
 func (a History) ShowsEarlierStay(source History) bool {
 	shown := a.Openings[a.Country]
@@ -108,9 +108,9 @@ func (a History) ShowsEarlierStay(source History) bool {
 	return shown.Count <= known.Count
 }
 
-// lacksStay reports whether a lacks the passport's last stay in a source registry. If the source has purged its
-// history, lacksStay is true only if a lacks all stays there. The resolver's mark may then be from an earlier stay, and
-// would accept a truncated history.
+// lacksStay reports whether a lacks the passport's last stay in a source registry. If the source has purged its history,
+// lacksStay is true only if a lacks all stays there. The resolver's repair.Mark may then be from an earlier stay, and would
+// accept a truncated history.
 func (a History) lacksStay(source History) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {
@@ -119,8 +119,8 @@ func (a History) lacksStay(source History) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// LostStays returns how many source registries, from the start of sources, are missing from a's history because a
-// restore has lost the passport's return.
+// LostStays returns how many leading elements of sources are missing from a's history, because a restore has lost the passport's
+// return from those countries.
 func (a History) LostStays(sources []History) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

@@ -7,7 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Country xb shows a passport that left xa with 3 entries, before xa was restored. Now xa has closed it with 6.
+// Country xb serves a passport that left xa with 3 entries, before xa was restored. Since then, xa has closed the passport with 6
+// entries.
 func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
@@ -15,7 +16,7 @@ func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
 	shown.Transfers = []registry.OpID{"transfer"}
 
 	for name, test := range map[string]struct {
-		epoch    uint64
+		timeline uint64
 		closedIn uint64
 		openings openings
 		accepted bool
@@ -27,7 +28,7 @@ func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
 		"there was no restore":                   {0, 0, openings{"xa": {Count: 6}}, false},
 	} {
 		source := History{Country: "xa", Head: "transfer", Openings: test.openings, ClosedAt: shown.ClosedAt}
-		source.Epoch = test.epoch
+		source.Epoch = test.timeline
 		source.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn}
 		if got := shown.Fit(source); (got == Continues) != test.accepted {
 			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
@@ -35,13 +36,13 @@ func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
 	}
 }
 
-// Country xa was restored, and shows a passport. The source xb says that the passport has moved there after 6 entries.
+// Country xa was restored, and serves a passport. The source registry xb says that the passport moved to xa after 6 entries.
 func TestRestoreOfDestinationLosesStays(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	for name, test := range map[string]struct {
-		carried  uint64 // entries of xb in the history that xa shows
+		carried  uint64 // number of xb's entries in the history that xa serves
 		purged   bool
-		closedIn uint64 // the log of xa that closed the passport, according to xb
+		closedIn uint64 // the timeline in which xa closed the passport, according to xb
 		lost     int
 	}{
 		"the stay is missing":                      {lost: 1},
@@ -65,14 +66,14 @@ func TestRestoreOfDestinationLosesStays(t *testing.T) {
 	}
 }
 
-// The source's closing differs from the one that xb shows, and is dated before any restore.
+// The source registry xa has a different closing than the history that xb serves. Both closings belong to xa's first timeline.
 func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
 		ClosedAt: map[registry.Country]registry.Millis{"xa": 2}, Transfers: []registry.OpID{"undone", "final"}}
 
 	for name, test := range map[string]struct {
-		epoch    uint64
+		timeline uint64
 		head     registry.OpID
 		count    uint64
 		closedAt registry.Millis
@@ -88,7 +89,7 @@ func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 		source := History{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
 		source.Head = test.head
 		source.ClosedAt = map[registry.Country]registry.Millis{"xa": test.closedAt}
-		source.Epoch = test.epoch
+		source.Epoch = test.timeline
 		source.ClosedIn = map[registry.Country]uint64{"xa": 0}
 		if got := shown.Fit(source); (got == Continues) != test.accepted {
 			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
@@ -96,21 +97,22 @@ func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 	}
 }
 
-// The passport lived in xa with 3 entries, and xb says that it has returned there. Now xa says that it has moved.
+// The passport had 3 entries in xa before it moved to xb, and xb says that it has returned to xa. But xa says that the passport
+// has moved away.
 func TestPointerFromEarlierStayIsRecognised(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	source := History{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 
 	for name, test := range map[string]struct {
-		count, epoch uint64
-		earlier      bool
+		count, timeline uint64
+		earlier         bool
 	}{
 		"a lagging node":                    {3, 0, true},
 		"it has left again":                 {7, 0, false},
 		"a restore has lost the return":     {3, 5, true},
 		"a shorter history after a restore": {2, 5, false},
 	} {
-		shown := History{Country: "xa", Epoch: test.epoch, Openings: openings{"xa": {Count: test.count}}}
+		shown := History{Country: "xa", Epoch: test.timeline, Openings: openings{"xa": {Count: test.count}}}
 		if got := shown.ShowsEarlierStay(source); got != test.earlier {
 			t.Errorf("%s: got %t, want %t", name, got, test.earlier)
 		}

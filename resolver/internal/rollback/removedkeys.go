@@ -8,11 +8,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// RemovedKeys has the accreditation keys that a country's policies have removed, with the time of each removal.
+// RemovedKeys maps each accreditation key that a country's policies have removed to the time of its removal.
 type RemovedKeys map[jws.Multikey]registry.Millis
 
-// SignedLastStatus reports whether the last status in entries was signed by one of the keys, and logged after that key's
-// removal. Statuses from before the removal stay valid, as they did under the lost policy.
+// SignedLastStatus reports whether the last accreditation status in entries was signed by a removed key, and logged after that
+// key's removal. Statuses from before the removal stay valid, as they did under the policy that the restore lost.
 func (r RemovedKeys) SignedLastStatus(entries []proof.Entry) bool {
 	for _, e := range slices.Backward(entries) {
 		if status, err := registry.ReplayStatus([]byte(e.JWS)); err == nil {
@@ -23,7 +23,8 @@ func (r RemovedKeys) SignedLastStatus(entries []proof.Entry) bool {
 	return false
 }
 
-// Replay adds the keys that these policies remove, and deletes the keys that they list again. listed has the initial keys.
+// Replay updates r from a sequence of policies: it adds the keys that a policy removes, and deletes the keys that a policy lists
+// again. listed holds the accreditation keys before the first policy.
 func (r RemovedKeys) Replay(listed []jws.Multikey, policies []proof.Entry) error {
 	for _, e := range policies {
 		p, err := registry.ParseSignedPolicy([]byte(e.JWS))

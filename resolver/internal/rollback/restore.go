@@ -8,10 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/repair"
 )
 
-// Kind says what a subject is.
+// Kind is the type of a subject in the registry's map.
 type Kind int
 
-// The kinds of subject.
 const (
 	Unnamed     Kind = iota // proved by its hash only, without a history
 	Countrywide             // the policy, or the version of the root zone
@@ -24,7 +23,7 @@ type Facts struct {
 	Kind          Kind
 	Known, Proved HighWater
 
-	// These matter only for a Record after a restore.
+	// Extends and LacksHistory are used only for a Record after a restore.
 	Extends      bool // the record's history begins with the known entries
 	LacksHistory bool // the proof has the record's count, but not its history
 }
@@ -32,22 +31,22 @@ type Facts struct {
 // Restored reports whether the registry was restored since the subject was last proved.
 func (f Facts) Restored() bool { return f.Known.Count > 0 && f.Known.Epoch < f.Proved.Epoch }
 
-// Verdict says how to handle a newly proved count.
+// Verdict says what the resolver must do with a subject's newly proved state.
 type Verdict int
 
 // The results of Decide.
 const (
-	Accept       Verdict = iota // merge it with the known count
-	Ignore                      // keep the known count
+	Accept       Verdict = iota // merge it into the high-water mark
+	Ignore                      // keep the known high-water mark
 	Lost                        // a restore has lost a change
 	NeedsHistory                // fetch the record's history to decide
 	NeedsRepair                 // the history differs: call Unrepaired to decide
 )
 
-// Decide compares a newly proved count with the known count, and reports whether a restore between them has lost a
-// change.
+// Decide compares a subject's newly proved state with its known high-water mark, and reports whether a restore between them has
+// lost a change.
 func Decide(f Facts) Verdict {
-	// Trusting a new log means accepting its policy and zone.
+	// A resolver that trusts a new log also accepts that log's policy and root zone version.
 	if !f.Restored() || f.Kind == Countrywide {
 		return Accept
 	}
@@ -70,9 +69,9 @@ func Decide(f Facts) Verdict {
 	return Ignore
 }
 
-// Marks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is nil if no
-// mark is stored. The count can be newer than the stored mark if an earlier release wrote the count, or if a provider
-// was proved without its history.
+// Marks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is nil if no mark is
+// stored. known can be newer than the stored mark if an earlier release wrote it, or if a provider was proved without its
+// history. Both then apply.
 func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
 	counted := repair.Mark{Opening: known.Opening, Epoch: known.Epoch}
 	switch {
@@ -84,13 +83,13 @@ func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
 	return []repair.Mark{*stored}
 }
 
-// Unrepaired returns what must be signed again before a record satisfies its marks. abroad is the record's mark from
-// the country where it last lived, or zero.
+// Unrepaired returns the changes that must be signed again before a record satisfies its marks. abroad is the record's mark from
+// the last other country that hosted it, or zero.
 func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.Outstanding) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
-		// A passport that has returned cannot repeat its lost move abroad. Check it against the later mark from that
-		// country instead.
+		// A passport that has returned cannot repeat the lost move out of this country. Check it against the later mark from the
+		// other country instead.
 		if !needs.None() && mark.LeftBefore(abroad) {
 			needs = abroad.Check(record)
 		}
@@ -99,16 +98,19 @@ func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) 
 	return all
 }
 
-// Binds reports whether a caller's mark applies to a proof from the log with this epoch. A mark from another country
-// also applies to a log that was never restored, because a thief may have moved the passport there from the restored
+// MarkApplies reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
+// country also applies to a log that was never restored, because a thief may have moved the passport there from the restored
 // country.
-func Binds(mark repair.Mark, epoch uint64) bool { return mark.Epoch < epoch || mark.IsFromAbroad() }
+func Binds(mark repair.Mark, timeline uint64) bool {
+	return mark.Epoch < timeline || mark.IsFromAbroad()
+}
 
-// NeedsMark reports whether the mark of a proved record must be stored.
+// NeedsMark reports whether the resolver must store a repair.Mark for a proved record.
 func NeedsMark(record *proof.Subject) bool {
-	// A record with only a create operation can only be lost entirely, and its count already detects that.
+	// If a record has only its create operation, a restore can only lose it entirely, and the high-water mark already detects
+	// that.
 	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0
-	// Keep the mark from before a purge, in case the next country loses the passport's return in a restore.
+	// Keep the mark from before a purge, in case the destination country loses the passport's return in a restore.
 	purged := record.Status() == registry.Moved && record.History() == nil
 	return !onlyCreated && !purged && !repair.LacksHistory(record)
 }

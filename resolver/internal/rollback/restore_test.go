@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/repair"
 )
 
-func count(entries, epoch, iat uint64) HighWater {
-	return HighWater{merkle.Opening{Count: entries}, epoch, iat}
+func count(entries, timeline, iat uint64) HighWater {
+	return HighWater{merkle.Opening{Count: entries}, timeline, iat}
 }
 
 func TestMerge(t *testing.T) {
@@ -57,8 +57,8 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func mark(entries, epoch uint64) repair.Mark {
-	return repair.Mark{Opening: merkle.Opening{Count: entries}, Epoch: epoch}
+func mark(entries, timeline uint64) repair.Mark {
+	return repair.Mark{Opening: merkle.Opening{Count: entries}, Epoch: timeline}
 }
 
 func TestMarks(t *testing.T) {
@@ -82,15 +82,15 @@ func TestMarks(t *testing.T) {
 func TestBinds(t *testing.T) {
 	abroad, _ := mark(3, 1).Abroad()
 	for name, test := range map[string]struct {
-		mark  repair.Mark
-		epoch uint64
-		want  bool
+		mark     repair.Mark
+		timeline uint64
+		want     bool
 	}{
 		"the same log":             {mark(3, 1), 1, false},
 		"a later log":              {mark(3, 1), 2, true},
 		"a first log, from abroad": {abroad, 0, true},
 	} {
-		if got := Binds(test.mark, test.epoch); got != test.want {
+		if got := Binds(test.mark, test.timeline); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

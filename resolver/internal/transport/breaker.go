@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// BreakAfter is the number of distinct records whose fetches must fail in a row, without reaching a node, to open
-	// the breaker.
+	// BreakerThreshold is the number of distinct records whose fetches must fail in a row, without reaching a node, to open the
+	// breaker.
 	BreakAfter = 3
 
-	// The bounds of the backoff. After a fault has ended, callers may still get its error for up to LongestPause.
+	// The bounds of the backoff. After a fault has ended, callers may still get its error for up to MaxBackoff.
 	ShortestPause = time.Second
 	LongestPause  = 20 * time.Second
 
-	// steadyGap defines steady traffic: a probe starts within this time after a rejected fetch. See expectsFailure.
+	// Traffic is considered steady if a probe starts within steadyGap after a rejected fetch. See expectsFailure.
 	steadyGap = 2 * time.Second
 
 	maxFailures = 10_000 // limit on the number of records in backoff, per country
@@ -32,7 +32,7 @@ type Breaker struct {
 
 	mu        sync.Mutex
 	scope     any
-	unreached []string          // the records of consecutive fetches that reached no node, up to BreakAfter
+	unreached []string          // records whose consecutive fetches reached no node, up to BreakerThreshold
 	country   outage            // zero while the breaker is closed
 	probe     *probe            // the one fetch that runs while the breaker is half open; otherwise nil
 	rejected  time.Time         // time of the last rejection by the open breaker, or the end of the last probe in steady traffic
@@ -44,7 +44,7 @@ type probe struct {
 	done  chan struct{}
 }
 
-// Failure is the caller's classification of a fetch. The zero value is a success.
+// Failure describes the outcome of a fetch, as the caller reports it to the Breaker. The zero value means success.
 type Failure struct {
 	Record  error     // returned to later callers for the same record; nil if the record needs no backoff
 	Country error     // returned to all callers once the breaker opens; nil if a node was reached
@@ -59,7 +59,7 @@ type Rejection struct {
 
 func (r *Rejection) Error() string { return r.Cause.Error() }
 
-// outage is a cached failure. No request is sent during its pause.
+// outage is a cached failure with a backoff period, the pause, during which no request is sent.
 type outage struct {
 	cause       error
 	since       time.Time
@@ -69,15 +69,15 @@ type outage struct {
 // pausedAt reports whether now is within the pause. It checks the start too, in case the clock was set back.
 func (o outage) pausedAt(now time.Time) bool { return !now.Before(o.from) && now.Before(o.until) }
 
-// continuesAt reports whether the outage is assumed to continue at t. That assumption ends LongestPause after the last
-// pause.
+// continuesAt reports whether the outage is assumed to continue at t. It is assumed to be over MaxBackoff after the last pause
+// has ended.
 func (o outage) continuesAt(t time.Time) bool {
 	return o.cause != nil && t.Sub(o.until) <= LongestPause
 }
 
 // prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, between
-// ShortestPause and LongestPause. The fault may have ended just after the fetch began, so LongestPause counts from the
-// start of the fetch.
+// MinBackoff and MaxBackoff. The fault may have ended just after the fetch began, so MaxBackoff is measured from the start of the
+// fetch.
 func (o outage) prolonged(cause error, began, now time.Time) outage {
 	if !o.continuesAt(began) {
 		o.since = now
@@ -107,9 +107,8 @@ func (b *Breaker) IsDown(scope any) bool {
 	return b.scope == scope && b.country.continuesAt(b.probeStart())
 }
 
-// expectsFailure reports whether the next or running probe is likely to fail. That is so under steady traffic, which
-// probes the country after each pause and so has just confirmed the outage. After an idle period, the outage may have
-// ended.
+// expectsFailure reports whether the next or running probe is likely to fail. It is true under steady traffic, because a probe
+// then follows each pause, so the outage has just been confirmed. After an idle period, the outage may have ended.
 func (b *Breaker) expectsFailure(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -159,7 +158,8 @@ func (b *Breaker) enterScope(scope any) {
 	}
 }
 
-// tryAdmit returns the running probe, which is nil while the breaker is closed. isOwn says that the caller's fetch is that probe.
+// tryAdmit is the non-blocking step of Admit. It returns the running probe, or nil while the breaker is closed. isOwn reports
+// whether the caller's fetch has become that probe.
 func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -181,7 +181,7 @@ func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
 	return b.probe, false, nil
 }
 
-// leave ends a fetch. p is nil unless that was a probe.
+// leave ends an admitted fetch. p is nil unless the fetch was the probe.
 func (b *Breaker) leave(p *probe) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -197,7 +197,7 @@ func (b *Breaker) leave(p *probe) {
 	b.endProbe()
 }
 
-// Report updates the breaker with the result of a fetch. It returns for how long the record will now be rejected.
+// Report updates the breaker with the result of a fetch. It returns how long fetches of this record will be rejected.
 func (b *Breaker) Report(scope any, record string, failure Failure) (retryAfter time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -227,7 +227,7 @@ func (b *Breaker) Report(scope any, record string, failure Failure) (retryAfter 
 	return b.retryAfter(record, now)
 }
 
-// Reached closes the breaker, because the country has given a valid response.
+// ReportSuccess closes the breaker. Call it when the country has returned a valid response.
 func (b *Breaker) Reached(scope any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -236,7 +236,7 @@ func (b *Breaker) Reached(scope any) {
 	}
 }
 
-// Forget drops the remembered failure of a record.
+// Forget clears a record's cached failure and its backoff.
 func (b *Breaker) Forget(record string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

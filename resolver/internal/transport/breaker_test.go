@@ -12,7 +12,7 @@ import (
 
 func unreached() Failure { return Failure{Record: io.EOF, Country: io.EOF, Began: time.Now()} }
 
-// halfOpen returns a breaker whose pause has just ended.
+// halfOpen returns a breaker whose backoff has just ended, so that the next fetch is the probe.
 func halfOpen(t *testing.T) *Breaker {
 	b := NewCountry(time.Now).Breaker
 	for i := range BreakAfter {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A budget allows a burst of hedgeBurst unnecessary hedges, and then one per responsesPerHedge responses. Duplicate
-// requests and attempts at other nodes have separate budgets, so together they add up to 10% load.
+// A budget allows a burst of hedgeBurst unnecessary hedges, and then one per responsesPerHedge responses. Duplicate requests and
+// attempts at other nodes have separate budgets, so together they add at most 10% load.
 const (
 	hedgeBurst        = 5
 	responsesPerHedge = 20
@@ -16,7 +16,8 @@ const (
 	refillAfter = time.Minute
 )
 
-// budget is a token bucket that limits the load of hedging on nodes that are only slow. The zero value is full.
+// budget is a token bucket that limits the extra load that hedging puts on nodes that are slow but working. The zero value is
+// full.
 type budget struct {
 	mu        sync.Mutex
 	debt      int // used tokens, measured in the responses needed to refill them
@@ -50,7 +51,7 @@ func (b *budget) allowOne() {
 type claim struct {
 	budget *budget
 	hedges int
-	held   int // the debt added for this claim's token; 0 if it took none
+	held   int // the debt charged for this claim's token; 0 if it took no token
 }
 
 // take reports whether a hedge may start. Only a claim's first hedge needs a token, so that a request that has started

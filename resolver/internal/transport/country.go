@@ -1,7 +1,7 @@
 // Package transport decides when and where a resolver sends its requests: node selection, hedging, stall detection, concurrency
-// limits, retries under a rate limit, and the circuit breaker. It knows nothing about proofs, so its caller classifies each result.
+// limits, retries under a rate limit, and the circuit breaker. It does not inspect proofs, so its caller classifies each result.
 //
-// All state belongs to a Country, so that one country cannot slow down another. resolver/DESIGN.md has the reasons.
+// All state belongs to a Country, so that one country cannot slow down another. resolver/DESIGN.md explains the design.
 package transport
 
 import (
@@ -18,7 +18,7 @@ type Country struct {
 	Limits  *Limits
 	Breaker *Breaker
 
-	hedges   budget // for stalled requests
+	hedges   budget // for duplicates of stalled requests
 	attempts budget // for attempts at another node while the first is slow
 	retries  retryBudget
 
@@ -27,7 +27,7 @@ type Country struct {
 	preferred string           // URL of the node to try first
 }
 
-// NewCountry returns the state of a registry that has not been contacted. now is the clock of its breaker.
+// NewCountry returns the initial transport state for a registry. now is the circuit breaker's clock.
 func NewCountry(now func() time.Time) *Country {
 	return &Country{Limits: newLimits(), Breaker: &Breaker{now: now}, nodes: map[string]*Node{}}
 }
@@ -49,7 +49,7 @@ func (c *Country) Node(url string) *Node {
 // because a node was slow.
 func (c *Country) Hedges() (hedges, attempts uint64) { return c.hedges.hedges(), c.attempts.hedges() }
 
-// UntilSilence returns a context that ends when none of these nodes has sent anything for limit.
+// WithIdleTimeout returns a context that is cancelled once none of these nodes has sent any data for the duration limit.
 func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
 	all := make([]*stall.Activity, len(urls))
 	for i, url := range urls {
@@ -58,8 +58,8 @@ func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ..
 	return stall.WithTimeout(ctx, limit, all...)
 }
 
-// ProbeSilence reports whether the breaker's probe is running. If so, it also returns how long these nodes have been
-// silent during the probe.
+// ProbeIdleTime reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
+// during the probe.
 func (c *Country) ProbeSilence(scope any, urls []string) (silent time.Duration, running bool) {
 	silent, running = c.Breaker.probeAge(scope)
 	if !running {
@@ -77,8 +77,8 @@ func (c *Country) ProbeSilence(scope any, urls []string) (silent time.Duration, 
 // the first duplicate request.
 const ProbeWait = shortestStall + 250*time.Millisecond
 
-// UntilSilentProbe returns a context that ends after ProbeWait, if the breaker expects its probe to fail and these nodes have sent
-// nothing meanwhile.
+// WithProbeTimeout returns a context that is cancelled after ProbeWait, if the breaker expects its probe to fail and these nodes
+// have sent nothing meanwhile.
 func (c *Country) UntilSilentProbe(ctx context.Context, scope any, urls []string) (_ context.Context, stop func()) {
 	if !c.Breaker.expectsFailure(scope) {
 		return ctx, func() {}

@@ -19,7 +19,7 @@ import (
 // httpCall sends a request once, reads the whole response, and records its progress.
 type httpCall struct {
 	sender   Sender
-	activity *stall.Activity // shared by all transfers of the exchange
+	activity *stall.Activity // shared by the original request and its hedges
 	isHedge  bool
 	sent     time.Time
 	cancel   context.CancelFunc
@@ -33,7 +33,7 @@ type httpCall struct {
 	panicked any
 }
 
-// progress is how far a transfer has come.
+// progress is the transfer state of an httpCall.
 type progress struct {
 	at     time.Time // time of the last progress
 	bytes  int
@@ -59,7 +59,7 @@ func (t *httpCall) fail() {
 	t.progress.failed = true
 }
 
-// decides reports whether a finished transfer has a final response, so that the other transfers can be cancelled.
+// decides reports whether a finished call has a final response, so that the other calls for the same request can be cancelled.
 func (t *httpCall) decides() bool { return !t.status().failed }
 
 func (t *httpCall) run(ctx context.Context, r *http.Request) {
@@ -112,8 +112,8 @@ func (t *httpCall) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	return &whole, nil
 }
 
-// isFinalRefusal reports whether the node itself has rejected a request, so that it would reject a hedge too. A 429 is
-// not final.
+// isFinalRefusal reports whether the node itself has rejected a request, in which case it would reject a hedge too. A 429 is not
+// final.
 func isFinalRefusal(response *http.Response) bool {
 	isProblem := strings.HasPrefix(response.Header.Get("Content-Type"), "application/problem+json")
 	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests
@@ -141,7 +141,7 @@ func (t *httpCall) trace() *httptrace.ClientTrace {
 	}
 }
 
-// watchedBody reports each arrival of bytes.
+// watchedBody is a response body that records progress whenever bytes arrive.
 type watchedBody struct {
 	body     io.Reader
 	call     *httpCall

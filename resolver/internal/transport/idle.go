@@ -10,18 +10,19 @@ import (
 // This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a node that is only
 // slow, so the node would look dead for as long as it is slow.
 
-// idleStretch is how many times longer than Sender.Silence a request may wait, but not beyond hangsAfter.
+// idleStretch is the maximum factor by which a request's idle timeout may exceed Sender.IdleTimeout. The result is capped at
+// hangsAfter.
 const idleStretch = 5
 
-// idleState is what a node's timeouts have shown. Node.mu guards it.
+// idleState tracks a node's idle timeouts. Node.mu guards it.
 type idleState struct {
 	lastTimeout time.Time
-	measuring   bool // a request is waiting for the longest time, to find out whether the node is slow or dead
+	measuring   bool // a request is using the longest timeout, to find out whether the node is slow or dead
 }
 
-// withIdleTimeout returns the context of one request. It ends after the node and the request have been silent for at least
-// least. The limit follows the node's response times. After a timeout those are unknown, so one request at a time gets the
-// longest limit, and the others still fail early.
+// withIdleTimeout returns a context for one request. The context is cancelled once both the node and the request have been idle
+// for the timeout, which adapts to the node's response times and is never below least. After a timeout, the response times are
+// unknown. One request at a time then gets the longest timeout, while the others still fail early.
 func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.Activity) (_ context.Context, stop func()) {
 	limit, measures := n.takeIdleLimit(least)
 	ctx, stopTimer := stall.WithTimeout(ctx, limit, request, &n.activity)
@@ -46,7 +47,7 @@ func (n *Node) takeIdleLimit(least time.Duration) (limit time.Duration, measures
 
 	longest := max(least, min(idleStretch*least, hangsAfter))
 
-	// One response does not end the doubt, because the node may be slow only for some requests.
+	// Stay in doubt for slowMemory even after a response, because the node may be slow only for some requests.
 	inDoubt := n.idle.lastTimeout.After(n.all.lastDone) || time.Since(n.idle.lastTimeout) < slowMemory
 	if inDoubt && !n.idle.measuring && longest > least {
 		n.idle.measuring = true

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// The limits on the fetches of one country.
+// The limits on concurrent fetches from one country.
 const (
 	MaxRunning = 128  // allows 420 lookups per second at 300 ms latency, or a third of that with 2% packet loss
 	MaxQueued  = 1024 // includes the running fetches
@@ -27,14 +27,14 @@ type Limits struct {
 	slots  chan struct{} // semaphore for running fetches
 	long   chan struct{} // semaphore for the one fetch that may buffer many pages
 	queued atomic.Int64  // fetches that are running or waiting
-	groups atomic.Int64  // bulk requests whose responses the batches hold in memory
+	groups atomic.Int64  // bulk responses that batches hold in memory
 }
 
 func newLimits() *Limits {
 	return &Limits{slots: make(chan struct{}, MaxRunning), long: make(chan struct{}, 1)}
 }
 
-// Enqueue counts a fetch until leave is called. The error is ErrQueueFull.
+// Enqueue counts a fetch against MaxQueued until leave is called. It returns ErrQueueFull if the limit is reached.
 func (l *Limits) Enqueue() (leave func(), _ error) {
 	if !addWithin(&l.queued, MaxQueued) {
 		return nil, ErrQueueFull
@@ -58,7 +58,8 @@ func (l *Limits) TakeSlot(ctx context.Context, timeout time.Duration) (release f
 	return nil, ErrBusy
 }
 
-// TakeLong waits for the right to buffer a response of many pages. The error is ErrBusy.
+// TakeLargeResponseSlot waits for the only slot that allows buffering a response of many pages. It returns ErrBusy if ctx ends
+// first.
 func (l *Limits) TakeLong(ctx context.Context) (release func(), _ error) {
 	select {
 	case l.long <- struct{}{}:
@@ -68,13 +69,13 @@ func (l *Limits) TakeLong(ctx context.Context) (release func(), _ error) {
 	}
 }
 
-// TakeGroup reserves memory for a bulk response. It returns false if the country already has limit reservations.
+// ReserveBulkResponse reserves memory for one bulk response. It returns false if the country's reservations have reached limit.
 func (l *Limits) TakeGroup(limit int) bool { return addWithin(&l.groups, int64(limit)) }
 
-// ReleaseGroups undoes n calls of TakeGroup.
+// ReleaseBulkResponses releases n reservations made by ReserveBulkResponse.
 func (l *Limits) ReleaseGroups(n int) { l.groups.Add(-int64(n)) }
 
-// Idle reports whether everything that was taken has been released.
+// Idle reports whether all slots and reservations have been released.
 func (l *Limits) Idle() bool {
 	return len(l.slots)+len(l.long) == 0 && l.queued.Load() == 0 && l.groups.Load() == 0
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/internal/stall"
 )
 
-// The bounds on how long a request may make no progress before it counts as stalled.
+// The bounds on how long a request may make no progress before it is considered stalled.
 const (
 	shortestStall = time.Second
 	longestStall  = 3 * time.Second
 
-	// waitingStall is the lower bound for a Waiting request. It exceeds the usual wait for a checkpoint, and leaves a hedge
-	// time to finish within a server's deadline of 3 s.
+	// waitingStall is the minimum stall time of a LongPoll request. It exceeds the usual wait for a checkpoint, and leaves a
+	// hedge time to finish within a server's deadline of 3 s.
 	waitingStall = 1500 * time.Millisecond
 )
 
@@ -28,7 +28,7 @@ const (
 	Waiting       // the request asks the node to wait, so any response may overtake it
 )
 
-// Node is the state of one URL, which may be a load balancer in front of several machines.
+// Node is the transport state of one node URL, which may be a load balancer in front of several machines.
 type Node struct {
 	country  *Country
 	activity stall.Activity
@@ -42,11 +42,11 @@ type Node struct {
 
 	// The state of the node's rate limit.
 	refusal     refusal   // the latest 429 response
-	waiting     int       // requests that wait for a token
-	lastGivenUp time.Time // when a request last gave up waiting for a token
+	waiting     int       // requests waiting for the node's rate limit
+	lastGivenUp time.Time // when a request last gave up waiting for the rate limit
 }
 
-// flow summarises the responses to a set of requests.
+// flow holds the response timing statistics for a class of requests.
 type flow struct {
 	lastByte   time.Time
 	lastDone   time.Time
@@ -57,9 +57,9 @@ type flow struct {
 	lastSlow           time.Time // when latency was last at least shortestStall
 }
 
-// slowMemory is how long a node still counts as slow after its latency has dropped. Its longest queue drains last, and
-// the latency does not show this, because duplicates overtake the requests in that queue. Allowing duplicates outside
-// the budget at that point would fill the other queues again.
+// slowMemory is how long a node is still treated as slow after its latency has dropped. The node's longest queue drains last, but
+// the measured latency hides this, because duplicates overtake the requests in that queue. Allowing duplicates outside the budget
+// at that point would fill the other queues again.
 const slowMemory = 30 * time.Second
 
 // isSlow reports whether the average latency is high enough to look like a stall, or was within slowMemory. Requests to
@@ -109,7 +109,7 @@ func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 		f.latency += (latency - f.latency) / 8
 		if f.latency >= shortestStall {
 			f.lastSlow = time.Now()
-		} else if wasSlow { // the slow spell has used up the tokens, and one is needed if the node now hangs
+		} else if wasSlow { // the slow period has used up the tokens; keep one in case the node hangs next
 			n.country.attempts.allowOne()
 		}
 	}
@@ -149,7 +149,7 @@ func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 	switch {
 	case kind == Waiting && hedges == 0:
 		stall = max(stall, waitingStall)
-	case kind == Waiting: // two requests without a response suggest that the node really waits
+	case kind == Waiting: // two unanswered requests suggest that the node is waiting, as requested
 		stall = longestStall
 	}
 	if time.Since(progress) < stall+time.Duration(hedges)*stall/2 {
@@ -171,8 +171,7 @@ func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 	return unclear
 }
 
-// Obstacle returns the last request's error if it is recent and was caused by DNS or the proxy. Otherwise it returns
-// nil.
+// DNSOrProxyError returns the last request's error if it is recent and was caused by DNS or the proxy. Otherwise it returns nil.
 func (n *Node) Obstacle() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()

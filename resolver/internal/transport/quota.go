@@ -10,22 +10,21 @@ import (
 	"github.com/dcann/dcann/resolver/internal/flight"
 )
 
-// This file retries requests that a node's rate limit has rejected. The first attempt is always sent, so that the quota
-// is used. Retries of single lookups also need a token (retrybudget.go), so that they cannot multiply the load.
+// This file retries requests that a node's rate limit has rejected. The first attempt is always sent, so that no quota is left
+// unused. Retries of single lookups also need a token (retrybudget.go), so that they cannot multiply the load.
 
-// A node counts as rate-limited for this long after its Retry-After time, and as up for this long after a successful
-// response.
+// limitMemory is how long a node is still considered rate-limited after its Retry-After time, and how long it is considered up
+// after a successful response.
 const limitMemory = 3 * time.Second
 
-// WithinQuota is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time
-// and for the country's retry budget, and then retries. It returns the 429 if all callers have given up, or if the wait
-// would exceed the request's deadline.
+// RateLimitRetrier is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time and
+// for the country's retry budget, and then retries. It returns the 429 if all callers have given up, or if the wait would exceed
+// the request's deadline.
 type WithinQuota struct {
 	Node *Node
 	Next http.RoundTripper // sends to Node
 }
 
-// RoundTrip implements http.RoundTripper.
 func (w WithinQuota) RoundTrip(r *http.Request) (*http.Response, error) {
 	node := w.Node
 	response, err := w.Next.RoundTrip(r)
@@ -45,7 +44,7 @@ func (w WithinQuota) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// isRefused reports whether a response is a 429. It may be nil.
+// isRefused reports whether response, which may be nil, is a 429.
 func isRefused(response *http.Response) bool {
 	return response != nil && response.StatusCode == http.StatusTooManyRequests
 }
@@ -73,7 +72,7 @@ func (n *Node) lastRefusal() refusal {
 	return n.refusal
 }
 
-// IsRateLimited reports whether the node has recently refused a request with status 429, or such a request still waits for its retry.
+// IsRateLimited reports whether the node has recently returned a 429, or a request is still waiting to retry after a 429.
 func (n *Node) IsRateLimited() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -84,7 +83,7 @@ func (n *Node) IsRateLimited() bool {
 	return time.Since(n.refusal.at) < min(n.refusal.retryAfter, LongestPause)+limitMemory
 }
 
-// IsThrottled reports whether one of these nodes accepts some requests, while its rate limit refuses others.
+// IsThrottled reports whether any of these nodes is serving some requests while its rate limit rejects others.
 func (c *Country) IsThrottled(urls []string) bool {
 	return slices.ContainsFunc(urls, func(url string) bool {
 		n := c.Node(url)
@@ -117,8 +116,9 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 	return best
 }
 
-// MayFollow reports whether a fetch that began at first may make a further attempt at n. If both are rate-limited, that is a retry, and
-// waits like one. Only the deadline of ctx bounds that wait.
+// AwaitFailover reports whether a fetch that started at the node first may make another attempt at n. If both nodes are
+// rate-limited, the attempt is treated as a retry, so AwaitFailover first waits for n's Retry-After and a retry token. Only ctx's
+// deadline bounds that wait.
 func (n *Node) MayFollow(ctx context.Context, first *Node) bool {
 	if !hasRetryBudget(ctx) || !first.IsRateLimited() || !n.IsRateLimited() {
 		return true
@@ -126,7 +126,8 @@ func (n *Node) MayFollow(ctx context.Context, first *Node) bool {
 	return n.awaitRetry(ctx, n.lastRefusal())
 }
 
-// awaitRetry waits for the Retry-After of a refusal, and then for a token if ctx needs one. It reports whether the request may be sent.
+// awaitRetry waits until a 429's Retry-After has passed, and then for a retry token if ctx requires one. It reports whether the
+// request may be sent.
 func (n *Node) awaitRetry(ctx context.Context, after refusal) bool {
 	wait := time.Until(after.end())
 	if deadline, ok := ctx.Deadline(); ok && wait > time.Until(deadline) {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/internal/flight"
 )
 
-// retryAfter is that of a script's 429.
+// retryAfter is the Retry-After value in the 429 responses of the scripted node.
 const retryAfter = 2 * time.Second
 
 var (
@@ -19,7 +19,7 @@ var (
 	accepted = reply{0, http.StatusOK}
 )
 
-// sendWithinQuota returns the status of the response, or 0.
+// sendWithinQuota sends a request through RateLimitRetrier, and returns the response's status, or 0 on error.
 func sendWithinQuota(ctx context.Context, node *Node, s http.RoundTripper, timeout time.Duration) int {
 	ctx, cancel := context.WithTimeout(WithRetryBudget(ctx), timeout)
 	defer cancel()
@@ -74,7 +74,8 @@ func TestRefusedRequestIsNotRepeatedAfterItsCallerHasLeft(t *testing.T) {
 	})
 }
 
-// endingLimit refuses all requests until a time, and accepts those after it.
+// endingLimit is a fake node whose rate limit ends at the time until. It rejects all requests before then, and accepts later
+// ones.
 type endingLimit struct {
 	until          time.Time
 	before, beyond script

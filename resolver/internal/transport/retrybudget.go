@@ -23,9 +23,9 @@ const (
 
 type retryBudgetKey struct{}
 
-// WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for work that keeps
-// arriving regardless of how slowly the registry responds. Batches and shared steps need no budget, because they have
-// few requests in flight.
+// WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for work that keeps arriving
+// regardless of how slowly the registry responds. Batches and work that lookups share need no budget, because they have few
+// requests in flight.
 func WithRetryBudget(ctx context.Context) context.Context {
 	return context.WithValue(ctx, retryBudgetKey{}, true)
 }
@@ -44,7 +44,7 @@ type retryBudget struct {
 	waiting   []chan struct{} // one channel per request, oldest first; a send wakes that request
 }
 
-// await takes a token. It returns false if ctx ends first, or if the request's callers leave.
+// await blocks until it can take a token. It returns false if ctx ends first, or if all of the request's callers stop waiting.
 func (b *retryBudget) await(ctx context.Context) bool {
 	wake := b.join()
 	defer b.leave(wake)
@@ -108,7 +108,7 @@ func (b *retryBudget) take(wake chan struct{}) bool {
 	return true
 }
 
-// noteRefusal records a 429, which ends the streak and its extra tokens.
+// noteRefusal records a 429, which ends the success streak and discards the extra tokens that the streak earned.
 func (b *retryBudget) noteRefusal() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

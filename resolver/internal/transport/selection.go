@@ -11,14 +11,13 @@ import (
 // Outcome is the caller's classification of an attempt at one node.
 type Outcome int
 
-// The outcomes.
 const (
 	Succeeded Outcome = iota
-	Failed            // another node may do better
-	Fatal             // no other node can do better
+	Failed            // another node may succeed
+	Fatal             // trying another node would not help
 )
 
-// Attempt does the caller's work at urls[node]. It returns soon after ctx ends. Attempts at different nodes can overlap.
+// Attempt does the caller's work at urls[node]. It must return soon after ctx ends. Attempts at different nodes can overlap.
 type Attempt func(ctx context.Context, node int) Outcome
 
 // Try tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the
@@ -53,7 +52,7 @@ func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Att
 	return winner
 }
 
-// hangsAfter is how long a node must be unresponsive to count as failed, even if no other node is known to be faster.
+// hangsAfter is how long a node must be unresponsive to be considered failed, even if no other node is known to be faster.
 const hangsAfter = 10 * time.Second
 
 // hangs reports whether urls[i] has probably failed, so that trying another node is a failover and needs no hedging

@@ -20,8 +20,8 @@ type Sender struct {
 	Next http.RoundTripper
 	Kind Kind
 
-	// Silence is an idle timeout. The request fails when the node has sent no data for any request for this long, or
-	// for longer if the node may be slow: see idle.go. 0 means no limit.
+	// IdleTimeout fails the request when the node has sent no data, for any request, for this long. The timeout is extended if
+	// the node may be slow: see idle.go. 0 means no limit.
 	Silence time.Duration
 
 	// MaxBytes is the size at which a response body is truncated. Bodies are buffered, because they can stall too.
@@ -65,8 +65,7 @@ type exchange struct {
 	claim    claim
 }
 
-// run returns the first transfer that gets a final response, or the original transfer if none does. It waits for all
-// transfers to end.
+// run returns the first call that gets a final response, or the original call if none does. It waits for all calls to end.
 func (x *exchange) run(ctx context.Context) *httpCall {
 	x.original = x.start(ctx)
 	defer x.stop()

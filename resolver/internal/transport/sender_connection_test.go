@@ -16,7 +16,7 @@ import (
 
 type connectionKey struct{}
 
-// With HTTP/2, a hedge would otherwise share the dead connection of its original.
+// With HTTP/2, a hedge would by default share the original request's dead connection.
 func TestHedgeUsesAnotherConnection(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		var once sync.Once

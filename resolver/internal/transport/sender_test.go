@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// reply is what a scripted node does with one request.
+// reply is a scripted node's response to one request: a delay and a status.
 type reply struct {
 	after  time.Duration
 	status int
@@ -24,7 +24,8 @@ type reply struct {
 
 var lost = reply{time.Hour, http.StatusOK}
 
-// script gives its replies in turn, and repeats the last. A body is the number of the request, and the request's body.
+// script is a fake node that returns its replies in order, and then repeats the last. Each response body is the request's
+// sequence number, followed by the request's body.
 type script struct {
 	replies []reply
 	sent    atomic.Int64
@@ -48,7 +49,7 @@ func (s *script) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: next.status, Header: header, Body: io.NopCloser(strings.NewReader(fmt.Sprint(n, string(body))))}, nil
 }
 
-// send returns the body of the response, or the error.
+// send sends one request to the scripted node, and returns the response body or the error's text.
 func send(node *Node, s *script) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -115,7 +116,7 @@ func TestOnlyNeedlessHedgesUseBudget(t *testing.T) {
 	})
 }
 
-// usually returns a node that has given many responses after this time.
+// usually returns a node with a history of many responses at this latency.
 func usually(latency time.Duration) *Node {
 	node := NewCountry(time.Now).Node("a")
 	for range 50 {
@@ -133,7 +134,7 @@ func exhaust(b *budget) {
 	c.settle(true)
 }
 
-// timeToHedge loses a request, and returns when its hedge was sent.
+// timeToHedge sends a request that gets no response, and returns the delay until its hedge was sent.
 func timeToHedge(node *Node) time.Duration {
 	began := time.Now()
 	send(node, &script{replies: []reply{lost, {0, http.StatusOK}}})
@@ -245,8 +246,8 @@ func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
 	})
 }
 
-// A lost request that asks the node to wait is repeated within a server's deadline. One that really waits is repeated only once
-// in that time, and only while the budget lasts.
+// If a long-poll request is lost, it is hedged within a server's deadline. If the node is really waiting, the request is hedged
+// at most once in that time, and only while the budget lasts.
 func TestWaitingRequestIsHedgedOnceFromBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := usually(roundTrip)

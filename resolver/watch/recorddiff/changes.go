@@ -1,7 +1,7 @@
-// Package recorddiff tells how the answer for an identifier differs from the last one, and keeps the last answers in a
-// file. An outage is no change: it says nothing of the record.
+// Package recorddiff computes how an identifier's lookup result differs from the previous one, and stores the last results in a
+// file. An outage is not reported as a change, because it says nothing about the record.
 //
-// Start at Compare. store.go has the file.
+// Start reading at Compare. store.go implements the file.
 package recorddiff
 
 import (
@@ -15,12 +15,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Change is one difference between two answers.
+// Change is one difference between two lookup results.
 type Change struct {
 	What string `json:"what"`          // such as status, strand or key
-	Name string `json:"name,omitzero"` // of the strand or the key
-	Was  string `json:"was,omitzero"`  // empty for something new
-	Now  string `json:"now,omitzero"`  // empty for something that is gone
+	Name string `json:"name,omitzero"` // the ID of the strand or key
+	Was  string `json:"was,omitzero"`  // empty if the item was added
+	Now  string `json:"now,omitzero"`  // empty if the item was removed
 }
 
 func (c Change) String() string {
@@ -34,17 +34,17 @@ func (c Change) String() string {
 	return fmt.Sprintf("%s: %s -> %s", what, c.Was, c.Now)
 }
 
-// Facts are what an answer says, without what changes by itself, such as the time of its proof. A key is Change.What,
-// and after a space Change.Name.
+// Facts is a lookup result flattened into comparable strings, without volatile parts such as the proof's time. Each map key is
+// Change.What, followed by a space and Change.Name if there is one.
 type Facts map[string]string
 
-// Status is the status of the record, or why there is none.
+// Status returns the record's status, or the reason why there is no record.
 func (f Facts) Status() string { return f["status"] }
 
-// unknown is the value of a fact that an outage hides.
+// unknown is the value of a fact that cannot be determined during an outage.
 const unknown = "?"
 
-// Refused returns the facts of a refusal. They are nil if it says nothing of the record.
+// FactsOfError returns the facts that a lookup error implies, or nil if the error says nothing about the record.
 func Refused(refusal *registry.Error) Facts {
 	switch refusal.Kind {
 	case registry.NotFound, registry.Gone:
@@ -59,10 +59,10 @@ func Refused(refusal *registry.Error) Facts {
 	return nil
 }
 
-// untrusted is the status of a record in a country that the asker has no registry of.
+// untrusted is the status of a record in a country for which the client trusts no registry.
 const untrusted = "country-untrusted"
 
-// Of returns the facts of a record. They are nil if it is an earlier answer that stands in during an outage.
+// FactsOfRecord returns the facts of a record, or nil if it is a stale result served during an outage.
 func Of(r *wire.Record) Facts {
 	f := Facts{"status": string(r.Status), "moving-to": string(r.To)}
 	if r.Proof != nil && r.Proof.Stale {
@@ -111,7 +111,7 @@ func (f Facts) addContent(signed []byte) {
 		Roles        []string            `json:"roles"`
 		Endpoints    []registry.Endpoint `json:"endpoints"`
 	}
-	_ = wire.Decode(signed, &c) // a change of an unreadable part shows as an operation
+	_ = wire.Decode(signed, &c) // a change in an undecodable part is still reported, as a new operation
 
 	f["rotation-keys"] = strings.Join(c.Rotation, " ")
 	f["roles"] = strings.Join(c.Roles, " ")
@@ -135,7 +135,7 @@ func usesText(uses []registry.Purpose) string {
 	if len(uses) == 0 {
 		return ""
 	}
-	text, _ := wire.Encode(uses) // they were decoded
+	text, _ := wire.Encode(uses) // cannot fail: the uses were decoded from JSON
 	return string(text)
 }
 
@@ -144,11 +144,11 @@ func (f Facts) present() Facts {
 	return f
 }
 
-// Compare returns the changes between two answers, and the facts to compare the next answer with. was is nil for the
-// first answer, which has no changes.
+// Compare returns the changes between two lookup results, and the facts to compare the next result with. was is nil for an
+// identifier's first result, which has no changes.
 //
-// Without a record, only the status changes. The other facts are kept unless the record is erased, so that one that comes
-// back is compared with what it was.
+// If the record is not active, only the change of status is reported. The other facts are kept unless the record is erased, so
+// that a record that comes back is compared with its earlier content.
 func Compare(was, now Facts) (changes []Change, keep Facts) {
 	keep = maps.Clone(now)
 	if was == nil {
@@ -179,7 +179,7 @@ func Compare(was, now Facts) (changes []Change, keep Facts) {
 		}
 	}
 
-	if len(changes) > 1 { // the others say what the operation did
+	if len(changes) > 1 { // drop the "operation" change, since the other changes describe it
 		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.What == "operation" })
 	}
 	return changes, keep

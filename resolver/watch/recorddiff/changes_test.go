@@ -31,8 +31,8 @@ func withheld(why registry.Withheld) func(*wire.Record) {
 	}
 }
 
-// Compare reports what differs between successive answers about a passport. An unreachable provider is not a change, and a new
-// operation is reported only if it has changed nothing visible.
+// Compare reports the differences between successive lookup results for a passport. An unreachable provider is not a change, and
+// a new operation is reported only if it has changed nothing visible.
 func TestCompareReportsChanges(t *testing.T) {
 	refused := func(kind registry.Kind) Facts { return Refused(&registry.Error{Kind: kind, Country: "xb"}) }
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
@@ -42,7 +42,7 @@ func TestCompareReportsChanges(t *testing.T) {
 	unreachable := passport(withheld(registry.CountryUnreachable))
 	for name, tt := range map[string]struct {
 		answers []Facts
-		want    string // one [list of changes] for each answer after the first
+		want    string // one [list of changes] for each result after the first
 	}{
 		"a later proof": {
 			answers: []Facts{usual, passport(func(r *wire.Record) {
@@ -140,8 +140,8 @@ func TestOutageYieldsNoFacts(t *testing.T) {
 func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "state")
 
-	// run records a status, and returns what the callback got: whether it is the first answer, and the changes. The callback
-	// returns failure.
+	// run stores a status with Update, and returns the callback's arguments as text: whether it is the first result, and the
+	// changes. The callback returns the error failure.
 	run := func(status string, failure error) (reported string) {
 		s, err := Open(path)
 		if err != nil {

@@ -10,11 +10,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Shared is the path of a file that carries the last answers from one version of a list to the next. It is for a list without
-// a name, such as a pipe, whose Store is named after its identifiers and so is new whenever they change.
+// Shared is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe, to the
+// next. The Store of such a list is named after its identifiers, and so starts empty whenever they change.
 //
-// It cannot replace those stores: two jobs with different lists must both hear of a change to a customer whom they share.
-// Such jobs may run at once, so the file is open only during a call. The empty path keeps nothing.
+// The shared file cannot replace those stores: two jobs with different lists must both report a change to a customer who is on
+// both lists. Such jobs may run concurrently, so the file is open only during a call. If the path is empty, nothing is stored.
 type Shared string
 
 func (path Shared) use(do func(*Store) error) error {
@@ -29,7 +29,8 @@ func (path Shared) use(do func(*Store) error) error {
 	return errors.Join(err, s.Close())
 }
 
-// Last returns the values for Seen.Shared. Call it before the lookups, or another job may have stored a newer answer.
+// LoadLast returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, or another job may
+// have stored a newer result.
 func (path Shared) Last(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {
@@ -47,14 +48,14 @@ func (path Shared) Last(ids []registry.ID) (map[registry.ID]Facts, error) {
 	return last, err
 }
 
-// Keep stores answers. Call it after their changes were reported.
+// Save stores lookup results in the shared file. Call it after their changes were reported.
 func (path Shared) Keep(answers []Seen) error {
 	return path.use(func(s *Store) error {
 		return s.Update(answers, func(int, bool, []Change) error { return nil })
 	})
 }
 
-// since is Compare for two earlier answers: own, and s.Shared. Either may be the one that the user has seen last, so a
+// since is like Compare, but against two earlier results: own and s.Shared. The user may have seen either one last, so a
 // difference from either is a change.
 func (s Seen) since(own Facts) (changes []Change, keep Facts) {
 	changes, keep = Compare(s.Shared, s.Facts)

@@ -17,10 +17,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Store keeps the facts of the last answers in a file, which one process at a time can use.
+// Store keeps the facts of each identifier's last lookup result in a file. Only one process at a time can open the file.
 type Store struct{ db *bolt.DB }
 
-// The one bucket has the facts of each identifier as JSON, and the version of the format.
+// The file has a single bucket, which maps each identifier to its facts as JSON, and versionKey to the format version.
 var (
 	bucket     = []byte("dcann-watch")
 	versionKey = []byte("v")
@@ -28,10 +28,10 @@ var (
 
 const version = 1
 
-// Open opens the file at path, or makes it.
+// Open opens the state file at path, creating it if needed.
 func Open(path string) (*Store, error) { return open(path, time.Millisecond) }
 
-// open waits for so long if another process has the file.
+// open is like Open, but waits up to wait if another process has locked the file.
 func open(path string, wait time.Duration) (*Store, error) {
 	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
@@ -50,13 +50,14 @@ func open(path string, wait time.Duration) (*Store, error) {
 	return &Store{db}, nil
 }
 
-// checkFormat refuses a foreign or newer file. It writes only to an empty one.
+// checkFormat rejects a file that is not a state file, or has a newer format version. It initialises an empty file, and writes to
+// no other.
 func checkFormat(db *bolt.DB) error {
 	tx, err := db.Begin(true)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = tx.Rollback() }() // it fails only after Commit
+	defer func() { _ = tx.Rollback() }() // fails only after Commit
 
 	if b := tx.Bucket(bucket); b != nil {
 		stored, _ := strconv.Atoi(string(b.Get(versionKey)))
@@ -86,27 +87,26 @@ func read(tx *bolt.Tx, id registry.ID) (facts Facts, _ error) {
 	return facts, nil
 }
 
-// Close closes the file.
 func (s *Store) Close() error { return s.db.Close() }
 
-// Seen is an answer for an identifier.
+// Observation is the latest lookup result for one identifier.
 type Seen struct {
 	ID    registry.ID
 	Facts Facts
 
-	// Shared is the last answer that any version of the list has got, or nil: see the type Shared.
+	// Shared is the last result that any version of the list has stored, or nil: see the type Shared.
 	Shared Facts
 }
 
-// Update compares answers with the last ones. It calls tell with the index of each, and says whether that is the first for its
-// identifier. The answers are kept only after tell has succeeded for all. So after a crash a change may be told again, and none
-// is lost.
+// Update compares new results with the stored ones. For each, it calls tell with its index, whether it is the identifier's first
+// result, and its changes. The results are stored only after all calls to tell have succeeded. After a crash, a change may
+// therefore be reported twice, but is never lost.
 func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = tx.Rollback() }() // it fails only after Commit
+	defer func() { _ = tx.Rollback() }() // fails only after Commit
 
 	b := tx.Bucket(bucket)
 	written := false

@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-// Package aged times lookups, pages and commands for passports of several ages.
+// Package aged measures how the cost of lookups, explorer pages and commands grows with the length of a passport's history.
 package aged
 
 import (
@@ -25,7 +25,7 @@ var (
 	rounds     = flag.Int("rounds", 3, "each figure is the median of so many rounds")
 )
 
-// BenchmarkAged prints the rows of scripts/bench.sh --aged. The reference of each row is the youngest passport.
+// BenchmarkAged prints the table of scripts/bench.sh --aged. Each row's baseline is the passport with the shortest history.
 func BenchmarkAged(b *testing.B) {
 	defer proc.RemoveBinaries()
 	s := newSite(b)
@@ -49,7 +49,7 @@ func BenchmarkAged(b *testing.B) {
 	}
 }
 
-// site is a registry of one node with a provider, and a resolver.
+// site is the benchmark's deployment: a single-node registry with one provider, and a resolver.
 type site struct {
 	*sitetest.Site
 	node, resolver string // URLs
@@ -63,7 +63,7 @@ func newSite(b *testing.B) *site {
 	s.node = "http://" + node
 	s.resolver = "http://" + resolver
 
-	// The quotas are raised, so that the changes of years can be made at once.
+	// Raise the quotas, so that several years' worth of changes can be submitted at once.
 	s.Run("cluster init --dir cluster --country %s --node n1=%s,%s --per-hour 1000 --per-day 1000 --set min-free=32MiB",
 		country, s.AddressOn("127.0.0.1"), node)
 	s.Start("node", "serve --config cluster/n1/node.yaml --admin off")
@@ -78,7 +78,8 @@ func newSite(b *testing.B) *site {
 	return s
 }
 
-// serversTime returns the CPU time of both servers so far. It is in nanoseconds, whereas /proc/PID/stat counts ticks of 10 ms.
+// serversTime returns the total CPU time of both servers. It reads schedstat, which has nanosecond resolution, whereas
+// /proc/PID/stat counts ticks of 10 ms.
 func (s *site) serversTime() (total time.Duration, err error) {
 	for _, server := range s.Running {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", server.Pid())) // the pattern is valid

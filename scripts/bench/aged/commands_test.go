@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// commandJobs returns the everyday commands. Those that change a passport come last, because each run makes it older.
+// commandJobs returns a job for each common dcann command. Commands that change a passport come last, because each run lengthens
+// its history.
 func (s *site) commandJobs() []job {
 	const signed = " --yes --key $NAME.pem $DID"
 	return []job{
@@ -27,7 +28,8 @@ func (s *site) commandJobs() []job {
 	}
 }
 
-// commandJob runs the lines with the passport's own wallet directory. Its cost is the commands' own mean CPU time.
+// commandJob returns a job that runs the command lines with the passport's own wallet directory. Its cost is the mean CPU time of
+// the commands, excluding the servers.
 func (s *site) commandJob(name string, lines ...string) job {
 	return job{"dcann " + name, func(ctx context.Context, p *passport) (total time.Duration, err error) {
 		for _, line := range lines {

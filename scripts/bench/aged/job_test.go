@@ -10,13 +10,14 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
 )
 
-// job is one row of the table.
+// job is one measured operation, which becomes one row of the printed table.
 type job struct {
 	name string
 	cost func(context.Context, *passport) (time.Duration, error) // the CPU time of doing the job once
 }
 
-// printRow lets the passports take turns. A first round fills the caches, and does not count.
+// printRow measures the job for each passport in turn, and prints the median costs. An extra first round warms the caches, and is
+// not counted.
 func (j job) printRow(ctx context.Context, passports []*passport, rounds int) error {
 	millis := make([][]float64, len(passports))
 	for round := range rounds + 1 {

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
-// lookup is a form of request. Its path and body have the placeholders of passport.expand.
+// lookup is a request template. Its path and body may contain the placeholders of passport.expand.
 type lookup struct {
 	name, path, body string // a lookup with a body is a POST
 	nodeOnly         bool
@@ -37,8 +37,8 @@ var lookups = []lookup{
 	{name: "explorer, oldest operations", path: "/explorer/record?id=$DID&before=1"},
 }
 
-// errBusy is the error for the statuses 429 and 503. The explorer has a budget also for loopback clients, and a resolver on a busy
-// machine can miss its deadline.
+// errBusy is the error for the statuses 429 and 503. They are expected, because the explorer rate-limits even loopback clients,
+// and a resolver on a busy machine can miss its deadline.
 var errBusy = errors.New("the server is busy")
 
 func (s *site) lookupJobs() (jobs []job) {
@@ -82,7 +82,7 @@ func (s *site) requestCost(ctx context.Context, visitor *http.Client, url, body 
 			return 0, err
 		}
 
-		time.Sleep(200 * time.Microsecond) // the kernel adds a thread's time when the thread stops running
+		time.Sleep(200 * time.Microsecond) // the kernel updates a thread's CPU time only when the thread stops running
 		after, err := s.serversTime()
 		if err != nil {
 			return 0, err
@@ -93,7 +93,7 @@ func (s *site) requestCost(ctx context.Context, visitor *http.Client, url, body 
 	return total / count, nil
 }
 
-// newVisitor returns a client with a loopback address of its own, and so with its own budget at the explorer. It asks for no
+// newVisitor returns a client with its own loopback source address, and so its own rate limit at the explorer. It disables
 // compression, which would cost more than some lookups.
 func newVisitor(number int) *http.Client {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(1+number))}}
@@ -101,7 +101,7 @@ func newVisitor(number int) *http.Client {
 	return &http.Client{Transport: transport, Timeout: time.Minute}
 }
 
-// send reads a whole response. Any status other than 200 is an error.
+// send sends a request, and reads the whole response. Any status other than 200 is an error.
 func send(ctx context.Context, c *http.Client, method, url, body string) error {
 	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {

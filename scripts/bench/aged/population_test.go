@@ -19,14 +19,14 @@ import (
 
 const strandClass = "PurchasesAndSpendingHabit"
 
-// passport is one member of the population. Like a wallet's passport, it has a stronger key than the one that signs its changes.
+// passport is one of the measured passports. As in a wallet, it has a stronger rotation key than the one that signs its changes.
 type passport struct {
 	operations, strands int
 
-	name    string // begins the names of its files
+	name    string // prefix of its file names
 	id      registry.ID
 	created registry.OpID
-	visitor *http.Client // looks it up
+	visitor *http.Client // the HTTP client that looks up this passport
 }
 
 // expand fills in the placeholders of a command line or a URL.
@@ -35,7 +35,8 @@ func (p *passport) expand(text string) string {
 		"$COUNT", fmt.Sprint(p.operations)).Replace(text)
 }
 
-// populate registers the passports, from the youngest to the oldest.
+// populate registers the passports, and returns them in order of history length. longest is the number of operations in the
+// longest history.
 func (s *site) populate(ctx context.Context, longest int) ([]*passport, error) {
 	c, err := client.New(s.node, client.Options{Retry: time.Minute})
 	if err != nil {

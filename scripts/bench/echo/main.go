@@ -1,10 +1,9 @@
-// Command echo is the reference of the benchmarks (scripts/bench/README.md). It is a bare echo handler that
-// writes the same answers as a node, headers included, without looking anything up. It fetches a sample answer
-// from the node once, at its start.
+// Command echo is the baseline for the benchmarks (scripts/bench/README.md). It is a bare echo handler that sends the same
+// response as a node, headers included, without looking anything up. It fetches a sample response from the node once, at startup.
 //
 //	echo -node http://127.0.0.1:7400 -id did:dcann:xz:b… -listen 127.0.0.1:7499
 //
-// It answers GET /1.0/identifiers/:did with that sample. It prints its address when it is ready, and ends with SIGTERM.
+// It responds to GET /1.0/identifiers/:did with that sample. It prints its address when it is ready, and exits on SIGTERM.
 package main
 
 import (
@@ -26,14 +25,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
-// sample is an answer as a node sends it.
+// sample is a response recorded from a node.
 type sample struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// hop lists the headers that the HTTP server adds by itself, for the node as for this program.
+// hop lists the headers that net/http adds by itself, both in the node and in this program.
 var hop = []string{"Date", "Content-Length", "Connection", "Transfer-Encoding"}
 
 func main() {
@@ -75,7 +74,7 @@ func run(ctx context.Context, args []string) error {
 	return err
 }
 
-// serve writes the sample, whatever was asked for.
+// serve writes the sample in response to any request.
 func (s *sample) serve(c *echo.Context) error {
 	w := c.Response()
 	maps.Copy(w.Header(), s.header)
@@ -89,7 +88,7 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The load generator sends this, too. Without it, Go would ask for gzip.
+	// The load generator sends the same header. Without it, Go would request gzip.
 	request.Header.Set("Accept-Encoding", "identity")
 	answer, body, err := probe.Read(http.DefaultClient.Do(request))
 	if err != nil {
@@ -101,7 +100,8 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 
 	header := answer.Header
 	maps.DeleteFunc(header, func(name string, _ []string) bool { return slices.Contains(hop, name) })
-	// Like the node, leave a short body's length to net/http. As a ninth header, it would slow down only this handler.
+	// As the node does, let net/http set Content-Length for a short body. Setting it here would make it the ninth header, which
+	// would slow down only this handler.
 	const autoLengthBytes = 2048
 	if len(answer.TransferEncoding) == 0 && len(body) > autoLengthBytes {
 		header["Content-Length"] = []string{fmt.Sprint(len(body))}

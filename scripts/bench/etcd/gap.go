@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// longestGap sends 100 puts a second to these members, and returns the longest time without an acknowledged one. No put waits
-// for another: a follower holds a put for seconds if it has forwarded it to a dead leader, and that would count against etcd.
+// longestGap sends 100 puts a second to these members, and returns the longest time without an acknowledged put. The puts are
+// concurrent: a follower that has forwarded a put to a dead leader blocks it for seconds, and waiting for that put would be
+// unfair to etcd.
 func longestGap(nodes []string, size int, duration time.Duration) time.Duration {
 	ctx, cancel := context.WithTimeout(context.Background(), duration)
 	defer cancel()
@@ -23,7 +24,7 @@ func longestGap(nodes []string, size int, duration time.Duration) time.Duration 
 
 	var puts sync.WaitGroup
 	for n := 0; ctx.Err() == nil; n++ {
-		stream := *conns[n%len(conns)] // it shares the connection, and has a buffer of its own
+		stream := *conns[n%len(conns)] // a copy shares the connection, but has its own buffer
 		puts.Go(func() {
 			if err := stream.put(ctx, fmt.Appendf(nil, "passport/%08d", n), make([]byte, size)); err != nil {
 				return

@@ -1,9 +1,9 @@
-// Command etcd puts keys into an etcd cluster, and prints how many puts a second were acknowledged. The
-// benchmark compares the registry's writes with them. All connections go to the leader, and each has one put
-// under way. With -gap it measures a failover instead.
+// Command etcd puts keys into an etcd cluster, and prints how many puts a second were acknowledged. The benchmark compares the
+// registry's write rate with that rate. All connections go to the leader, and each has one put in flight. With -gap it measures a
+// failover instead.
 //
-// The program speaks gRPC itself (HTTP/2 with frames of 5 bytes and a message). So the repository needs no
-// client of etcd, which brings many modules.
+// The program implements the gRPC framing itself (over HTTP/2, a 5-byte prefix and then the message). The repository therefore
+// does not need etcd's client library, which depends on many modules.
 package main
 
 import (
@@ -56,11 +56,11 @@ func main() {
 	} else {
 		r = load(leader, *conns, *size, *duration)
 	}
-	out, _ := json.MarshalIndent(r, "", "  ") // numbers and strings only: it cannot fail
+	out, _ := json.MarshalIndent(r, "", "  ") // cannot fail: only numbers and strings
 	fmt.Println(string(out))
 }
 
-// findLeader asks each member who leads, until one says that it does itself.
+// findLeader polls the members' status until one reports itself as the leader.
 func findLeader(nodes []string) (string, error) {
 	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		for _, node := range nodes {
@@ -123,7 +123,7 @@ func load(node string, conns, size int, duration time.Duration) report {
 	return total
 }
 
-// conn is an HTTP/2 connection of its own. It is for one goroutine.
+// conn is a gRPC client with a dedicated HTTP/2 connection. It is not safe for concurrent use.
 type conn struct {
 	url    string
 	client http.Client
@@ -137,7 +137,8 @@ func newConn(node string) *conn {
 }
 
 func (c *conn) put(ctx context.Context, key, value []byte) error {
-	// A frame is: not compressed 1, length 4, message. The message is a PutRequest: key = 1, value = 2.
+	// A gRPC frame is a compression flag (1 byte), a length (4 bytes) and the message. The message is a PutRequest, with the key
+	// in field 1 and the value in field 2.
 	b := append(c.body[:0], 0, 0, 0, 0, 0)
 	b = append(binary.AppendUvarint(append(b, 1<<3|2), uint64(len(key))), key...)
 	b = append(binary.AppendUvarint(append(b, 2<<3|2), uint64(len(value))), value...)
@@ -160,7 +161,7 @@ func (c *conn) put(ctx context.Context, key, value []byte) error {
 	}
 
 	status := answer.Trailer.Get("Grpc-Status")
-	if status == "" { // an answer without a message has no trailer
+	if status == "" { // a response without a message has the status in its header
 		status = answer.Header.Get("Grpc-Status")
 	}
 	if status != "0" {

@@ -1,12 +1,12 @@
-// Grow adds passports to the state of a stopped single node, many times faster than a node accepts them over
-// HTTP. scripts/bench.sh --size makes its large registries with it. It prints a sample of the identifiers.
+// Grow adds passports to the state of a stopped single node, many times faster than a node accepts them over HTTP.
+// scripts/bench.sh --size uses it to build large registries. It prints a sample of the identifiers.
 //
 //	grow -data DIR -provider DID -n COUNT [-sample COUNT] [-population FILE]
 //
-// The creates pass through the state's own Apply and a seal, so rows, log and map are those of a real registry.
-// Two things differ. The signatures are random bytes, which a node serves unchecked but a verifying client
-// refuses. And most creates are applied in the order of their identifiers, which saves Pebble most of its
-// compactions. The last eighth comes in random order, and fills Pebble's upper levels as a registry's traffic does.
+// The create operations go through the state's own Apply, followed by a seal, so the rows, the log and the map are those of a
+// real registry. Two things differ. First, the signatures are random bytes, which a node serves unchecked but a verifying client
+// rejects. Second, most creates are applied in identifier order, which saves Pebble most of its compactions. The last eighth is
+// applied in random order, to fill Pebble's upper levels as real traffic does.
 package main
 
 import (
@@ -91,7 +91,7 @@ func run(data string, provider registry.ID, n, sample int, save string) (err err
 	return fitLog(data, s)
 }
 
-// sortByRow sorts the numbers 0 to len(numbers)-1 into the order of their passports' rows in the state.
+// sortByRow sorts the passport numbers 0 to len(numbers)-1 by their passports' database keys.
 func sortByRow(people *population.Population, numbers []int) {
 	hashes := make([]uint64, len(numbers))
 	for number := range hashes {
@@ -109,10 +109,10 @@ type writer struct {
 	sample int // how many identifiers to print, at most
 }
 
-// perEntry creates of about 1.6 KB stay within state.MaxBatchBytes.
+// perEntry is the number of creates per Raft entry. At about 1.6 KB each, they stay within state.MaxBatchBytes.
 const perEntry = 256
 
-// create applies the creates of these passports and a seal, and prints their share of the sample.
+// create applies the create operations of these passports and then a seal. It prints the IDs that are in the sample.
 func (w *writer) create(numbers []int) error {
 	out := bufio.NewWriter(os.Stdout)
 	done := 0
@@ -144,14 +144,14 @@ func (w *writer) create(numbers []int) error {
 	return out.Flush()
 }
 
-// inSample picks w.sample of the numbers, at even distances.
+// inSample selects w.sample evenly spaced passport numbers.
 func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Size < w.sample }
 
-// apply applies one entry. A refused command is an error.
+// apply applies the commands as one Raft entry. It fails if any command is rejected.
 func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	batch := state.Batch{Time: w.time, Commands: commands}
 	_, _ = rand.Read(batch.Seed[:])     // never fails
-	data, err := w.state.Encode(&batch) // as its proposer, the store does not verify the signatures
+	data, err := w.state.Encode(&batch) // the store skips signature checks for entries that it encoded
 	if err != nil {
 		return nil, err
 	}
@@ -168,8 +168,7 @@ func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	return results[0], nil
 }
 
-// fitLog removes the entries of the Raft log that the state has passed, as a node does with a state that it
-// receives.
+// fitLog removes the Raft log entries that the state has already applied, as a node does after it receives a snapshot.
 func fitLog(data string, s *state.Store) error {
 	open := func(path string) (raftlog.File, error) { return boltlog.Open(path, nil) }
 	entries, err := raftlog.Open(filepath.Join(data, "raft", raftlog.FileName), open, func(error) {})

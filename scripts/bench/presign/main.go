@@ -1,8 +1,8 @@
-// Command presign uploads a file to MinIO, and prints a presigned URL that reads it.
+// Command presign uploads a file to MinIO, and prints a presigned URL for downloading it.
 //
 //	MINIO_ROOT_USER=… MINIO_ROOT_PASSWORD=… presign HOST:PORT FILE
 //
-// The file goes into a new bucket of its own name.
+// The file is stored in a new bucket with the same name as the file.
 package main
 
 import (

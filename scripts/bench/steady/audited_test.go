@@ -31,10 +31,11 @@ const (
 	lookupsPerSec = 50
 )
 
-// BenchmarkAuditorCrash runs a node with an auditor that its quorum needs, under writes and verified lookups. It kills the
-// auditor, and restarts it. A single failed lookup fails the benchmark.
+// BenchmarkAuditorCrash runs a node whose witness quorum requires one auditor, under a load of writes and verified lookups. It
+// kills and restarts the auditor. A single failed lookup fails the benchmark.
 //
-// DCANN_BENCH_REGISTRY names a registry that scripts/bench.sh --size has grown, which the run changes. Without it, the node starts empty.
+// DCANN_BENCH_REGISTRY names the directory of a registry that scripts/bench.sh --size has grown. The run modifies that registry.
+// Without the variable, the node starts empty.
 func BenchmarkAuditorCrash(b *testing.B) {
 	c := startAuditedCountry(b)
 
@@ -44,7 +45,7 @@ func BenchmarkAuditorCrash(b *testing.B) {
 	b.ReportMetric(time.Since(began).Seconds(), "first-audit-s")
 	b.ReportMetric(float64(rogue.Must(c.auditor.PeakMemory())>>20), "auditor-peak-MiB")
 
-	// The load outlasts the 30 s after which a leader publishes a checkpoint without its quorum.
+	// The load lasts longer than 30 s, after which a leader would publish a checkpoint without its witness quorum.
 	beforeCrash, duration := 20*time.Second, 90*time.Second
 	if testing.Short() {
 		beforeCrash, duration = time.Second, 3*time.Second
@@ -76,10 +77,10 @@ type auditedCountry struct {
 	auditor *sitetest.Process
 	client  *client.Client
 	trust   *proof.Trust
-	ids     []registry.ID // of passports with real signatures, which a grown registry lacks
+	ids     []registry.ID // passports with real signatures, which a grown registry lacks
 }
 
-// startAuditedCountry starts a node whose quorum is an auditor that does not run yet.
+// startAuditedCountry starts a node whose witness quorum is a single auditor. It does not start the auditor.
 func startAuditedCountry(b *testing.B) *auditedCountry {
 	c := &auditedCountry{Site: sitetest.NewPlain(b, sitetest.Program(b))}
 	limited, err := c.Limited(auditorMiB << 20)
@@ -118,7 +119,7 @@ func newPeople(count int) *population.Population {
 
 const auditorKey = "--key auditor.pem --name auditor.example"
 
-// writeTrust makes the key of the auditor at an address, and a trust file that needs its cosignature.
+// writeTrust creates the auditor's key, and a trust file that requires the cosignature of the auditor at address.
 func (c *auditedCountry) writeTrust(address string) {
 	c.NewKeys("auditor")
 	_, afterLog, _ := strings.Cut("\n"+c.Run("trust --retry 1m --registry %s", c.node.URL()), "\nlog ")
@@ -129,7 +130,7 @@ func (c *auditedCountry) writeTrust(address string) {
 	c.Save("trust.txt", text)
 }
 
-// verify fetches a passport from the node, checks it under the quorum, and returns the time of its proof.
+// verify fetches a passport's proof from the node, verifies it against the trust file, and returns the proof's time.
 func (c *auditedCountry) verify(id registry.ID) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(c.T.Context(), 10*time.Second)
 	defer cancel()
@@ -170,7 +171,7 @@ func (c *auditedCountry) write(duration time.Duration) error {
 	return c.node.SubmitAtRate(people.Size, writesPerSec, people.Create)
 }
 
-// lookUp returns the number of verified lookups, or the first failure.
+// lookUp sends verified lookups for the duration, and returns their number. It stops at the first failure.
 func (c *auditedCountry) lookUp(duration time.Duration) (count int, _ error) {
 	ticker := time.NewTicker(time.Second / lookupsPerSec)
 	defer ticker.Stop()

@@ -22,8 +22,9 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// BenchmarkFullCheck times dcann cluster check --full on one node whose passports have each changed once. It measures the p99 of
-// 500 lookups a second during the check, and in up to five rounds after it. Each p99 is the median of rounds of 5 s.
+// BenchmarkFullCheck times dcann cluster check --full on one node whose passports have each changed once. It measures the p99
+// latency of 500 lookups a second during the check, and in up to five rounds after it. Each reported p99 is the median over
+// rounds of 5 s.
 func BenchmarkFullCheck(b *testing.B) {
 	size := rogue.Must(strconv.Atoi(cmp.Or(os.Getenv("DCANN_BENCH_PASSPORTS"), "100000")))
 	s := sitetest.NewPlain(b, sitetest.Program(b))
@@ -66,7 +67,8 @@ func BenchmarkFullCheck(b *testing.B) {
 	b.ReportMetric(measure.Median(after), "p99-after-ms")
 }
 
-// fillWithChangedPassports returns once the changes are published. The file ids has the identifiers.
+// fillWithChangedPassports creates size passports, changes each once, and waits until the changes are published. It writes the
+// identifiers to the file "ids".
 func fillWithChangedPassports(node *measure.Node, size int) {
 	people := rogue.Must(population.New("xz", registry.NewID("xz", registry.OpIDOf([32]byte{1})), size))
 	ids := make([]string, size)
@@ -78,7 +80,7 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 		return passport.Change()
 	}
 
-	// Batches overtake each other, so the last change goes alone. Its proof then shows that all changes are published.
+	// Batches can be reordered, so submit the last change on its own. Its proof then shows that all changes are published.
 	rogue.Must(0, node.SubmitAll(size-1, change))
 	rogue.Must(0, node.SubmitAll(1, func(int) []byte { return change(size - 1) }))
 

@@ -3,9 +3,9 @@
 // Package steady measures one node under sustained load, with its memory limited. It observes the node only from outside, so it
 // can measure any release.
 //
-// A round of writes ends when the node has finished the compactions that they caused. So no round leaves work to the next, and
-// a rate is one that the compactions keep pace with. Series of rounds are repeated until their cost stops rising,
-// and only that last series counts.
+// A round of writes ends when the node has finished the compactions that the writes caused. No round therefore leaves work to the
+// next, and the measured rate is one that compaction can sustain. Series of rounds are repeated until their cost stops rising,
+// and only the last series is reported.
 package steady
 
 import (
@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-const maxRound = 100_000 // writes
+const maxRound = 100_000 // maximum writes per round
 
 var (
 	dir      = flag.String("dir", "", "a copy of a registry that scripts/bench/kept.sh has grown; BenchmarkSize changes it")
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// run is one measurement of a registry.
+// run holds the state and results of one BenchmarkSize run.
 type run struct {
 	size     int
 	rounds   int
@@ -53,7 +53,8 @@ type run struct {
 	figures []string
 }
 
-// BenchmarkSize prints a row of titles and a row of figures. scripts/bench.sh --size runs it for each size.
+// BenchmarkSize measures one registry, and prints a table row of titles and a row of figures. scripts/bench.sh --size runs it for
+// each registry size.
 func BenchmarkSize(b *testing.B) {
 	if *dir == "" || min(*size, *rounds) < 1 {
 		b.Fatal("give -dir, -size and -rounds, as scripts/bench.sh --size does")
@@ -91,7 +92,7 @@ func (r *run) reportWrites(kind string, c measure.Cost) {
 // roundSize returns the number of writes in a round: few enough that a small registry stays small.
 func (r *run) roundSize() int { return min(maxRound, r.size/5+1) }
 
-// creates reports the cost of a create once it has stopped rising.
+// creates reports the steady-state cost of creating a passport.
 func (r *run) creates() error {
 	steady, err := measure.UntilSteady(r.createSeries)
 	if err != nil {
@@ -109,7 +110,8 @@ func (r *run) creates() error {
 	return nil
 }
 
-// createSeries returns the sum of several rounds. A median would hide the large compactions, which only some rounds have.
+// createSeries runs several rounds of creates, and returns their total cost. A median would hide the large compactions, which
+// occur only in some rounds.
 func (r *run) createSeries() (total measure.Cost, err error) {
 	for range r.rounds {
 		people, err := population.New(r.grown.Country, r.grown.Provider, r.roundSize())
@@ -127,7 +129,8 @@ func (r *run) createSeries() (total measure.Cost, err error) {
 	return total, nil
 }
 
-// changes replaces a key of passports that are spread over the whole state. It takes one round, after the creates.
+// changes reports the cost of replacing a key, for passports that are spread over the whole state. It runs a single round, after
+// the creates.
 func (r *run) changes() error {
 	count := min(r.roundSize(), r.grown.Size)
 	distance := r.grown.Size / count
@@ -139,7 +142,7 @@ func (r *run) changes() error {
 	return nil
 }
 
-// lookups resolves random passports as fast as the node answers.
+// lookups reports the maximum rate and the cost of lookups of random passports.
 func (r *run) lookups() error {
 	var rates, micros, allocated []float64
 	for range r.rounds {
@@ -158,7 +161,8 @@ func (r *run) lookups() error {
 	return nil
 }
 
-// lookupsBesideWrites measures latency at a fixed rate. It takes one long round, so that the node compacts meanwhile.
+// lookupsBesideWrites measures lookup latency under a fixed load of lookups and writes. It runs one long round, so that the round
+// includes compactions.
 func (r *run) lookupsBesideWrites() error {
 	mixed, err := r.node.LookupsBesideWrites(r.grown, 3*time.Duration(r.rounds)*r.duration)
 	if err != nil {

@@ -16,11 +16,11 @@ import (
 // work is one kind of load in a comparison.
 type work struct {
 	name    string
-	figures []string                               // what a round measures; lower is better
+	figures []string                               // the names of the values that a round measures; lower is better
 	round   func(*measure.Node) ([]float64, error) // returns a value for each of figures
 }
 
-// compare gives two programs the same work by turns, each on its own copy of the registry.
+// compare runs the same workloads on two dcann binaries in alternation, each with its own copy of the registry.
 func (r *run) compare() (err error) {
 	other := measure.StartNode(sitetest.NewPlain(r.b, *otherProgram), *otherDir, *memoryMiB)
 	nodes := [2]*measure.Node{r.node, other}
@@ -33,7 +33,7 @@ func (r *run) compare() (err error) {
 	}
 
 	for _, n := range nodes {
-		if _, err := n.Lookups(r.roundTime()); err != nil { // fills the caches
+		if _, err := n.Lookups(r.roundTime()); err != nil { // warms the caches
 			return err
 		}
 	}
@@ -52,7 +52,8 @@ func (r *run) compare() (err error) {
 	return nil
 }
 
-// byTurns reports the means of both nodes. A median would hide the large compactions, which only some rounds have.
+// byTurns runs w on both nodes in alternation, and reports the means. A median would hide the large compactions, which occur only
+// in some rounds.
 func (r *run) byTurns(nodes [2]*measure.Node, w work) error {
 	means := make([][2]float64, len(w.figures))
 	for i := range *rounds {
@@ -91,8 +92,8 @@ func (r *run) lookupRound(n *measure.Node) ([]float64, error) {
 	return []float64{1e6 / cost.PerSecond, cost.Micros, cost.Allocated}, err
 }
 
-// mixedRound is longer than the others, so that it has several collections of garbage, and a flush. It waits for the
-// compactions that follow, which would otherwise fall into the other node's round.
+// mixedRound is longer than the other rounds, so that it includes several garbage collections and a flush. It waits for the
+// resulting compactions, which would otherwise disturb the other node's round.
 func (r *run) mixedRound(n *measure.Node) ([]float64, error) {
 	mixed, err := n.LookupsBesideWrites(r.grownAt(n), 3*r.roundTime())
 	if err != nil {

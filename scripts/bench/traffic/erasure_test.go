@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// removals are so many that a pass rewrites every table of records, as it does in a living country.
+	// removals is large enough that an erasure scrub rewrites every table of records, as it would in production.
 	removals = 3000
 
 	// The defaults of a node, from docs/reference/configuration.md.
@@ -23,13 +23,14 @@ const (
 	logBytes       = 256 << 20
 )
 
-// passInterval returns the time between two passes over the tables, with the default settings. A pass takes half of it.
+// passInterval returns the time between two erasure scrub passes over the tables, with the default settings. A pass takes half of
+// that time.
 func passInterval(stateBytes int64) time.Duration {
 	return min(time.Duration(stateBytes/bytesPerPeriod+1)*scrubEvery, eraseWithin/3)
 }
 
-// erasure reports what one pass writes, and its largest compaction. It has the node take the steps without their pauses, which
-// would last for hours.
+// erasure reports the bytes that one erasure scrub pass writes, and its largest compaction. It makes the node run the scrub
+// without its usual pauses, which would last for hours.
 func (r *run) erasure() error {
 	stateBytes, err := r.node.StateBytes()
 	if err != nil {
@@ -59,7 +60,7 @@ func (r *run) erasure() error {
 	state := float64(stateBytes) / megabyte
 	pass := float64(after.Written-before.Written) / megabyte
 	interval := passInterval(stateBytes)
-	logRate := 2 * logBytes / megabyte / scrubEvery.Seconds() // a full log, rewritten twice in a period
+	logRate := 2 * logBytes / megabyte / scrubEvery.Seconds() // a full Raft log, rewritten twice per scrubEvery
 	target := max(1, state/2/(24*time.Hour).Seconds())
 
 	report("what erasure writes on average", fmt.Sprintf("≤ %.1f MB/s", target),
@@ -70,13 +71,13 @@ func (r *run) erasure() error {
 	return nil
 }
 
-// removeStrands removes strands all over the state.
+// removeStrands removes strands from passports that are spread over the whole state.
 func (r *run) removeStrands() error {
 	count := min(removals, r.grown.Size/2)
 	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(i).Removal() })
 }
 
-// scrubNow returns when no erasure waits.
+// scrubNow runs an erasure scrub, and checks that no erasure is pending afterwards.
 func (r *run) scrubNow() error {
 	admin := adminrpc.Client{Server: "node", Address: "unix:" + r.node.Path("data/admin.sock")}
 	if err := admin.Call(context.Background(), http.MethodPost, wire.PathScrub, nil, nil); err != nil {

@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-// Package traffic measures one node under the traffic of people: single writes, and removals that the node must erase.
+// Package traffic measures one node under realistic user traffic: single writes, and strand removals that the node must erase.
 package traffic
 
 import (
@@ -23,7 +23,7 @@ const (
 	megabyte = 1e6
 )
 
-// Each directory is a copy of a registry that scripts/bench/kept.sh has grown. The run changes it.
+// -dir and -other-dir are copies of a registry that scripts/bench/kept.sh has grown. The run modifies them.
 var (
 	dir          = flag.String("dir", "", "a copy of a grown registry")
 	otherProgram = flag.String("other", "", "the absolute path of the dcann to compare with")
@@ -33,15 +33,16 @@ var (
 	duration     = flag.Duration("duration", 16*time.Minute, "how long the row writes takes")
 )
 
-// run is one measurement.
+// run holds the state of one sub-benchmark.
 type run struct {
 	b          *testing.B
 	node       *measure.Node
 	grown      *population.Population
-	otherGrown *population.Population // only in the row compare
+	otherGrown *population.Population // set only in the sub-benchmark "compare"
 }
 
-// BenchmarkTraffic prints rows of a Markdown table. scripts/bench.sh --traffic runs one part at a time, each on a new copy.
+// BenchmarkTraffic prints rows of a Markdown table. scripts/bench.sh --traffic runs one sub-benchmark at a time, each on a fresh
+// copy of the registry.
 func BenchmarkTraffic(b *testing.B) {
 	defer proc.RemoveBinaries()
 	if *dir == "" || *rounds < 1 {

@@ -29,7 +29,7 @@ func (r *run) singleWrites() error {
 	return nil
 }
 
-// growth reports what a change adds to the state for good.
+// growth reports how many bytes a change permanently adds to the state.
 func (r *run) growth() error {
 	before, err := r.compactedBytes()
 	if err != nil {
@@ -52,7 +52,7 @@ func (r *run) growth() error {
 	return nil
 }
 
-// compactedBytes stops the node, and returns the size of its state without old versions of rows.
+// compactedBytes stops the node, and returns the size of its state after a full compaction.
 func (r *run) compactedBytes() (float64, error) {
 	r.node.Process.Shutdown()
 	result, err := r.node.Bench("store", "--data", r.node.Path("data"), "--compact")

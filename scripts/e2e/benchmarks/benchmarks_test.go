@@ -1,7 +1,7 @@
 //go:build e2e && linux
 
-// Package benchmarks runs the benchmarks of scripts/bench/README.md that start real processes, so that their commands keep
-// working. At these sizes the figures mean nothing.
+// Package benchmarks is a smoke test for the benchmarks in scripts/bench/README.md that start real processes. It runs them at
+// tiny sizes, so the figures are meaningless.
 package benchmarks
 
 import (
@@ -23,7 +23,7 @@ const (
 
 var benchmarks = []struct {
 	name, command string
-	last          string // a regular expression for its last figure
+	last          string // a regular expression for the last figure in its output
 }{
 	{"table", `scripts/bench.sh --table -s 100 -l 1 -c "$DCANN"` + tiny, `(?s)batch of 100 .*longest pause.*DID resolution`},
 	{"size", `scripts/bench.sh --size -n 1000 -s 100` + tiny, `\| restart, ms \| \d+ \| \d+ \|`},
@@ -38,7 +38,7 @@ var benchmarks = []struct {
 	{"coalition", `scripts/coalition.sh 4 80`, `MiB`},
 }
 
-// The benchmarks run one after the other, because some have real deadlines. Those of bench.sh share their registries.
+// The benchmarks run sequentially, because some have real deadlines. The bench.sh runs share their registries.
 func TestBenchmarksRun(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	testkit.NeedRoot(t)
@@ -46,7 +46,7 @@ func TestBenchmarksRun(t *testing.T) {
 
 	for _, b := range benchmarks {
 		t.Run(b.name, func(t *testing.T) {
-			// The user's own commands wait for their proofs.
+			// Unset DCANN_PROOF_WAIT, so that commands wait for proofs as they do for a user.
 			out := proc.Output(t, e2e.Command("", env, "env", "-u", "DCANN_PROOF_WAIT", "bash", "-c", b.command))
 			t.Log(out)
 			if !regexp.MustCompile(b.last).MatchString(out) {

@@ -1,6 +1,6 @@
 //go:build e2e
 
-// Package browser_test plays the journeys of test/ in headless Chromium, against the real programs.
+// Package browser_test runs the user journeys in test/ in headless Chromium, against the real programs.
 package browser_test
 
 import (
@@ -18,7 +18,7 @@ import (
 
 var only = flag.String("journeys", "", "play only the journeys whose names begin with these `texts`, with | between them")
 
-// shortJourneys are played with -short.
+// shortJourneys selects the journeys that run with -short.
 const shortJourneys = "a first yes, a sign-in|she says no, then yes|a passkey alone opens the passport"
 
 // TestJourneys runs all.mjs with Node. It also checks how many journeys passed, so that a mistyped filter fails.

@@ -15,12 +15,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// busyScene has no unhealthy node. The nodes take all writes that they can, beside two busy loops for each processor.
+// busyScene names the scenario in which no node is unhealthy. The nodes accept writes as fast as they can, while two busy loops
+// per core compete for the CPU.
 const busyScene = "busy"
 
 const needlessHandover history.Fault = "handover without a health fault"
 
-// playBusy expects that no leader gives up for its fitness.
+// playBusy runs busyScene. It records a violation if a leader hands over leadership because it considers itself unhealthy.
 func (t *trial) playBusy(ctx context.Context) error {
 	before, err := t.handovers(ctx)
 	if err != nil {
@@ -35,7 +36,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 		work.Go(func() { _, _ = proc.Exec(busy, exec.Command("sh", "-c", "while :; do :; done")) })
 	}
 	work.Go(func() {
-		for busy.Err() == nil { // an election can end the command, which then goes on where it was
+		for busy.Err() == nil { // an election can abort the command, so rerun it to resume
 			out, _ := t.fleet.Command(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
 				"--ids", t.filled(), "--registry", t.fleet.Nodes()[0].URL())
 			t.log.Info("fill", "output", out)
@@ -50,7 +51,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 	}
 
 	for end := time.Now().Add(t.hold); time.Now().Before(end); {
-		time.Sleep(500 * time.Millisecond) // often, since a node counts anew after it has received a state
+		time.Sleep(500 * time.Millisecond) // poll often: a node resets its counter after it receives a snapshot
 		now, err := t.handovers(ctx)
 		if err != nil {
 			return err
@@ -65,10 +66,10 @@ func (t *trial) playBusy(ctx context.Context) error {
 	return nil
 }
 
-// filled is the list of the passports that busyScene has made.
+// filled returns the path of the file that lists the passports created in busyScene.
 func (t *trial) filled() string { return t.site.Path("filled.txt") }
 
-// handovers returns how often each voter has given up leading for its fitness.
+// handovers returns how often each voter has handed over leadership because it was unhealthy.
 func (t *trial) handovers(ctx context.Context) (map[string]float64, error) {
 	counts := map[string]float64{}
 	return counts, testkit.Poll(ctx, unhealthyPatience, func() (err error) {

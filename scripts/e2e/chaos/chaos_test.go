@@ -1,25 +1,24 @@
 //go:build e2e && linux
 
-// Package chaos runs a registry of three voting nodes and a read replica as real processes. Clients write and read at
-// all of them. Meanwhile the tests kill, freeze and cut off nodes, and fill their disks. Then they judge what
-// the clients saw:
+// Package chaos runs a registry of three voting nodes and a read replica as real processes. Clients write to and read from all of
+// them. Meanwhile the tests kill, freeze and partition nodes, and fill their disks. Then they check the clients' histories:
 //
-//   - Was every passport linearizable?
-//   - Was anything lost that had been acknowledged?
-//   - Was anything refused that was right?
-//   - Did any client miss its own write?
+//   - Was every passport's history linearizable?
+//   - Was any acknowledged write lost?
+//   - Was any valid operation rejected?
+//   - Did any client fail to read its own write?
 //
-// These are its parts. Each uses only the parts above it:
+// The harness has these parts. Each uses only the parts above it:
 //
-//	testkit/history  judges histories; pure
+//	testkit/history  checks histories; does no I/O
 //	load             the clients
-//	fleet            the processes, their cables and disks
+//	fleet            the processes, their network links and disks
 //	nemesis          the faults
 //	chaos            one run (run_test.go), and its report (report_test.go)
 //
-// The nodes run a binary that is built with the tag chaos. Its clock can be set wrong, and guards of the
-// registry can be taken out. A harness that finds nothing may itself be broken, so mutants_test.go removes a guard and
-// expects a violation.
+// The nodes run a binary that is built with the tag chaos, in which the clock can be skewed and the registry's safety checks can
+// be disabled. A harness that finds nothing may itself be broken, so mutants_test.go disables a safety check and expects a
+// violation.
 package chaos
 
 import (
@@ -58,7 +57,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestChaos injects faults at random. The short form ends on time, even if a kind of fault has not struck.
+// TestChaos injects faults at random. With -short, it ends on time even if some kinds of fault have not been injected.
 func TestChaos(t *testing.T) {
 	kinds, err := parseKinds(*faults)
 	if err != nil {
@@ -73,7 +72,8 @@ func TestChaos(t *testing.T) {
 	play(t, o).judge()
 }
 
-// TestUnhealthyNode gives a node one lasting fault after the other. Without -sick, it gives the leader three brief ones.
+// TestUnhealthyNode injects persistent faults into a node, one at a time. Without -sick, it injects three brief faults into the
+// leader.
 func TestUnhealthyNode(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	list := *sick
@@ -82,7 +82,8 @@ func TestUnhealthyNode(t *testing.T) {
 		list = "low-disk/leader,wrong-key/leader,frozen/leader"
 		o.rate = 100
 		o.hold = 3 * time.Second
-		// With one voter unhealthy, a leader steps down whenever a busy machine delays the third.
+		// Raise the election timeout. With one voter unhealthy, the leader would step down whenever a busy machine delays the
+		// third voter.
 		o.env = []string{"DCANN_ELECTION_TIMEOUT=1s"}
 	}
 
@@ -93,7 +94,7 @@ func TestUnhealthyNode(t *testing.T) {
 	play(t, o).judge()
 }
 
-// parseKinds reads the value of -faults.
+// parseKinds parses the value of -faults.
 func parseKinds(list string) (kinds []nemesis.Kind, _ error) {
 	for name := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
 		i := slices.IndexFunc(nemesis.Kinds(), func(k nemesis.Kind) bool { return kindName(k) == name })
@@ -115,7 +116,7 @@ func kindNames() string {
 	return strings.Join(names, ", ")
 }
 
-// A mistyped fault must not give a run that passes without it.
+// A mistyped fault name must be an error. Otherwise the run would pass without that fault.
 func TestUnknownFaultIsRefused(t *testing.T) {
 	if _, err := parseKinds("lightning"); err == nil || !strings.Contains(err.Error(), "expected some of kill-leader") {
 		t.Errorf("-faults lightning: got %v, want a list of the faults", err)

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/history"
 )
 
-// court judges each passport when no more calls are made about it, and keeps the violations. take, add, found
+// checker checks each passport's history once the clients have finished with it, and collects the violations. take, add, found
 // and acknowledged are safe for concurrent use.
 type court struct {
 	first func() // called at the first violation, once
@@ -26,7 +26,7 @@ type court struct {
 	undecided  int
 }
 
-// judgePatience is how long the judgement of one passport may take. Most take less than a millisecond.
+// checkTimeout limits the check of one passport's history. Most checks take less than a millisecond.
 const judgePatience = 10 * time.Second
 
 func newCourt(log *slog.Logger, first func()) *court {
@@ -40,10 +40,10 @@ func newCourt(log *slog.Logger, first func()) *court {
 	return c
 }
 
-// take hands over a subject about which no more calls are made.
+// take queues a passport's history for checking, once the clients have finished with it.
 func (c *court) take(s *history.Subject) { c.docks <- s }
 
-// adjourn waits until all subjects are judged. take must not be called after it.
+// drain waits until all queued histories are checked. take must not be called afterwards.
 func (c *court) adjourn() {
 	close(c.docks)
 	<-c.ended
@@ -77,7 +77,7 @@ func (c *court) add(v history.Violation) {
 	c.first()
 }
 
-// judgeAgain judges all subjects once more, after calls were added to them.
+// judgeAgain rechecks all histories, after more calls were appended to them.
 func (c *court) judgeAgain() {
 	c.mu.Lock()
 	subjects := c.subjects

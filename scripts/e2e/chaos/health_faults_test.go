@@ -18,21 +18,21 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
 )
 
-// This file plays -sick: one lasting fault after the other. An unhealthy node must stop only itself, so the fault is healed
-// only after the registry has acknowledged a write and proved it. The pauses depend on the machine: they are printed,
-// and not judged.
+// This file implements -sick, which injects persistent faults one at a time. An unhealthy node must not stop the rest of the
+// registry, so each fault is repaired only after the registry has acknowledged and proved a write. The pauses in service depend
+// on the machine, so they are printed but not checked.
 
-// unhealthyPatience only ends a hang.
+// unhealthyTimeout is generous, because it serves only to end a hang.
 const unhealthyPatience = 2 * time.Minute
 
-// scene is a health fault of the leader or of a follower, or the scene named busyScene.
+// scene is one scenario of -sick: a health fault of the leader or of a follower, or busyScene.
 type scene struct {
 	name string
 	nemesis.HealthFault
 	leader bool
 }
 
-// parseScenes reads the value of -sick.
+// parseScenes parses the value of -sick.
 func parseScenes(list string) (chosen []scene, _ error) {
 	var all []scene
 	for _, s := range nemesis.HealthFaults {
@@ -57,7 +57,7 @@ func healthFaultNames() string {
 	return strings.Join(names, ", ")
 }
 
-// playScenes plays until ctx is done. Its error is one of the harness.
+// playScenes runs the scenarios in order, and stops early if ctx is done. It returns an error only if the harness fails.
 func (t *trial) playScenes(ctx context.Context) error {
 	const row = "%-26s %16v %16v\n"
 	fmt.Fprintf(t.out, row, "longest pause with", "of writes", "of proofs")
@@ -78,7 +78,7 @@ func (t *trial) playScenes(ctx context.Context) error {
 	return nil
 }
 
-// blame records err as a violation, unless it is nil or the run is over.
+// recordNoRecovery records err as a NoRecovery violation, unless err is nil or the run is over.
 func (t *trial) blame(ctx context.Context, when string, err error) {
 	if err != nil && ctx.Err() == nil {
 		t.court.add(history.Violation{Kind: history.NoRecovery, Detail: when + ": " + err.Error()})
@@ -115,7 +115,8 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 	return p, heal()
 }
 
-// goesOn returns nil if another node leads, and the registry writes and proves after the health fault has lasted for -hold.
+// awaitService waits for -hold, and then until another node leads and the registry accepts and proves writes despite the fault.
+// It returns an error if that does not happen in time.
 func (t *trial) goesOn(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
 	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a fit node leads", func() bool {
@@ -143,7 +144,7 @@ func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Patient, error
 	return p, err
 }
 
-// pausesAt returns a client that knows all voters, and begins with first.
+// pausesAt returns a client that measures pauses in service. It tries the node first, and then the other voters.
 func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err error) {
 	urls := first.URL()
 	for _, n := range t.fleet.VoterNodes() {

@@ -20,13 +20,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// checkpoints are all checkpoints that any node has shown during the run.
+// checkpoints is the set of all checkpoints that any node has served during the run.
 type checkpoints struct {
 	mu   sync.Mutex
 	seen map[string]bool
 }
 
-// collect asks one node twice a second until ctx is done, however stale the node is.
+// collect polls one node's checkpoint twice a second until ctx is done. It accepts stale reads.
 func (c *checkpoints) collect(ctx context.Context, url string) {
 	for ; ctx.Err() == nil; time.Sleep(500 * time.Millisecond) {
 		if text, err := probe.Get(ctx, direct, url+wire.PathCheckpoint+"?consistency=stale"); err == nil {
@@ -47,10 +47,10 @@ func (c *checkpoints) add(text string) {
 // direct is a client that uses no proxy.
 var direct = &http.Client{Transport: new(http.Transport), Timeout: 15 * time.Second}
 
-// inspectLog checks that every acknowledged operation can be proved, that all nodes have one root at one
-// size, and that each checkpoint of the run is a beginning of that log.
+// inspectLog checks that every acknowledged operation can be proved, that all nodes serve the same checkpoint, and that each
+// checkpoint seen during the run is a prefix of that log.
 func (t *trial) inspectLog(ctx context.Context) error {
-	if found, _, _ := t.court.found(); len(found) > 0 { // the run has failed, and nodes may not answer
+	if found, _, _ := t.court.found(); len(found) > 0 { // the run has already failed, and nodes may not respond
 		return nil
 	}
 
@@ -104,7 +104,7 @@ func trustOf(ctx context.Context, c *client.Client) (*proof.Trust, error) {
 	return proof.ParseTrust(text)
 }
 
-// prove verifies the bundle of a passport, and looks for its acknowledged operations there.
+// prove verifies a passport's bundle, and checks that it contains all acknowledged operations.
 func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history.Subject) error {
 	b, _, err := c.Bundle(ctx, s.ID, proof.Query{}, true)
 	if err != nil {
@@ -127,7 +127,7 @@ func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history
 	return nil
 }
 
-// oneCheckpoint waits until all nodes show the same checkpoint.
+// oneCheckpoint waits until all nodes serve the same checkpoint, and returns it.
 func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
 	return retry.Do(ctx, retry.Policy{For: endPatience, First: 100 * time.Millisecond}, func() (proof.Checkpoint, error) {
 		var shown []string

@@ -10,19 +10,19 @@ import (
 	"github.com/dcann/dcann/internal/testkit/history"
 )
 
-// TestSeededBug: the harness finds what goes wrong when a guard of the registry is taken out.
-//   - Without the confirmation of leadership, a leader that was frozen answers reads with old data when it
-//     comes back. Or it refuses operations that are right by now.
-//   - Without the Raft log's fsync, a node whose power is cut comes back without entries that it had
-//     acknowledged. It refuses to go on, or acknowledged writes are gone.
+// TestSeededBug checks that the harness reports a violation when one of the registry's safety checks is disabled.
+//   - Without leadership confirmation, a leader that was frozen serves stale reads when it resumes, or rejects operations that
+//     have become valid.
+//   - Without the Raft log's fsync, a node that loses power restarts without entries that it had acknowledged. It then refuses to
+//     run, or acknowledged writes are lost.
 func TestSeededBug(t *testing.T) {
-	// Either of two checks can see an old answer.
+	// A stale response may be reported as either of two violations.
 	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
 
 	tests := map[string]struct {
 		fault string
 		netns bool
-		found []history.Fault // at least one of these
+		found []history.Fault // the run must report at least one of these
 	}{
 		"confirm": {"freeze-leader", false, append([]history.Fault{history.FalseRefusal}, oldAnswer...)},
 		"fsync": {"power-cut", true,

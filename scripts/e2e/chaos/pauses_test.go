@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// pauses is a client that makes one new passport after the other, and proves the newest. It measures the longest
-// time without a write, and without the proof of a new passport. Safe for concurrent use.
+// pauses is a client that continuously creates passports, and fetches the proof of the newest. It measures the longest time
+// without an acknowledged write, and the longest time without a new proof. It is safe for concurrent use.
 type pauses struct {
 	client *client.Client
 	trust  *proof.Trust
@@ -26,12 +26,12 @@ type pauses struct {
 	writes, proofs series
 }
 
-// series is the writes, or the proofs.
+// series tracks the attempts of one kind, either writes or proofs.
 type series struct {
 	newest  passport
-	last    time.Time // of the last success
+	last    time.Time // time of the last success
 	longest time.Duration
-	err     error // of the last try
+	err     error // result of the last attempt
 }
 
 type passport struct {

@@ -73,7 +73,7 @@ func (t *trial) report() error {
 	return nil
 }
 
-// judge fails the test if the run has found a violation, or proves nothing.
+// judge fails the test if the run found a violation, or did too little work to be conclusive.
 func (t *trial) judge() {
 	t.site.T.Helper()
 	violations, subjects, undecided := t.court.found()
@@ -88,13 +88,13 @@ func (t *trial) wanted() []nemesis.Kind {
 	return nemesis.Possible(t.fleet)
 }
 
-// verdict returns an error if the run failed or proves nothing.
+// verdict returns an error if the run found a violation, or did too little work to be conclusive.
 func (t *trial) verdict(violations, acknowledged, subjects, undecided int, done map[nemesis.Kind]int) error {
 	var errs []error
 	if violations > 0 {
 		errs = append(errs, fmt.Errorf("%d violations", violations))
 	}
-	// Scenes have no duration: each demands its own write.
+	// With -sick, the duration and so this minimum are 0. Each scenario checks for a write itself.
 	if minWrites := int(5 * t.duration.Seconds()); acknowledged < minWrites {
 		errs = append(errs, fmt.Errorf("too little to tell: %d operations were acknowledged, expected at least %d",
 			acknowledged, minWrites))
@@ -118,10 +118,10 @@ func outcomes(by map[string]int) string {
 	return text
 }
 
-// drawn is how many histories are kept at most.
+// maxSavedHistories limits the number of histories that keep writes to files.
 const drawn = 10
 
-// keep writes the violations into dir, and the histories of the passports that have any.
+// keep writes the violations to files in dir, along with the histories of the affected passports.
 func (c *court) keep(dir string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
 )
 
-// How long the registry may take to be healthy when nothing is broken.
+// How long the registry may take to become healthy, at the start of a run and after all faults are repaired.
 const (
 	startPatience = time.Minute
 	endPatience   = time.Minute
@@ -33,24 +33,24 @@ const (
 
 // options describe a run.
 type options struct {
-	netns bool     // each node has a network namespace and a file system
-	env   []string // of the nodes
-	rate  float64  // calls of all clients a second
+	netns bool     // each node has its own network namespace and file system
+	env   []string // environment variables for the nodes
+	rate  float64  // total client calls per second
 
 	duration  time.Duration
-	kinds     []nemesis.Kind // nil: all that are possible
-	minFaults int            // of each kind
+	kinds     []nemesis.Kind // nil means all possible kinds
+	minFaults int            // minimum number of faults of each kind
 
-	scenes []scene // in place of random faults
+	scenes []scene // if set, run these scenarios instead of random faults
 	hold   time.Duration
 }
 
-// trial is one run.
+// trial is the state of one chaos run.
 type trial struct {
 	options
 	site    *sitetest.Site
 	out     io.Writer    // the test's output
-	log     *slog.Logger // what happened when, in chaos.log
+	log     *slog.Logger // the run's event log, chaos.log
 	fleet   *fleet.Fleet
 	court   *court
 	load    *load.Load
@@ -62,7 +62,8 @@ type trial struct {
 	checkpoints checkpoints
 }
 
-// play does one run, and prints its summary. It fails the test only if the harness fails: the court has the violations.
+// play performs one run, and prints its summary. It fails the test only if the harness fails. The returned trial's checker holds
+// the violations.
 func play(test *testing.T, o options) *trial {
 	s := sitetest.NewPlain(test, sitetest.Program(test, "chaos"))
 	log, err := os.Create(s.LogFile("chaos"))
@@ -84,7 +85,7 @@ func play(test *testing.T, o options) *trial {
 	return t
 }
 
-// found starts all nodes and makes the replica a member, with the operator's own command.
+// bootstrap starts all nodes, and adds the replica to the cluster with the operator's join command.
 func (t *trial) found(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startPatience)
 	defer cancel()
@@ -110,8 +111,8 @@ func (t *trial) found(ctx context.Context) error {
 	return t.fleet.Well(ctx)
 }
 
-// torment runs the clients and injects faults for the duration. Then it repairs everything, and lets the
-// clients go on until the registry is healthy.
+// runLoadAndFaults runs the clients and injects faults for the duration. Then it repairs all faults, and keeps the clients
+// running until the registry is healthy.
 func (t *trial) torment(ctx context.Context) error {
 	stop, enough := context.WithCancel(ctx)
 	defer enough()
@@ -146,7 +147,7 @@ func (t *trial) torment(ctx context.Context) error {
 	}
 	found, _, _ := t.court.found()
 	waited := !*goOn && slices.ContainsFunc(found, func(v history.Violation) bool { return v.Kind == history.NoRecovery })
-	if err == nil && ctx.Err() == nil && !waited { // a registry that has not recovered gets no second minute
+	if err == nil && ctx.Err() == nil && !waited { // do not wait again for a registry that has already failed to recover
 		well, cancel := context.WithTimeout(ctx, endPatience)
 		t.blame(ctx, fmt.Sprintf("%v after everything was repaired", endPatience), t.fleet.Well(well))
 		cancel()
@@ -157,7 +158,7 @@ func (t *trial) torment(ctx context.Context) error {
 	return errors.Join(err, loadErr, ctx.Err())
 }
 
-// strike plays the scenes of -sick, or else injects faults for the duration.
+// injectFaults runs the scenarios of -sick, or else injects random faults for the duration.
 func (t *trial) strike(ctx context.Context) error {
 	if t.scenes != nil {
 		return t.playScenes(ctx)
@@ -170,10 +171,10 @@ func (t *trial) strike(ctx context.Context) error {
 	return t.nemesis.Run(ctx)
 }
 
-// overtime is how much longer than its duration a run may take, to have every kind of fault.
+// overtime is how long a run may exceed its duration in order to inject every kind of fault.
 const overtime = 3 * time.Minute
 
-// awaitEnoughFaults returns when the duration is over and every kind of fault has struck often enough.
+// awaitEnoughFaults returns when the duration is over and every kind of fault has been injected at least minFaults times.
 func (t *trial) awaitEnoughFaults(ctx context.Context) {
 	for wait := t.duration; ; wait = 100 * time.Millisecond {
 		if !timeutil.Sleep(ctx, wait) {
@@ -187,8 +188,8 @@ func (t *trial) awaitEnoughFaults(ctx context.Context) {
 	}
 }
 
-// inspect compares the nodes with each other, and with what they acknowledged. By then, clients and faults
-// have ended.
+// inspect compares the nodes with each other, and with the writes that they acknowledged. Call it after the clients and faults
+// have stopped.
 func (t *trial) inspect(ctx context.Context) error {
 	out, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "check", "--full")
 	t.log.Info("check", "output", out)
@@ -217,7 +218,8 @@ func (t *trial) inspect(ctx context.Context) error {
 	return t.inspectLogFormat()
 }
 
-// inspectLogFormat checks that one pipeline could read what all nodes have logged, including their reasons to exit.
+// inspectLogFormat checks that all nodes' server logs, including their reasons for exiting, are in the one JSON format that a log
+// pipeline expects.
 func (t *trial) inspectLogFormat() error {
 	var logs strings.Builder
 	for _, n := range t.fleet.Nodes() {

@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Three leaders in turn log a change of one passport with a bad signature. Five voters keep a majority when the two forgers stop.
+// Three leaders in turn append a passport change with a bad signature to the Raft log. The cluster has five voters, so that it
+// keeps a majority after the two leaders that forge a change have exited.
 func TestLeaderCannotLogBadSignature(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	s := sitetest.New(t)
@@ -68,7 +69,7 @@ func TestLeaderCannotLogBadSignature(t *testing.T) {
 		s.Save("spoil", fault.mode+" "+string(op.Bytes()))
 		forger := s.Running["xa/"+name]
 		if fault.mode == "forge" {
-			delete(s.Running, "xa/"+name) // so that the site does not take its end for a failure
+			delete(s.Running, "xa/"+name) // so that the harness does not treat its exit as a failure
 		}
 		err := submit(urls[leader-1], op)
 
@@ -84,7 +85,7 @@ func TestLeaderCannotLogBadSignature(t *testing.T) {
 			honest = honest[:leader-1]
 		}
 
-		// The country accepts and proves writes again, and each honest node has the passport as it was.
+		// The registry accepts and proves writes again, and the passport is unchanged on every honest node.
 		later := awaitCreate()
 		for _, url := range honest {
 			s.AwaitText(url+"/v1/records/"+string(passport.ID)+"?consistency=linearizable", `"seq":0`)

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// watched counts the changes of leader.
+// watched counts leader changes.
 type watched struct {
 	mu      sync.Mutex
 	term    uint64
-	changes int // at least: watch may miss a leader between two looks
+	changes int // a lower bound: watch may miss a leader between two polls
 }
 
-// watch looks for a new leader twice a second, and prints the progress every ten seconds.
+// watch polls for a new leader twice a second, and prints the progress every ten seconds.
 func (t *trial) watch(ctx context.Context) {
 	look := time.Tick(500 * time.Millisecond)
 	tell := time.Tick(10 * time.Second)
@@ -61,8 +61,8 @@ func (w *watched) seen() int {
 	return w.changes
 }
 
-// crash returns the first line of a node's log that shows a defect, such as a panic, or "". A node may give
-// up with an error, but it must not panic.
+// crash returns the first line of a node's server log that shows a defect, such as a panic, or "". A node may exit with an error,
+// but it must not panic.
 func crash(path string) string {
 	f, err := os.Open(path)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Bulk writes have the shape that dcann bench fill gives them.
+// Bulk writes use the same batch size and number of connections as dcann bench fill.
 const (
 	batchSize        = 500
 	batchConnections = 4
@@ -29,7 +29,7 @@ const maxConnections = 64
 type client struct {
 	url      string
 	http     *http.Client
-	received atomic.Int64 // bytes of the answers' bodies
+	received atomic.Int64 // total bytes of response bodies
 }
 
 func newClient(url string) *client {
@@ -37,7 +37,7 @@ func newClient(url string) *client {
 	return &client{url: url, http: &http.Client{Transport: transport, Timeout: 5 * time.Minute}}
 }
 
-// SubmitAll sends the operations 0 to count-1 in batches, as fast as the node takes them.
+// SubmitAll sends the operations 0 to count-1 in batches, as fast as the node accepts them.
 func (c *client) SubmitAll(count int, operation func(i int) []byte) error {
 	senders, ctx := errgroup.WithContext(context.Background())
 	senders.SetLimit(batchConnections)
@@ -52,7 +52,7 @@ func (c *client) SubmitAll(count int, operation func(i int) []byte) error {
 	return senders.Wait()
 }
 
-// submitBatch sends a batch until the node has taken all its lines. It gives a busy node a minute.
+// submitBatch resends a batch until the node has accepted all its lines. It retries for up to a minute.
 func (c *client) submitBatch(body []byte) error {
 	refused := errors.New("an operation was refused")
 	policy := retry.Policy{For: time.Minute, First: 250 * time.Millisecond, If: retry.On(refused)}
@@ -74,7 +74,7 @@ func firstRefusal(answer []byte) []byte {
 	return nil
 }
 
-// SubmitAtRate sends each operation in a request of its own.
+// SubmitAtRate sends perSecond operations a second, each in its own request.
 func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte) error {
 	senders, ctx := errgroup.WithContext(context.Background())
 	senders.SetLimit(maxConnections)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Cost is what a node has spent on some writes.
+// Cost holds the time, CPU time and disk writes that a node spent on a number of write operations.
 type Cost struct {
 	Writes     int
 	Elapsed    time.Duration
@@ -17,7 +17,6 @@ type Cost struct {
 	Reference  reference
 }
 
-// Add adds the cost of further writes.
 func (c *Cost) Add(other Cost) {
 	c.Writes += other.Writes
 	c.Elapsed += other.Elapsed
@@ -27,18 +26,18 @@ func (c *Cost) Add(other Cost) {
 	c.Reference.Add(other.Reference)
 }
 
-// Each returns the share of one write in a total.
+// PerWrite divides a total by the number of writes.
 func (c Cost) Each(total int64) float64 { return float64(total) / float64(c.Writes) }
 
-// Write returns the cost of operations that come in batches.
+// MeasureBatchWrites submits count operations in batches, and returns their cost.
 func (n *Node) Write(count int, operation func(i int) []byte) (Cost, error) {
 	return n.CostOf(count, func() error { return n.SubmitAll(count, operation) })
 }
 
-// CostOf runs a load of count writes, waits for the compactions that follow, and returns the cost of it all.
+// CostOf runs load, which makes count writes, waits for the resulting compactions, and returns the total cost.
 //
-// The bytes are those of write calls, because the kernel's count of written pages overstates Bolt's small rewrites. Whatever
-// went neither to the state's files nor to this client counts for the Raft log.
+// Bytes are counted at write system calls, because the kernel's count of written pages overstates Bolt's small rewrites. Bytes
+// that went neither to the state's files nor to this client are attributed to the Raft log.
 func (n *Node) CostOf(count int, load func() error) (Cost, error) {
 	before, err := n.Usage()
 	if err != nil {
@@ -71,13 +70,13 @@ func (n *Node) CostOf(count int, load func() error) (Cost, error) {
 }
 
 const (
-	pollInterval = 100 * time.Millisecond // a table lives much longer
-	quietTime    = 2 * time.Second        // without a write to a table, after which the compactions count as done
+	pollInterval = 100 * time.Millisecond // much shorter than the lifetime of a table file
+	quietTime    = 2 * time.Second        // compactions are considered done after this long without table writes
 )
 
-// watchTables runs load, and then waits until the state's files stop growing. It returns how much they have grown, counting
-// also those that were deleted meanwhile, and when the work ended. Pebble only appends to its files.
-// It calls meanwhile regularly, as long as load runs.
+// watchTables runs load, and then waits until the state's files stop growing. It returns their total growth, including files that
+// were deleted meanwhile, and the time at which the work ended. Growth equals bytes written, because Pebble only appends to its
+// files. While load runs, watchTables calls meanwhile at each poll.
 func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
 	previous, err := n.tableSizes()
 	if err != nil {
@@ -149,13 +148,13 @@ func (n *Node) StateBytes() (total int64, err error) {
 	return total, err
 }
 
-// Usage is what the kernel has counted for a process since its start.
+// Usage is a process's resource usage since its start, as reported by the kernel.
 type Usage struct {
 	Processor time.Duration
 	Written   int64 // bytes of all write calls
 }
 
-// Usage reads the files stat and io that proc(5) describes.
+// Usage returns the node's resource usage, from /proc/PID/stat and /proc/PID/io: see proc(5).
 func (n *Node) Usage() (u Usage, err error) {
 	u.Processor, err = n.Process.CPUTime()
 	if err != nil {

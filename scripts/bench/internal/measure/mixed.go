@@ -12,23 +12,24 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// The load under which latency is measured, per second. It is fixed, so that sizes and releases can be compared.
+// The lookups and writes per second under which latency is measured. The load is fixed, so that registry sizes and releases can
+// be compared.
 const (
 	MixedLookups = 1000
 	MixedWrites  = 200
 )
 
-// Mixed is the result of lookups beside single creates.
+// MixedLoadResult is the result of running lookups concurrently with single creates.
 type Mixed struct {
 	Lookups         BenchResult
 	WritesPerSecond float64
 
-	// IdlePercent is the unused share of the machine's CPU time. Near 0, the latency shows only the length of queues.
+	// IdlePercent is the unused share of the machine's CPU time. If it is near 0, the measured latency reflects only queueing.
 	IdlePercent float64
 }
 
-// LookupsBesideWrites sends MixedWrites creates and MixedLookups random lookups a second. like gives the country and the
-// provider of the new passports.
+// MeasureMixedLoad concurrently sends MixedWritesPerSecond creates and MixedLookupsPerSecond random lookups a second. The new
+// passports have the same country and provider as like.
 func (n *Node) LookupsBesideWrites(like *population.Population, duration time.Duration) (Mixed, error) {
 	people, err := population.New(like.Country, like.Provider, int(MixedWrites*duration.Seconds()))
 	if err != nil {
@@ -76,7 +77,7 @@ func readMachineTicks() (machineTicks, error) {
 	return parseMachineTicks(string(stat))
 }
 
-// parseMachineTicks reads the first line of /proc/stat: see proc_stat(5). The time of guests is already part of user and nice.
+// parseMachineTicks parses the first line of /proc/stat: see proc_stat(5). Guest time is already included in user and nice.
 func parseMachineTicks(stat string) (machineTicks, error) {
 	var user, nice, system, idle, iowait, irq, softirq, steal int64
 	_, err := fmt.Sscan(strings.TrimPrefix(stat, "cpu "), &user, &nice, &system, &idle, &iowait, &irq, &softirq, &steal)

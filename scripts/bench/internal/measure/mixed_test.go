@@ -2,7 +2,7 @@ package measure
 
 import "testing"
 
-// Of 200 ticks, 40 are idle and 10 wait for the disk. The 30 ticks of a guest are among the 100 of user.
+// Of the 200 ticks between the samples, 40 are idle and 10 are iowait. The 30 guest ticks are included in the 100 user ticks.
 func TestIdleShareCoversOnlyTheInterval(t *testing.T) {
 	before, err := parseMachineTicks("cpu  1000 0 500 9000 0 0 0 0 0 0\ncpu0 1 1 1 1 1 1 1 1 1 1\n")
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package measure runs one node for a benchmark, and observes it from outside: its processor time, and the bytes that it writes.
+// Package measure runs one node for a benchmark, and observes it from outside: its CPU time, and the bytes that it writes.
 package measure
 
 import (
@@ -12,18 +12,18 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// Node is the process that is measured.
+// Node is the registry node under measurement.
 type Node struct {
 	Process   *sitetest.Process
 	MemoryMiB int64 // 0 if there is no limit
 
-	site *sitetest.Site // of the commands, which have no limit
+	site *sitetest.Site // runs the client commands, without a memory limit
 	dir  string
 	*client
 }
 
-// StartNode serves the registry in dir until the benchmark ends. If this user cannot limit memory, it says so, and goes on
-// without a limit.
+// StartNode starts a node for the registry in dir, which runs until the benchmark ends. If the current user cannot set the memory
+// limit, StartNode logs a warning and continues without it.
 func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	s.T.Helper()
 	dir, err := filepath.Abs(dir)
@@ -47,13 +47,13 @@ func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	return n
 }
 
-// Path returns a file of the registry's directory.
+// Path returns the path of a file in the registry's directory.
 func (n *Node) Path(name string) string { return filepath.Join(n.dir, name) }
 
 // URL returns the node's address, which changes with each Start.
 func (n *Node) URL() string { return n.url }
 
-// Start returns as soon as the node is ready.
+// Start starts the node's process, and waits until it is ready.
 func (n *Node) Start() { n.client = newClient(n.Process.StartReady()) }
 
 // BenchResult is the output of dcann bench.
@@ -64,7 +64,7 @@ type BenchResult struct {
 	Errors               map[string]int
 }
 
-// Command runs a command of dcann against the node, and returns its output.
+// Command runs a dcann command against the node, and returns its output.
 func (n *Node) Command(args ...any) (string, error) {
 	cmd := n.site.With("DCANN_REGISTRY=" + n.url).CommandOf(n.site.Program)
 	for _, arg := range args {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reference measures the speed of the machine beside a load, by the processor time of an Ed25519 verification. The sizes are measured
-// many minutes apart, and a virtual machine's speed changes meanwhile.
+// reference measures the machine's speed during a load, as the CPU time of an Ed25519 verification. It is needed because registry
+// sizes are measured many minutes apart, and a virtual machine's speed changes meanwhile.
 type reference struct {
 	verifications int
 	processor     time.Duration
@@ -17,11 +17,11 @@ type reference struct {
 
 var (
 	referenceKey       = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	referenceMessage   = make([]byte, 1200) // about the size of a create
+	referenceMessage   = make([]byte, 1200) // about the size of a create operation
 	referenceSignature = ed25519.Sign(referenceKey, referenceMessage)
 )
 
-// sample takes less than a millisecond.
+// sample times a few verifications, and adds them to r. It takes less than a millisecond.
 func (r *reference) sample() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -40,7 +40,7 @@ func (r *reference) Add(other reference) {
 	r.processor += other.processor
 }
 
-// Micros returns the mean time of one verification.
+// Micros returns the mean CPU time of one verification, in microseconds.
 func (r *reference) Micros() float64 {
 	return float64(r.processor.Microseconds()) / float64(r.verifications)
 }

@@ -7,16 +7,16 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// LookupCost is the result of Lookups.
+// LookupCost is the result of MeasureLookups.
 type LookupCost struct {
 	PerSecond float64
-	Micros    float64 // of the node's processor time, for each lookup
-	Allocated float64 // bytes on the node's heap, for each lookup
+	Micros    float64 // the node's CPU time per lookup, in microseconds
+	Allocated float64 // bytes that the node allocates per lookup
 }
 
 const allocatedMetric = "go_memstats_alloc_bytes_total"
 
-// Lookups resolves random passports as fast as the node answers.
+// MeasureLookups resolves random passports as fast as the node responds, and returns the rate and cost.
 func (n *Node) Lookups(duration time.Duration) (LookupCost, error) {
 	allocatedBefore, err := n.Metric(allocatedMetric)
 	if err != nil {
@@ -50,8 +50,8 @@ func (n *Node) Lookups(duration time.Duration) (LookupCost, error) {
 	}, nil
 }
 
-// Restart creates these passports, so that the node has writes to replay. Then it kills the node, and returns the time until it
-// serves again.
+// MeasureRestart creates these passports, so that the node has writes to replay. Then it kills and restarts the node, and returns
+// the time until it is ready again.
 func (n *Node) Restart(people *population.Population) (time.Duration, error) {
 	if err := n.SubmitAll(people.Size, people.Create); err != nil {
 		return 0, err
@@ -63,7 +63,7 @@ func (n *Node) Restart(people *population.Population) (time.Duration, error) {
 	return time.Since(began), nil
 }
 
-// Median returns the median of at least one value.
+// Median returns the median of values, which must not be empty.
 func Median(values []float64) float64 {
 	sorted := slices.Sorted(slices.Values(values))
 	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2

@@ -4,8 +4,9 @@ import "log"
 
 const maxSeries = 5
 
-// UntilSteady repeats series until its cost stops rising, and returns the last cost. Processor time alone could hide a rise while
-// the machine gets faster. The bytes get more tolerance, because compactions are few and large.
+// UntilSteady calls series until its cost stops rising, and returns the last cost. It checks written bytes as well as CPU time,
+// because a machine that speeds up could hide a rise in CPU time. The bytes have a larger tolerance, because compactions are few
+// and large.
 func UntilSteady(series func() (Cost, error)) (Cost, error) {
 	var previous Cost
 	for range maxSeries {

@@ -1,5 +1,5 @@
-// Package population makes the operations of the benchmarks' passports. They have the form that dcann bench fill sends: two
-// rotation keys, a grant key, and one public strand among eight digests.
+// Package population generates the signed operations of the benchmarks' passports. They have the form that dcann bench fill
+// sends: two rotation keys, a grant key, and one public strand among eight digests.
 package population
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Population derives passports from their numbers. The exported fields determine them all. It is safe for concurrent use.
+// Population derives passports deterministically from their numbers and its exported fields. It is safe for concurrent use.
 type Population struct {
 	Country  registry.Country
 	Provider registry.ID
@@ -28,7 +28,7 @@ type Population struct {
 	Seed     [32]byte
 	Size     int // the passports have the numbers 0 to Size-1
 
-	keys []key // shared by the passports; too many for compression to notice
+	keys []key // a key pool for all passports, large enough that compression gains nothing
 }
 
 type key struct {
@@ -47,14 +47,14 @@ const (
 	keysOfAKind = 2048
 )
 
-// New returns a population of new passports. A registry accepts their creates for the next ten minutes.
+// New returns a population of new passports. A registry accepts their create operations for the next ten minutes.
 func New(country registry.Country, provider registry.ID, size int) (*Population, error) {
 	p := &Population{Country: country, Provider: provider, Created: time.Now().Unix(), Size: size}
 	_, _ = cryptorand.Read(p.Seed[:]) // never fails
 	return p, p.deriveKeys()
 }
 
-// Load reads what Save has written.
+// Load reads a population from a file that Save has written.
 func Load(path string) (*Population, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -147,13 +147,13 @@ func (p *Passport) Create() []byte { return p.sign(p.createInput()) }
 // UnsignedCreate is like Create, but faster: its signature is random bytes.
 func (p *Passport) UnsignedCreate() []byte { return p.operation(p.createInput(), p.noise[:]) }
 
-// Change returns the passport's second operation, which replaces its grant key.
+// ReplaceGrantKey returns the passport's second operation, which replaces its grant key.
 func (p *Passport) Change() []byte {
 	return p.sign(p.signingInput(p.updateMembers(), "grant-2", p.keys[nextGrantKey]))
 }
 
-// Removal returns another second operation, which puts a decoy in the place of the strand. The strongest key signs it, so the
-// registry erases the strand at once.
+// RemoveStrand returns an alternative second operation, which replaces the strand with a decoy. The strongest key signs it, so
+// the registry erases the strand immediately.
 func (p *Passport) Removal() []byte {
 	without := *p
 	for i := range without.digests {
@@ -178,7 +178,7 @@ func (p *Passport) createInput() []byte {
 	return p.signingInput(members, "grant-1", p.keys[grantKey])
 }
 
-// signingInput returns the JWS header and payload of an operation that has these JSON members before its record.
+// signingInput returns the JWS header and payload of an operation. members holds the JSON members that precede its record.
 func (p *Passport) signingInput(members, grantID string, grant *key) []byte {
 	signer := p.keys[signingKey].public
 	header := fmt.Appendf(nil, `{"alg":"Ed25519","kid":"%s","typ":"%s"}`, signer, registry.TypOperation)
@@ -199,7 +199,7 @@ func (p *Passport) sign(input []byte) []byte {
 	return p.operation(input, ed25519.Sign(p.keys[signingKey].private, input))
 }
 
-// operation completes a signing input to an SD-JWT.
+// operation appends the signature and the strand's disclosure to a signing input, which makes an SD-JWT.
 func (p *Passport) operation(input, signature []byte) []byte {
 	return fmt.Appendf(input, ".%s~%s~", base64URL.EncodeToString(signature), p.strand)
 }
