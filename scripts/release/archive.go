@@ -9,16 +9,16 @@ import (
 	"strings"
 )
 
-// compress returns content as gzip, without a name or a time.
+// compress gzips content, without a file name or timestamp in the header.
 func compress(content []byte, level int) []byte {
 	var b bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&b, level) // the level is one of gzip's constants
-	_, _ = w.Write(content)                // a buffer has no errors
+	_, _ = w.Write(content)                // writing to a buffer cannot fail
 	_ = w.Close()
 	return b.Bytes()
 }
 
-// below returns files with dir before their paths.
+// below returns a copy of files with dir prepended to each path.
 func below(dir string, files []file) (moved []file) {
 	for _, f := range files {
 		f.path = dir + f.path
@@ -43,8 +43,8 @@ func (r *release) tar(files []file) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// writeTar writes an archive in the layout of /usr/local. It has no directories, so unpacking it there leaves
-// their owners and modes alone.
+// writeTar writes an archive in the layout of /usr/local. It has no directory entries, so unpacking it there does not change the
+// owners and modes of existing directories.
 func (r *release) writeTar(t target, files []file) error {
 	archive, err := r.tar(below(r.name(t)+"/", files))
 	if err != nil {
@@ -53,7 +53,7 @@ func (r *release) writeTar(t target, files []file) error {
 	return r.write(r.name(t)+".tar.gz", compress(archive, gzip.DefaultCompression))
 }
 
-// writeZip writes the program for Windows, with the documents beside it.
+// writeZip writes the Windows archive: dcann.exe and the documentation.
 func (r *release) writeZip(t target, files []file) error {
 	var b bytes.Buffer
 	w := zip.NewWriter(&b)

@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// backupJob is the timers and the services that back up one server, and rehearse its restore.
+// backupJob describes the systemd timers and services for one server's backups and test restores.
 type backupJob struct {
 	server unit
 	what   string
-	words  string // of its commands, before backup or restore
+	words  string // the subcommand before "backup" or "restore", such as "gate "
 	config string
 
-	// increment is what a second timer backs up each minute, if anything. It names that timer, and the command's flag.
+	// increment is "changes" or "journal" if an extra timer backs that up each minute. It also names the timer and the flag.
 	increment string
 }
 
-// backupOf returns the job of a server, if that kind of server has backups.
+// backupOf returns a server's backup job, and false if that kind of server has no backups.
 func backupOf(server unit) (backupJob, bool) {
 	switch server.name {
 	case "dcann":
@@ -41,7 +41,7 @@ type backupTimer struct {
 	name           string
 	subject        string // what it backs up
 	flags          string
-	timer, service string // templates
+	timer, service string // unit file templates
 }
 
 func (j backupJob) timers() []backupTimer {
@@ -62,7 +62,7 @@ func (j backupJob) timers() []backupTimer {
 	})
 }
 
-// rehearsalService returns the template of the test restore. A registry's needs a trust file.
+// rehearsalService returns the unit template for the test restore. A registry's test restore also needs a trust file.
 func (j backupJob) rehearsalService() string {
 	var trust string
 	if j.what == "registry" {
@@ -79,7 +79,7 @@ func (j backupJob) unitNames() (names []string) {
 	return names
 }
 
-// files returns the units. A service has the sandbox of its server, without capabilities.
+// files returns the job's unit files. Each service has the same sandbox settings as its server, but no capabilities.
 func (j backupJob) files() (units []file) {
 	sandbox := capability.ReplaceAllString(sandboxLines.FindString(j.server.content), "")
 

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// output runs a command, and returns what it prints.
 func output(c *exec.Cmd) (string, error) {
 	var said bytes.Buffer
 	c.Stderr = &said
@@ -25,14 +24,14 @@ func output(c *exec.Cmd) (string, error) {
 	return string(printed), nil
 }
 
-// ask runs dcann without the settings of this machine.
+// ask runs dcann with an empty environment, so that this machine's settings cannot affect its output.
 func ask(program string, args ...string) (string, error) {
 	c := exec.Command(program, args...)
 	c.Env = []string{}
 	return output(c)
 }
 
-// identify finds the commit, its time, and its version. Releases of untagged commits sort by their time.
+// identify sets the release's commit, time and version. An untagged commit gets a pseudo-version, which sorts by time.
 func (r *release) identify(repository string) error {
 	git := func(args ...string) (string, error) {
 		return output(exec.Command("git", append([]string{"-C", repository}, args...)...))
@@ -66,8 +65,8 @@ func (r *release) identify(repository string) error {
 	return err
 }
 
-// libraryVersion returns the version of the npm tarball and the wheel. Without a tag, Go's version may begin with v0.0.0, and
-// would sort below every installed release. The libraries then get a pre-release of the number in package.json.
+// libraryVersion returns the version of the npm tarball and the wheel. An untagged commit's pseudo-version may begin with v0.0.0,
+// which would sort below every installed release. The libraries then use a pre-release of the version in package.json.
 func (r *release) libraryVersion() (string, error) {
 	if !module.IsPseudoVersion(r.version) {
 		return r.version, nil
@@ -105,7 +104,7 @@ func (r *release) goCommand(t target, args ...string) (string, error) {
 	return output(c)
 }
 
-// build returns the path of the program for a target.
+// build compiles dcann for a target, once, and returns the binary's path.
 func (r *release) build(t target) (string, error) {
 	if path := r.programs[t]; path != "" {
 		return path, nil
@@ -114,7 +113,7 @@ func (r *release) build(t target) (string, error) {
 	if _, err := r.goCommand(t, "build", "-ldflags", "-s -w -X main.version="+r.version, "-o", path, "./cmd/dcann"); err != nil {
 		return "", err
 	}
-	path, err := filepath.EvalSymlinks(path) // as the program names itself in units
+	path, err := filepath.EvalSymlinks(path) // dcann uses its resolved path in the units that it prints
 	r.programs[t] = path
 	return path, err
 }

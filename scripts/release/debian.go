@@ -15,7 +15,7 @@ var lintianOverrides []byte
 var apacheTerms = regexp.MustCompile(`(?s)Apache License\s+Version 2\.0, January 2004.*?` +
 	`any such warranty or additional\s+liability\.(\s+END OF TERMS AND CONDITIONS)?`)
 
-// forDebian returns the files of a package as Debian's policy wants them.
+// forDebian adapts a package's files to Debian policy.
 func (r *release) forDebian(all []file) (files []file) {
 	for _, f := range all {
 		f.path = strings.Replace(f.path, "/zsh/site-functions/", "/zsh/vendor-completions/", 1)
@@ -30,9 +30,9 @@ func (r *release) forDebian(all []file) (files []file) {
 		text("share/lintian/overrides/dcann", lintianOverrides))
 }
 
-// referToApache names the copy of the Apache License that each Debian system has, in place of its terms. All notices stay.
+// referToApache replaces the Apache License's text with a reference to Debian's shared copy. All other notices are kept.
 func referToApache(notices []byte) []byte {
-	parts := strings.Split(string(notices), noticeRule) // so that no match reaches into the next module's licence
+	parts := strings.Split(string(notices), noticeRule) // so that no match extends into the next module's licence
 	for i, part := range parts {
 		parts[i] = apacheTerms.ReplaceAllLiteralString(part,
 			"Apache License, Version 2.0: see /usr/share/common-licenses/Apache-2.0")

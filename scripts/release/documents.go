@@ -11,7 +11,7 @@ import (
 
 const docDir = "share/doc/dcann/"
 
-// copied names the files of the repository that a release carries, and where. Directories that * stands for are kept.
+// copied lists the repository files that a release ships, as glob and destination. Subdirectories that match a * are preserved.
 var copied = [][2]string{
 	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},
 	{"docs/*.md", docDir + "docs/"}, {"docs/*.jpg", docDir + "docs/"},
@@ -23,7 +23,7 @@ var copied = [][2]string{
 	{"scripts/release/examples/*", "share/dcann/examples/"},
 }
 
-// documents returns the copied files.
+// documents returns the files that match the table copied, with their links rewritten by relink.
 func (r *release) documents() (files []file, err error) {
 	for _, c := range copied {
 		names, _ := fs.Glob(os.DirFS(r.source()), c[0]) // the patterns are valid
@@ -47,7 +47,7 @@ func (r *release) documents() (files []file, err error) {
 
 var relativeLink = regexp.MustCompile(`\]\([\w./-]+[#)]`)
 
-// relink returns a page whose links lead to this commit's repository if their file is not among those carried.
+// relink rewrites a page's links to files that are not in carried, so that they point to the repository at this commit.
 func (r *release) relink(page file, carried []file) []byte {
 	return relativeLink.ReplaceAllFunc(page.content, func(link []byte) []byte {
 		to := path.Join(path.Dir(page.path), string(link[2:len(link)-1]))

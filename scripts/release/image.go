@@ -27,11 +27,11 @@ const (
 	imageData = "/var/lib/dcann"
 )
 
-// baseFiles are all that the image has beside the program: a user, its directory, and root certificates.
+// baseFiles returns the image's files other than dcann itself: a user, its directories, and root certificates.
 func baseFiles() []file {
 	roots := []byte("# Mozilla's root certificates (MPL-2.0), from golang.org/x/crypto/x509roots.\n")
 	for root := range bundle.Roots() {
-		if root.Constraint == nil { // a file cannot say that an authority is trusted only in part
+		if root.Constraint == nil { // a PEM bundle cannot express that a CA is only partly trusted
 			roots = append(roots, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}
 	}
@@ -46,7 +46,7 @@ func baseFiles() []file {
 	}
 }
 
-// withDirectories returns files, each after the directories above it.
+// withDirectories returns files with an entry for each parent directory inserted before them.
 func withDirectories(files []file) (all []file) {
 	var add func(f file)
 	add = func(f file) {
@@ -101,7 +101,7 @@ func (r *release) image(t target, own []file) (v1.Image, error) {
 	return image, nil
 }
 
-// writeImage writes an archive of an OCI layout. It has a manifest.json too, which older versions of Docker need.
+// writeImage writes the image as a tar of an OCI layout. It includes manifest.json, which older versions of Docker need.
 func (r *release) writeImage(t target, own []file) error {
 	image, err := r.image(t, own)
 	if err != nil {

@@ -11,14 +11,14 @@ import (
 	"strings"
 )
 
-// The importer loads the client by relative paths. So its tarball has both, each at its path in the repository.
+// The importer imports the client by relative paths, so its tarball contains both, each at its path in the repository.
 const (
 	importerDir     = "apps/importer/"
 	clientDir       = "registry/client/js/"
 	importerCommand = importerDir + "bin/dcann-import.js"
 )
 
-// importerFiles returns the files of the importer's tarball, sorted by path. client has those of the client's tarball.
+// importerFiles returns the files of the importer's tarball, sorted by path. client is the files of the client's tarball.
 func (r *release) importerFiles(version string, client []file) ([]file, error) {
 	if err := r.declareImporter(); err != nil {
 		return nil, err
@@ -61,8 +61,8 @@ func (r *release) importerFiles(version string, client []file) ([]file, error) {
 	return files, nil
 }
 
-// declareImporter writes the importer's type declarations beside its modules, with the client's compiler. Those of the client
-// come from its tarball, where some are written by hand.
+// declareImporter generates the importer's TypeScript declarations next to its modules, with the client's compiler. The client's
+// declarations come from its tarball instead, because some of them are written by hand.
 func (r *release) declareImporter() error {
 	types, err := filepath.Abs(filepath.Join(r.work, "types"))
 	if err != nil {

@@ -1,5 +1,5 @@
-// Command release makes the files of a release. scripts/release.sh runs it on an export of the commit, with fixed
-// settings for Go. It is a module of its own, so that those who import DCANN do not get its libraries.
+// Command release builds the files of a release. scripts/release.sh runs it on an export of the commit, with fixed Go settings.
+// It is a separate module, so that programs which import DCANN do not inherit its dependencies.
 package main
 
 import (
@@ -23,7 +23,7 @@ const (
 	summary    = "registry, vault gate, resolver and wallet for data passports"
 )
 
-// target is a system and a processor, as Go names them.
+// target is a GOOS and GOARCH pair.
 type target struct{ os, arch string }
 
 var (
@@ -33,15 +33,15 @@ var (
 	host = target{runtime.GOOS, runtime.GOARCH}
 )
 
-// release is one run of this program.
+// release holds the state of one release build.
 type release struct {
 	work, out string
 
 	version, commit string
-	time            time.Time // of the commit; every file has it
+	time            time.Time // the commit time, used as every file's timestamp
 
-	programs map[target]string // those that are built
-	shared   []file            // what all targets have beside the program, by its path below /usr
+	programs map[target]string // paths of the binaries built so far
+	shared   []file            // files common to all targets, with paths relative to /usr
 	units    []unit
 }
 
@@ -120,7 +120,7 @@ func parseTargets(args []string) (targets []target, err error) {
 	return targets, nil
 }
 
-// writeWheel writes the Python library. Its builder is a command, so that tests can run it without making a release.
+// writeWheel writes the Python wheel. The builder is a separate command, so that tests can run it without making a release.
 func (r *release) writeWheel(version string) error {
 	out, err := filepath.Abs(r.out)
 	if err != nil {
@@ -131,7 +131,7 @@ func (r *release) writeWheel(version string) error {
 	return err
 }
 
-// describe builds the program for this machine, and asks it for manual pages, completions and units.
+// describe builds dcann for this machine, and runs it to generate the man pages, shell completions and systemd units.
 func (r *release) describe() error {
 	if host.os == "windows" {
 		return fmt.Errorf("the program for Windows knows no servers: make the release on Linux or macOS")
@@ -195,7 +195,7 @@ func (r *release) make(t target) error {
 	return r.writeImage(t, own)
 }
 
-// name is how the names of a target's files begin.
+// name returns the prefix of a target's file names, such as dcann_1.2.3_linux_amd64.
 func (r *release) name(t target) string {
 	return fmt.Sprintf("dcann_%s_%s_%s", strings.TrimPrefix(r.version, "v"), t.os, t.arch)
 }
@@ -209,7 +209,7 @@ func (r *release) write(name string, content []byte) error {
 	return os.WriteFile(filepath.Join(r.out, name), content, 0o644)
 }
 
-// writeChecksums comes last, so a directory without them is from a run that has failed.
+// writeChecksums writes SHA256SUMS. It runs last, so a directory without that file is from a failed run.
 func (r *release) writeChecksums() error {
 	files, err := os.ReadDir(r.out)
 	if err != nil {

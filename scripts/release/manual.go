@@ -31,11 +31,11 @@ func (r *release) sharedFiles(program string, commands []command) (files []file,
 	return append(files, documents...), err
 }
 
-// command is the help of one command.
+// command holds the parsed help of one dcann command.
 type command struct {
 	path, short string            // path begins with dcann
-	sections    map[string]string // by the headings of the help; the description has none
-	below       [][2]string       // the paths of the commands below it, and what they do
+	sections    map[string]string // keyed by help heading; the text before the first is "Description"
+	below       [][2]string       // the path and summary of each subcommand
 }
 
 var (
@@ -43,7 +43,7 @@ var (
 	flagRow = regexp.MustCompile(`^ {2,6}((?:-\w, )?--\S+(?: \S+)?) {2,}(.*)`)
 )
 
-// readCommands returns the command at path, and all below it.
+// readCommands parses the help of the command at path, and of all its subcommands.
 func readCommands(program, path, short string) ([]command, error) {
 	help, err := ask(program, append(strings.Fields(path)[1:], "--help")...)
 	if err != nil {
@@ -82,8 +82,8 @@ func readCommands(program, path, short string) ([]command, error) {
 	return append([]command{c}, all...), nil
 }
 
-// rootCommands returns a line with the name and the summary of each top-level command. It asks for shell completions,
-// because dcann --help has no summary for most commands.
+// rootCommands returns a line with the name and the summary of each top-level command. It reads the shell completions, because
+// "dcann --help" has no summary for most commands.
 func rootCommands(program string) (string, error) {
 	completed, err := ask(program, "__complete", "")
 	if err != nil {
@@ -95,7 +95,7 @@ func rootCommands(program string) (string, error) {
 
 func pageName(path string) string { return strings.ReplaceAll(path, " ", "-") }
 
-// manualPage returns the help of a command in the form of man(7).
+// manualPage formats a command's help as a man(7) page.
 func (r *release) manualPage(c command) []byte {
 	page := fmt.Appendf(nil, ".TH %s 1 %s \"dcann %s\" DCANN\n.ad l\n.nh\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n%s.SH DESCRIPTION\n",
 		strings.ToUpper(pageName(c.path)), r.time.Format("2006-01-02"), r.version, roff(pageName(c.path)), roff(c.short),
@@ -134,12 +134,12 @@ func (r *release) manualPage(c command) []byte {
 	return page
 }
 
-// lines keeps the lines of a section as they are, without their indentation.
+// lines formats a help section as unfilled roff text, which keeps its line breaks. It removes the indentation.
 func lines(section string) string {
 	return ".nf\n" + roff(strings.ReplaceAll("\n"+section, "\n  ", "\n")[1:]) + "\n.fi\n"
 }
 
-// roff escapes text, so that what is copied from a page can be typed.
+// roff escapes text for a man page, so that commands copied from the rendered page still work.
 func roff(plain string) string {
 	var b strings.Builder
 	last := '\n'

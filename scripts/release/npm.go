@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// writeNPM writes the tarballs of the JavaScript client and the importer, with libraryVersion. npm decides what the client has.
-// Its archive is written anew, because npm's bytes depend on the umask and on the version of Node.js.
+// writeNPM writes the tarballs of the JavaScript client and the importer, with libraryVersion. npm selects the client's files,
+// but the archive is rebuilt, because npm's output depends on the umask and the Node.js version.
 func (r *release) writeNPM(libraryVersion string) error {
 	if _, err := exec.LookPath("npm"); err != nil {
 		return fmt.Errorf("packing the JavaScript client needs Node.js and npm: %w", err)

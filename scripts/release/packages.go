@@ -79,7 +79,7 @@ func packageVersion(version string) string {
 	return strings.ReplaceAll(strings.Replace(strings.TrimPrefix(version, "v"), "-", "~", 1), "-", ".")
 }
 
-// stage puts files and scripts on disk, where nfpm reads them, and names them in info.
+// stage writes the files and scripts to disk, where nfpm reads them, and lists them in info.
 func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	dir, err := os.MkdirTemp(r.work, format)
 	if err != nil {
@@ -98,7 +98,7 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 		return f.Name()
 	}
 
-	own := []string{"/etc/dcann"} // rpm removes only the directories that a package names
+	own := []string{"/etc/dcann"} // rpm removes only the directories that the package lists
 	for _, f := range below("/usr/", all) {
 		info.Contents = append(info.Contents, &files.Content{Source: save(f.content), Destination: f.path,
 			FileInfo: &files.ContentFileInfo{Mode: fs.FileMode(f.mode)}})
@@ -120,7 +120,7 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	return err
 }
 
-// scriptValues fills the units, their users and their directories into the package's scripts.
+// scriptValues returns a replacer that fills the units, their users and their directories into the package scripts.
 func (r *release) scriptValues() *strings.Replacer {
 	var users, dirs, backupUnits []string
 	for _, u := range r.units {

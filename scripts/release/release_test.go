@@ -17,7 +17,7 @@ import (
 )
 
 // The version is the commit's highest semantic-version tag, or else a Go pseudo-version. The steps run in order in one
-// repository. COMMIT stands for the commit's short hash, and inPackage is the spelling for Linux packages.
+// repository. COMMIT stands for the commit's short hash, and inPackage is the version of the Linux packages.
 func TestVersionIsDerivedFromGitTags(t *testing.T) {
 	dir := t.TempDir()
 	steps := []struct{ git, want, inPackage string }{
@@ -77,7 +77,7 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 	}
 }
 
-// npm keeps the modes that the umask gave to the files, and has an order of its own.
+// npm's own tarball has file modes that depend on the umask, and is not sorted by path.
 func TestTarballGetsFixedModesAndOrder(t *testing.T) {
 	r := release{out: t.TempDir()}
 	packed, err := r.tar([]file{{path: "package/index.js", mode: 0o600}, {path: "package/bytes.js", mode: 0o700}})
@@ -160,7 +160,7 @@ func TestLinksOutsideManualPointToRepository(t *testing.T) {
 	}
 }
 
-// The units and the scripts of the packages name pages by their installed paths.
+// The packages' units and scripts refer to manual pages by their installed paths, so every page must be shipped.
 func TestReleaseCarriesEveryPage(t *testing.T) {
 	r := release{work: t.TempDir(), commit: "abc"}
 	if err := os.CopyFS(r.source("docs"), os.DirFS("../../docs")); err != nil {
@@ -246,7 +246,8 @@ func TestRoffEscapesHelpText(t *testing.T) {
 	}
 }
 
-// A server cannot start as its own user while dcann owns its files. Shell functions stand in for the commands that know users.
+// A server cannot start as its own user while the user dcann owns its files, so the package must refuse to install. Shell
+// functions fake the user management commands.
 func TestPackageRefusesSharedUser(t *testing.T) {
 	const fakes = `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }
 		groupadd() { :; }
@@ -257,7 +258,7 @@ func TestPackageRefusesSharedUser(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		users, shared string // the existing users, and the servers whose directories belong to dcann
-		list          string // the content of shared-user
+		list          string // the content of the file shared-user
 		refused       string // the servers that the refusal must name
 		created       string
 	}{

@@ -15,7 +15,7 @@ import (
 	"github.com/google/licensecheck"
 )
 
-// component is a module that is compiled into the program, Go's standard library, or an npm package in a page.
+// component is a Go module compiled into dcann, the Go standard library, or an npm package embedded in a web page.
 type component struct {
 	path, version string
 	sum           string   // as in go.sum
@@ -26,7 +26,7 @@ type component struct {
 
 var noticeName = regexp.MustCompile(`(?i)^(licen[sc]e|copying|notice|patents)([-._](apache|mit|bsd|md|txt|rst|libyaml|golang)[-.\w]*)?$`)
 
-// components returns what the program for a target is made of. The first is this project.
+// components returns the components of dcann for a target. The first is this project.
 func (r *release) components(t target) ([]component, error) {
 	env, err := r.goCommand(t, "env", "GOVERSION", "GOROOT")
 	if err != nil {
@@ -40,7 +40,7 @@ func (r *release) components(t target) ([]component, error) {
 		return nil, err
 	}
 
-	// A package may have a licence of its own, in its directory or in one between that and its module's.
+	// A package may have its own licence, in its directory or in any parent directory up to the module root.
 	dirs := map[[3]string][]string{}
 	modules := [][3]string{{strings.TrimPrefix(homepage, "https://"), r.version}, {"stdlib", goVersion}}
 	dirs[modules[0]] = []string{r.source()}
@@ -99,7 +99,7 @@ func (c *component) readNotices(dirs []string) error {
 
 			c.notices = append(append(c.notices, content...), '\n')
 			for _, found := range licensecheck.Scan(content).Match {
-				if found.ID != "GooglePatentsFile" { // a grant of patents, which SPDX does not list
+				if found.ID != "GooglePatentsFile" { // a patent grant, which has no SPDX identifier
 					c.licences = append(c.licences, found.ID)
 				}
 			}
@@ -113,7 +113,7 @@ func (c *component) readNotices(dirs []string) error {
 	return nil
 }
 
-// noticeRule stands above the licence of each component.
+// noticeRule is the separator line above each component's licence.
 var noticeRule = strings.Repeat("=", 79)
 
 // notices returns the licences of all components as one text.

@@ -14,7 +14,7 @@ const (
 	swaggerUI = "resolver/explorer/apireference/swagger-ui"
 )
 
-// bundleDirs are where scripts/noble/bundle.sh writes the bundles, and the licence of each package.
+// bundleDirs are the directories where scripts/noble/bundle.sh writes the bundles and their packages' licences.
 var bundleDirs = []string{"apps/webwallet/page/lib", "registry/client/js/lib"}
 
 // pageComponents returns the npm packages that the program embeds in the browser wallet's page and the JavaScript client.

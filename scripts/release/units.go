@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-// unit is the systemd unit of one server. The program prints it for the server's file in examples.
+// unit is the systemd unit of one server, as dcann prints it for that server's example config file.
 type unit struct {
-	name    string // without .service; its user has the same name
+	name    string // without ".service"; also the name of the unit's user
 	content string
-	dirs    []string // that it may write to; the first has its data
+	dirs    []string // the directories that it may write to; the first holds its data
 }
 
 type flagUnit struct{ name, what, command, dir string }
 
-// byFlags are the servers whose packaged units take their flags from /etc/dcann/NAME.env. Operators have these files.
+// byFlags lists the servers whose packaged units read flags from /etc/dcann/NAME.env. Operators already rely on those files.
 var byFlags = []flagUnit{
 	{"witness", "witness", "witness", ""},
 	{"audit", "auditor", "audit", ""},
@@ -37,7 +37,7 @@ var (
 	hiddenFiles = regexp.MustCompile(`(?m)^#.*\n(InaccessiblePaths=.*\n)+`)
 )
 
-// askForUnits returns a unit for each command that has systemd-unit below it, and for those in byFlags.
+// askForUnits generates a unit for each command with a systemd-unit subcommand, and for each server in byFlags.
 func (r *release) askForUnits(program string, commands []command) (units []unit, err error) {
 	etc := filepath.Join(r.work, "etc")
 	if err := r.prepareExamples(program, etc); err != nil {
@@ -89,8 +89,8 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 	return units, nil
 }
 
-// packaged adapts a printed unit. The package takes the steps that its first lines ask for. And its files are not in
-// a temporary directory, as they were when it was printed. It hides no files: it has its own user.
+// packaged adapts a printed unit. It replaces the header's set-up steps, because the package performs them. It enables
+// PrivateTmp, because the installed files are not in a temporary directory. It hides no files: the unit has its own user.
 func packaged(name, config, printed string) unit {
 	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
 	printed = strings.Replace(printed, "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)
@@ -104,8 +104,8 @@ func packaged(name, config, printed string) unit {
 	return u
 }
 
-// prepareExamples copies the examples to dir, and makes the keys and the trust file that they name. No key gets into
-// a release.
+// prepareExamples copies the example config files to dir, and generates the keys and the trust file that they refer to. None of
+// these keys is shipped.
 func (r *release) prepareExamples(program, dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(r.source("scripts", "release", "examples"))); err != nil {
 		return err

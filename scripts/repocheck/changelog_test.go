@@ -19,8 +19,8 @@ func firstGroups(pattern, text string) []string {
 	return groups
 }
 
-// nextRelease returns the N of the next release, 0.N.0. The manual tells users that the Nth commit of scripts/released/commits
-// is the release 0.N.0, so any other numbering must change that page too.
+// nextRelease returns the N of the next release, 0.N.0. The manual says that the Nth commit in scripts/released/commits is
+// release 0.N.0, so a different numbering scheme must also change the manual.
 func nextRelease(t *testing.T) int {
 	t.Helper()
 	return len(firstGroups(`(?m)^([0-9a-f]{40})`, e2e.ReadFile(t, "scripts/released/commits"))) + 1
@@ -29,7 +29,7 @@ func nextRelease(t *testing.T) int {
 // releaseRow matches a row of the table of releases, and captures the N of its first and last release.
 var releaseRow = regexp.MustCompile(`(?m)^\| \d+ \| 0\.(\d+)\.0 \| 0\.(\d+)\.0 \|$`)
 
-// TestManualListsEveryRelease checks that each number that dcann version can print is in exactly one row of the table of releases.
+// Each version that "dcann version" can print must be in exactly one row of the manual's release table.
 func TestManualListsEveryRelease(t *testing.T) {
 	t.Parallel()
 	var listed []int
@@ -51,8 +51,8 @@ func TestManualListsEveryRelease(t *testing.T) {
 	}
 }
 
-// TestNextReleaseHasOneNumber checks that the changelog, the program and the libraries all have the next release's number.
-// pip and npm tell an upgrade from the installed library by that number.
+// The changelog, the program and the libraries must all have the next release's version. pip and npm use the version to
+// distinguish an upgrade from the installed library.
 func TestNextReleaseHasOneNumber(t *testing.T) {
 	t.Parallel()
 	want := []string{fmt.Sprintf("0.%d.0", nextRelease(t))}

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestJavaScriptClientRunsInBrowsers fails if the package uses other packages or features that only Node.js
-// has.
+// TestJavaScriptClientRunsInBrowsers fails if the client imports another package, or uses a feature that only Node.js has.
 func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 	t.Parallel()
 

@@ -27,13 +27,13 @@ func tableNames(t *testing.T, page, heading string) (names []string) {
 	return names
 }
 
-// TestDependencyTableMatchesGoMod compares the table of dependencies with what go.mod requires for this module's own imports,
-// including the imports of tests.
+// TestDependencyTableMatchesGoMod compares the table in DEPENDENCIES.md with the direct requirements in go.mod, including those
+// that only tests import.
 func TestDependencyTableMatchesGoMod(t *testing.T) {
 	t.Parallel()
 	var required []string
 	for _, line := range regexp.MustCompile(`(?m)^\t(\S+) v\S+$`).FindAllStringSubmatch(e2e.ReadFile(t, "go.mod"), -1) {
-		required = append(required, line[1]) // indirect ones have a comment, and do not match
+		required = append(required, line[1]) // lines that end in "// indirect" do not match
 	}
 
 	listed := tableNames(t, dependenciesPage, "Modules")

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Go compiles all of otter again in each package that can reach its Cache, even through a private field.
+// Go recompiles otter's generic code in every package that can reach the type otter.Cache, even through a private field.
 func TestNoPackageNamesOttersCacheType(t *testing.T) {
 	t.Parallel()
 	inspectSource(t, []string{"apps", "cmd", "federation", "internal", "node", "registry", "resolver"}, func(file string, n ast.Node) {

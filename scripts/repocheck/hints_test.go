@@ -20,14 +20,14 @@ import (
 const walletTags = "apps/holder/advice"
 
 var (
-	// tagPackages define the tags of errors, each with its hint.
+	// tagPackages are the packages that define error tags. Each tag has a hint for the user.
 	tagPackages = []string{"internal/errtag", walletTags}
 
-	// taggingLibraries mark their errors with those tags.
+	// taggingLibraries are the libraries that attach those tags to their errors.
 	taggingLibraries = []string{"apps/holder", "registry/walletdir", "registry/wallet", "registry/vault"}
 )
 
-// inspectSource visits the Go source below directories of the repository, without tests. file is relative to its root.
+// inspectSource visits each AST node in the non-test Go files under dirs. dirs and file are relative to the repository root.
 func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.Node)) {
 	t.Helper()
 	for _, dir := range dirs {
@@ -58,7 +58,7 @@ func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.No
 	}
 }
 
-// The libraries also serve programs other than dcann, so advice about commands and flags belongs in a tag's hint.
+// Programs other than dcann also use the libraries, so advice about commands and flags belongs in an error tag's hint.
 func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
 	t.Parallel()
 	command := regexp.MustCompile(`\bdcann [a-z]|--[a-z]`)
@@ -69,7 +69,7 @@ func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
 	})
 }
 
-// Each hint is a format string. It must fit the arguments of every call that uses its tag.
+// Each error tag's hint is a format string. It must match the arguments of every call that uses the tag.
 func TestEachTagHasAHintThatTakesItsSubjects(t *testing.T) {
 	t.Parallel()
 	hints := readHints(t)
@@ -93,7 +93,8 @@ func TestEachTagHasAHintThatTakesItsSubjects(t *testing.T) {
 	}
 }
 
-// readHints returns the hint of each tag, by the tag's qualified name. It leaves out the named constants in a hint.
+// readHints returns each error tag's hint, keyed by the tag's qualified name. It reads only a hint's string literals, not named
+// constants.
 func readHints(t *testing.T) map[string]string {
 	t.Helper()
 	hints := map[string]string{}
@@ -123,7 +124,7 @@ func readHints(t *testing.T) map[string]string {
 	return hints
 }
 
-// parseTagCall returns PACKAGE.NAME of a call PACKAGE.NAME.Of(err, …), and one word for each subject.
+// parseTagCall parses a call PACKAGE.NAME.Of(err, …). It returns "PACKAGE.NAME", and a placeholder for each argument after err.
 func parseTagCall(n ast.Node) (tag string, subjects []any) {
 	call, _ := n.(*ast.CallExpr)
 	if call == nil || len(call.Args) == 0 {

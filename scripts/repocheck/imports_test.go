@@ -1,5 +1,5 @@
-// Package repocheck checks what no single package can see of itself: which package imports which, and
-// their names; that the documents tell the truth; and that CI runs every test. It only reads files.
+// Package repocheck checks repository-wide rules that no single package can check: the imports between packages, package names,
+// that the documentation matches the code, and that CI runs every test. It only reads files.
 package repocheck
 
 import (
@@ -19,7 +19,7 @@ import (
 
 const module = "github.com/dcann/dcann/"
 
-// light lists the packages that third parties import. They must not get the modules in heavy with them.
+// light lists the packages that third parties import. None of them may depend on a module in heavy.
 var (
 	light = []string{"registry/client", "registry/proof", "registry/wallet", "resolver", "resolver/company", "apps/gate"}
 	heavy = []string{
@@ -30,16 +30,16 @@ var (
 
 var badNames = []string{"util", "utils", "common", "helper", "helpers", "types", "manager", "managers", "misc"}
 
-// importGraph has the packages of this module by their path below its root.
+// importGraph maps a path relative to the module root to the package there.
 type importGraph map[string]*pkg
 
-// pkg is what was read of a package.
+// pkg holds the facts that were parsed from a package's files.
 type pkg struct {
-	imports   []string // paths below the root for packages of this module, full import paths for others
+	imports   []string // relative paths for this module's packages, full import paths for others
 	described bool     // one of its files has a package comment
 }
 
-// TestPackagesAreNamedAndLight checks the names of all packages, and what third parties get with theirs.
+// No package may have a vague name such as "util", and the packages that third parties import must not pull in heavy modules.
 func TestPackagesAreNamedAndLight(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
@@ -60,7 +60,7 @@ func TestPackagesAreNamedAndLight(t *testing.T) {
 	}
 }
 
-// chainTo returns a chain of imports from a package to one that is wanted, or nil if there is none.
+// chainTo returns an import chain from the package name to a package that satisfies wanted, or nil if there is none.
 func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[string]bool) []string {
 	if wanted(name) {
 		return []string{name}
@@ -78,12 +78,13 @@ func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[str
 	return nil
 }
 
-// below reports whether a package is dir, or lies in it.
+// below reports whether the package name is dir or is nested under it.
 func below(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
 
 func isHarness(name string) bool { return below(name, "scripts") }
 
-// TestProductDoesNotImportTestCode keeps the test kit out of the product, and the suites and scripts/ out of the product's tests.
+// TestProductDoesNotImportTestCode checks that product code does not import the test kit, and that neither product code nor its
+// tests import anything under scripts/.
 func TestProductDoesNotImportTestCode(t *testing.T) {
 	t.Parallel()
 	const kit = "internal/testkit"
@@ -108,7 +109,7 @@ func TestProductDoesNotImportTestCode(t *testing.T) {
 	}
 }
 
-// checkLight fails if third parties would compile a heavy module, however deep the import is.
+// checkLight fails if the package name imports a heavy module, directly or indirectly.
 func (h importGraph) checkLight(t *testing.T, root, name string, seen map[string]bool) {
 	t.Helper()
 	if h[name] == nil || seen[name] {
@@ -132,8 +133,8 @@ func readImportGraph(t *testing.T, root string) importGraph {
 	return readPackages(t, root, func(file string) bool { return !strings.HasSuffix(file, "_test.go") })
 }
 
-// readPackages reads the wanted Go files below root. It reads them itself, and does not run go list. The test
-// cache sees which files a test opens, but not which files its child processes open.
+// readPackages parses the Go files under root for which wanted returns true. It avoids "go list", because Go's test cache tracks
+// the files that a test opens, but not the files that its child processes open.
 func readPackages(t *testing.T, root string, wanted func(file string) bool) importGraph {
 	t.Helper()
 	h := importGraph{}
@@ -167,7 +168,7 @@ func readPackages(t *testing.T, root string, wanted func(file string) bool) impo
 	return h
 }
 
-// add reads one file of the package.
+// add parses one file, and adds its imports to the package.
 func (p *pkg) add(file string) error {
 	src, err := os.ReadFile(file)
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// layer is a box of the picture in ARCHITECTURE.md.
+// layer is one box in the layer diagram of ARCHITECTURE.md.
 type layer struct {
 	name  string
-	depth int // 0 for the top one
+	depth int // 0 for the top layer
 }
 
-// layers has the layer of each path in that picture.
+// layers maps each path in the diagram of ARCHITECTURE.md to its layer.
 type layers map[string]layer
 
 func readLayers(t *testing.T) layers {
@@ -45,7 +45,7 @@ func readLayers(t *testing.T) layers {
 	return all
 }
 
-// longestMatch returns the longest of the paths that contains a package, or "".
+// longestMatch returns the longest key of paths that contains the package name, or "".
 func longestMatch[V any](paths map[string]V, name string) (longest string) {
 	for path := range paths {
 		if below(name, path) && len(path) > len(longest) {
@@ -91,7 +91,7 @@ func TestImportsFollowLayers(t *testing.T) {
 	}
 }
 
-// TestOnlyCommandsParseFlags keeps each subsystem testable without a command line.
+// Only packages under cmd may import the flag libraries, so that each subsystem can be tested without a command line.
 func TestOnlyCommandsParseFlags(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
@@ -107,7 +107,7 @@ func TestOnlyCommandsParseFlags(t *testing.T) {
 	}
 }
 
-// TestResolverImportsNoNode keeps a node's database and Raft out of the resolver. Indirect imports count too.
+// The resolver must not import the node packages, even indirectly, because they bring in the database and Raft.
 func TestResolverImportsNoNode(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
@@ -123,11 +123,10 @@ func TestResolverImportsNoNode(t *testing.T) {
 	}
 }
 
-// optional lists the directories of the applications, their commands and their client.
+// optional lists the directories of the applications, their commands and their client library.
 var optional = []string{"apps", "cmd/dcann/internal/apps", "cmd/example-shop", "resolver/company"}
 
-// TestCoreImportsNoApplication guarantees that a maintainer can read and change the registry without the applications.
-// Indirect imports count too.
+// The core must not import an application, even indirectly, so that a maintainer can read and change the registry on its own.
 func TestCoreImportsNoApplication(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
@@ -146,7 +145,7 @@ func TestCoreImportsNoApplication(t *testing.T) {
 	}
 }
 
-// TestGateImportsFollowItsDesign checks the order of the gate's own packages, which the table in its DESIGN.md gives.
+// Each of the gate's internal packages may import only those that come after it in the layer table of apps/gate/DESIGN.md.
 func TestGateImportsFollowItsDesign(t *testing.T) {
 	t.Parallel()
 	const dir = "apps/gate/internal/"

@@ -63,10 +63,10 @@ func TestMarkdownLinksResolve(t *testing.T) {
 	}
 }
 
-// document has the targets of a page's links, and the anchors that GitHub gives its headings.
+// document holds a page's link targets, and the anchors that GitHub generates for its headings.
 type document struct{ links, anchors []string }
 
-// parseDocument leaves out blocks of code.
+// parseDocument collects the links and headings of a Markdown page, skipping code blocks.
 func parseDocument(text string) (d document) {
 	code := false
 	for line := range strings.Lines(text) {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// shippedSources has the sources of the programs, of the packages with their units, and of the files for deployment.
+// shippedSources lists the directories with the sources of the programs, the Linux packages and the deployment files.
 var shippedSources = []string{
 	"cmd", "federation", "node", "registry", "resolver", "docs/deploy", "docs/recipes", "scripts/release",
 	"apps", "internal",
@@ -21,7 +21,7 @@ var shippedSources = []string{
 // "A full disk" in docs/runbook.md. Its groups are the title, the path below docs, and the anchor.
 var pageMention = regexp.MustCompile(`(?:"([^"\\\n]+)\\?" in )?(?:\sdocs/|docs/|\s)((?:[a-z-]+/)*[a-z-]+\.md)\b(?:#([a-z0-9-]+))?`)
 
-// TestMentionedPagesExist checks each page and section of the manual that a message, a help text, a package or a comment names.
+// TestMentionedPagesExist checks that every manual page and section named in a message, help text, package or comment exists.
 func TestMentionedPagesExist(t *testing.T) {
 	t.Parallel()
 	root := os.DirFS(e2e.Root())

@@ -65,7 +65,7 @@ func TestOpenAPIExamplesMatchTheirSchemas(t *testing.T) {
 	}
 }
 
-// For a body without an example, the API reference invents one from the schema's patterns.
+// Every lookup needs an example. Without one, the API reference generates a made-up value from the schema's patterns.
 func TestOpenAPILookupsHaveExamples(t *testing.T) {
 	t.Parallel()
 	isLookup := func(operation map[string]any) bool {
@@ -80,7 +80,7 @@ func TestOpenAPILookupsHaveExamples(t *testing.T) {
 	}
 }
 
-// A change to an error's title must reach the examples.
+// If an error's title changes in the code, the examples must change too.
 func TestOpenAPIErrorExamplesMatchTheCode(t *testing.T) {
 	t.Parallel()
 	checked := 0
@@ -125,7 +125,7 @@ func TestOpenAPIProofExamplesVerify(t *testing.T) {
 		t.Errorf("example checkpoint: %v", err)
 	}
 
-	// A part becomes a bundle together with the policy's bundle.
+	// The example proofPart is incomplete: merge it with the policy's bundle to get a bundle that can be verified.
 	policy := examples["proofs"].(map[string]any)["policy"].(map[string]any)
 	joined := maps.Clone(policy)
 	maps.Copy(joined, examples["proofPart"].(map[string]any))
@@ -143,12 +143,13 @@ func TestOpenAPIProofExamplesVerify(t *testing.T) {
 	}
 }
 
-// signedText matches a whole JSON string that is a JWS or an operation, except in a bundle, where its member is "jws".
+// signedText matches a JSON string that is a JWS or an operation. The first group is set for a bundle's "jws" member, which
+// callers skip.
 var signedText = regexp.MustCompile(`("jws":)?"(eyJ[\w-]+\.[\w-]+\.[\w-]+)(~[\w~-]*)?"`)
 
 // signedExample is a JWS that was found in an example.
 type signedExample struct {
-	text    string // with the disclosures of an operation
+	text    string // for an operation, this includes the disclosures
 	message jws.Message
 	claims  struct {
 		Iss registry.ID
@@ -158,7 +159,7 @@ type signedExample struct {
 	}
 }
 
-// signedTextsIn returns the signed texts in examples, with the operations of a record in their order.
+// signedTextsIn returns the JWSs and operations in examples, with a record's operations in sequence order.
 func signedTextsIn(t *testing.T, examples map[string]any) (all []signedExample) {
 	for _, match := range signedText.FindAllStringSubmatch(string(rogue.Must(json.Marshal(examples))), -1) {
 		if match[1] != "" {
@@ -180,14 +181,14 @@ func signedTextsIn(t *testing.T, examples map[string]any) (all []signedExample) 
 	return all
 }
 
-// exampleSigners has what is needed to verify the signed examples.
+// exampleSigners holds the policy and records that are needed to verify the signed examples.
 type exampleSigners struct {
 	policy   registry.Policy
 	records  map[registry.ID]*registry.Record
 	provider *registry.Replay // the only record whose operations are in the examples
 }
 
-// verify checks a signed text as its recipient did, at the time of signing.
+// verify checks a signed example as its receiver would have at the time of signing.
 func (s *exampleSigners) verify(signed signedExample) error {
 	raw := []byte(signed.text)
 	at := time.Unix(signed.claims.Iat, 0)
@@ -252,7 +253,7 @@ func TestOpenAPISignedExamplesVerify(t *testing.T) {
 	t.Parallel()
 	examples := examplesIn(t, registryOpenAPI)
 
-	// The gate's examples contain no records, so those of their signers are in a file.
+	// The gate's examples contain no records, so their signers' records are loaded from a file.
 	var records []any
 	if err := json.Unmarshal([]byte(e2e.ReadFile(t, "scripts/repocheck/testdata/gate_example_signers.json")), &records); err != nil {
 		t.Fatal(err)

@@ -55,7 +55,8 @@ func (s describedSchema) undescribed(path string) (found []string) {
 	return found
 }
 
-// A generated client must survive a release that adds a member. The servers' own tests close the schemas in memory.
+// A generated client must keep working when a release adds a response member. The servers' own tests still reject unknown
+// members, with an in-memory copy of the schemas.
 func TestOpenAPIAnswersAllowNewMembers(t *testing.T) {
 	t.Parallel()
 	for _, path := range openAPIFiles {
@@ -72,32 +73,32 @@ func TestOpenAPIAnswersAllowNewMembers(t *testing.T) {
 		if !walk.visited["#/components/schemas/Problem"] {
 			t.Errorf("%s: the check has not reached the schema Problem", path)
 		}
-		for _, place := range walk.closed {
-			t.Errorf("%s: remove additionalProperties: false from %s", path, place)
+		for _, location := range walk.closed {
+			t.Errorf("%s: remove additionalProperties: false from %s", path, location)
 		}
 	}
 }
 
-// answerWalk finds the schemas of answers that forbid other members.
+// responseWalk finds the response schemas that set additionalProperties to false.
 type answerWalk struct {
 	components map[string]map[string]any
-	visited    map[string]bool // references
+	visited    map[string]bool // the $ref targets already visited
 	closed     []string
 }
 
-func (w *answerWalk) visit(place string, value any) {
+func (w *answerWalk) visit(location string, value any) {
 	list, _ := value.([]any)
 	for _, element := range list {
-		w.visit(place, element)
+		w.visit(location, element)
 	}
 
 	object, _ := value.(map[string]any)
 	if object["additionalProperties"] == false {
-		w.closed = append(w.closed, place)
+		w.closed = append(w.closed, location)
 	}
 	for name, member := range object {
-		if name != "requestBody" && name != "contentSchema" { // requests and signed texts are strict
-			w.visit(place+"/"+name, member)
+		if name != "requestBody" && name != "contentSchema" { // requests and JWT payloads may be strict
+			w.visit(location+"/"+name, member)
 		}
 	}
 

@@ -12,7 +12,7 @@ import (
 
 var fence = regexp.MustCompile("(?m)^( *)```(.*)$")
 
-// TestPagesHideNoCommands checks that each block names its language, and that TestPages finds every shell block.
+// Each code block must name its language, and no shell block may be indented, because TestPages would then skip it.
 func TestPagesHideNoCommands(t *testing.T) {
 	t.Parallel()
 	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}
@@ -30,7 +30,7 @@ func TestPagesHideNoCommands(t *testing.T) {
 	}
 }
 
-// TestIndexListsPages checks that the manual's index links to every page, and the README to each page directly in docs.
+// The manual's index must link to every page, and the README to every page directly in docs.
 func TestIndexListsPages(t *testing.T) {
 	t.Parallel()
 	const index = "docs/README.md"
@@ -63,7 +63,7 @@ func TestRoutesPageListsEveryPath(t *testing.T) {
 	}
 }
 
-// TestPagesNameNoCommits keeps the history of releases out of the pages that describe today's product.
+// The manual describes the current product, so it must not refer to a release by its commit hash.
 func TestPagesNameNoCommits(t *testing.T) {
 	t.Parallel()
 	releases := regexp.MustCompile(`(?m)^[0-9a-f]{7}`).FindAllString(e2e.ReadFile(t, "scripts/released/commits"), -1)

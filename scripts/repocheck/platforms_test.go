@@ -11,17 +11,17 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// literalText finds here-documents and quoted words, in which a # is ordinary text for any shell.
+// literalText matches here-documents and quoted strings, in which every shell treats # as ordinary text.
 var literalText = regexp.MustCompile(`(?ms)<< ?'?(END|EOF)'?.*?^(END|EOF)$|'[^'\n]*'|"[^"\n]*"`)
 
-// zshTraps work in bash, but not when they are pasted into zsh, the shell of macOS.
+// zshTraps maps advice to a pattern that works in bash, but fails when it is pasted into zsh, the default shell of macOS.
 var zshTraps = map[string]*regexp.Regexp{
 	"zsh passes a comment on as arguments: say it in the text":   regexp.MustCompile(`(^|[\s;&])#`),
 	"in zsh, jobs prints more than process IDs: save $! instead": regexp.MustCompile(`\$\(jobs\b`),
 	"zsh reserves the variables path and status":                 regexp.MustCompile(`(^|;)\s*(path|status)=|\b(for|read -r)( \w+)* (path|status)\b`),
 }
 
-// TestGuidesAvoidZshTraps is a quick check of the pages. The suite manual pastes them into a real zsh.
+// This is a quick static check of the pages. The tests in scripts/e2e/manual paste them into a real zsh.
 func TestGuidesAvoidZshTraps(t *testing.T) {
 	t.Parallel()
 	forLinuxServers := slices.Concat(e2e.ProcedurePages, []string{e2e.Containers, e2e.FirstDay})
@@ -46,7 +46,8 @@ func TestGuidesAvoidZshTraps(t *testing.T) {
 	}
 }
 
-// TestWalletAndCacheUseHostFS keeps calls that fail at random on Windows out of the code for files that commands share.
+// Code that accesses files shared between dcann processes must use hostfs, because the plain os calls fail intermittently on
+// Windows.
 func TestWalletAndCacheUseHostFS(t *testing.T) {
 	t.Parallel()
 	plainCall := regexp.MustCompile(`\bos\.(Open|ReadFile|ReadDir|Rename|Remove)\(`)

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestOnlyNodesImportRaft checks that the other servers get their lock, listener and log without a node.
+// Servers other than a node must get their lock, listener and logger without importing Raft or Echo.
 func TestOnlyNodesImportRaft(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())

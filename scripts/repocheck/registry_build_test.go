@@ -27,7 +27,7 @@ func TestRegistryBuildHasNoApplication(t *testing.T) {
 	}
 }
 
-// packagesOfProgram returns the import paths of all packages in dcann for Linux, one per line.
+// packagesOfProgram returns the import paths of all packages in the Linux build of dcann with these tags, one per line.
 func packagesOfProgram(t *testing.T, tags string) string {
 	return proc.Output(t, e2e.Command(e2e.Root(), []string{"GOOS=linux"}, "go", "list", "-deps", "-tags", tags, "./cmd/dcann"))
 }

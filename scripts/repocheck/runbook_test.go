@@ -10,8 +10,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestRunbookUsesOnlyStandardCommands: each command begins with dcann or with a tool that every laptop has. So it can be typed
-// as it stands.
+// Each runbook command must begin with dcann or with a tool that every laptop has, so that it can be run as written.
 func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 	t.Parallel()
 	allowed := []string{"dcann", "ssh", "scp", "for", "grep", "mkdir", "printf", "curl"}
@@ -25,7 +24,7 @@ func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 	}
 }
 
-// TestRunbookSuitsProduction looks for commands that would pass the suite runbook, but are wrong on a real server.
+// This test looks for commands that would pass in scripts/e2e/runbook, but are wrong on a real server.
 func TestRunbookSuitsProduction(t *testing.T) {
 	t.Parallel()
 	mistakes := map[string]*regexp.Regexp{
@@ -70,8 +69,8 @@ func TestRestoreOntoNewServersIsShort(t *testing.T) {
 	}
 }
 
-// TestRunbookHasOnlyAlerts keeps planned work out of the runbook. The rules of each release link to its sections, so none may be
-// renamed; TestMentionedPagesExist checks those links.
+// An alert must link to every section of docs/runbook.md, which keeps planned work out of that page. Released alert rules link to
+// those sections, so none may be renamed; TestMentionedPagesExist checks the links.
 func TestRunbookHasOnlyAlerts(t *testing.T) {
 	t.Parallel()
 	linked := firstGroups(`runbook\.md#(\S+)`, e2e.ReadFile(t, "docs/deploy/rules.yaml"))

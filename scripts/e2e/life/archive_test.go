@@ -19,30 +19,30 @@ import (
 
 const identityFile = "backup-key.txt"
 
-// archive is the encrypted backups and change files that the operator keeps in a bucket.
+// archive manages the encrypted backups and change files that the operator stores in a bucket.
 type archive struct {
 	*operator
 	bucket     *bucket
-	bucketLine *line  // from all nodes to the bucket
-	settings   string // the lines of a node's file that are about backups
-	timeline   string // production's
+	bucketLine *line  // the network link from all nodes to the bucket
+	settings   string // the backup settings for a node's config file
+	timeline   string // the production cluster's timeline
 	timers     map[*fleet.Node]*timer
 }
 
 type timer struct {
-	stop     func() // waits for a running command
+	stop     func() // stops the timer and waits for a running backup
 	failures atomic.Int64
 }
 
-// newArchive names the bucket in each voter's settings, makes their full backups, and starts their timers.
+// newArchive adds the bucket to each voter's config file, takes a full backup of each voter, and starts the backup timers.
 func newArchive(o *operator, b *bucket) *archive {
 	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	o.must(err)
 	o.must(os.WriteFile(o.site.Path(identityFile), []byte(identity.String()+"\n"), 0o600))
 
-	line, endpoint := b.newLine()
-	a := &archive{operator: o, bucket: b, bucketLine: line, timers: map[*fleet.Node]*timer{}}
+	bucketLink, endpoint := b.newLine()
+	a := &archive{operator: o, bucket: b, bucketLine: bucketLink, timers: map[*fleet.Node]*timer{}}
 	a.settings = fmt.Sprintf("backup-dir: %s\nbackup-endpoint: %s\nbackup-credentials: %q\nbackup-recipients: [%s]\n",
 		backupDir, endpoint, b.credentialsFile, identity.Recipient())
 
@@ -67,7 +67,7 @@ func (a *archive) save(n *fleet.Node, flags ...string) error {
 	return err
 }
 
-// startTimer backs up a node's changes several times in each period of scrub-every, as the packages' timer does.
+// startTimer backs up a node's changes four times per scrub-every period, like the timer that the packages install.
 func (a *archive) startTimer(n *fleet.Node) {
 	ctx, cancel := context.WithCancel(a.ctx)
 	var running sync.WaitGroup
@@ -95,7 +95,7 @@ func (a *archive) startTimer(n *fleet.Node) {
 
 type listedFile struct{ Kind, File, Timeline string }
 
-// list returns the files of dcann backup list, the oldest first.
+// list returns the files that "dcann backup list" prints, oldest first.
 func (a *archive) list() []listedFile {
 	var listing struct{ Files []listedFile }
 	out := a.site.Run("backup list --config %s -o json", a.Nodes()[0].ConfigFile())
@@ -103,7 +103,7 @@ func (a *archive) list() []listedFile {
 	return listing.Files
 }
 
-// fullBackups returns the URLs of production's full backups, the oldest first.
+// fullBackups returns the URLs of the production cluster's full backups, oldest first.
 func (a *archive) fullBackups() (urls []string) {
 	for _, f := range a.list() {
 		if f.Kind == "backup" && f.Timeline == a.timeline {
@@ -118,8 +118,9 @@ func (a *archive) newestBackup() string {
 	return all[len(all)-1]
 }
 
-// breakOneChain replaces a voter's disk, changes the leader and waits for a scrub, all between two of that voter's incremental
-// backups. Its log then lacks entries, so it must make a full backup. The other voters' incremental backups continue.
+// breakOneChain replaces a voter's disk, changes the leader and waits for an erasure scrub, all between two of that voter's
+// change files. The voter's Raft log then lacks entries, so it must take a full backup. The other voters' change files have no
+// gap.
 func (a *archive) breakOneChain() {
 	n, err := a.pickFollower(newRandom("dead disk"))
 	a.must(err)

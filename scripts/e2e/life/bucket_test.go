@@ -18,7 +18,8 @@ const (
 	bucketName = "backups"
 	backupDir  = "s3://" + bucketName + "/country"
 
-	// nodePolicy denies the deletion of versions by name, because MinIO includes it in DeleteObject.
+	// nodePolicy is the bucket policy for the nodes. It denies DeleteObjectVersion explicitly, because MinIO treats that action
+	// as part of DeleteObject.
 	nodePolicy = `
 		{"Effect": "Allow", "Resource": "arn:aws:s3:::backups",
 			"Action": ["s3:GetBucketLocation", "s3:ListBucket", "s3:ListBucketVersions"]},
@@ -27,13 +28,13 @@ const (
 		{"Effect": "Deny", "Resource": "arn:aws:s3:::backups/*", "Action": ["s3:DeleteObjectVersion"]}`
 )
 
-// bucket is a bucket of MinIO with Object Lock.
+// bucket is a MinIO bucket with Object Lock enabled.
 type bucket struct {
 	country *country
-	address string        // of MinIO itself
-	owner   *minio.Client // has all permissions, and needs no line
+	address string        // MinIO's direct address
+	owner   *minio.Client // has all permissions, and bypasses the simulated links
 
-	credentialsFile string // the nodes'
+	credentialsFile string // holds the nodes' credentials
 }
 
 func newBucket(c *country) *bucket {
@@ -50,7 +51,7 @@ func newBucket(c *country) *bucket {
 	return b
 }
 
-// clientFromEnv returns a client with the credentials that the environment has now.
+// clientFromEnv returns a client that uses the credentials in the current environment.
 func (b *bucket) clientFromEnv() *minio.Client {
 	keys := credentials.NewStaticV4(os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"),
 		os.Getenv("AWS_SESSION_TOKEN"))
@@ -71,7 +72,8 @@ func (b *bucket) checkCannotDestroy(client *minio.Client) {
 	}
 }
 
-// moveCredentialsToFile leaves the settings as the only way to the credentials.
+// moveCredentialsToFile moves the credentials from the environment to a file, so that the nodes can only find them through their
+// settings.
 func (b *bucket) moveCredentialsToFile() {
 	text := "[default]\n"
 	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"} {
@@ -81,7 +83,7 @@ func (b *bucket) moveCredentialsToFile() {
 	b.country.must(os.WriteFile(b.credentialsFile, []byte(text), 0o600))
 }
 
-// newLine returns a link to the bucket, and the URL of its near end.
+// newLink returns a new simulated link to the bucket, and the endpoint URL for clients of that link.
 func (b *bucket) newLine() (_ *line, endpoint string) {
 	near := testkit.Address(b.country.t)
 	return newLine(b.country.t, near, b.address, 0), "http://" + near

@@ -16,16 +16,17 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// This file has the readers of a run: companies that resolve passports, and compare them with what was acknowledged.
+// This file simulates companies, which resolve passports and compare the results with the acknowledged writes.
 
 const (
 	lookupInterval = 200 * time.Millisecond
 
-	// proofLife stands for the five minutes after which a proof expires.
+	// proofLife is the test's shortened equivalent of the five minutes after which a proof expires.
 	proofLife = time.Minute
 )
 
-// newCompany returns a resolver that asks these nodes each time, and requires the cosignatures of witness and auditor.
+// newCompany returns a resolver that queries the given nodes on every lookup, and requires cosignatures from the witness and the
+// auditor.
 func newCompany(c *country, nodes []*fleet.Node) (*resolver.Resolver, error) {
 	text, err := os.ReadFile(c.trustFile())
 	if err != nil {
@@ -38,7 +39,7 @@ func newCompany(c *country, nodes []*fleet.Node) (*resolver.Resolver, error) {
 	return resolver.New(trust, resolver.Options{Refresh: -1, Transport: c.transport}), nil
 }
 
-// lookUp has companies resolve random passports until ctx ends.
+// lookUp makes companies resolve random passports until ctx is done.
 func lookUp(ctx context.Context, c *country, people *people) error {
 	random := newRandom("companies")
 	var companies []*resolver.Resolver
@@ -73,8 +74,8 @@ func lookUp(ctx context.Context, c *country, people *people) error {
 	return nil
 }
 
-// prove waits until a company has proof of all that was acknowledged to a holder. It returns the age of the proof's seal,
-// or 0 for an erased passport.
+// prove waits until company has a proof that covers all of the holder's acknowledged writes. It returns the age of the proof's
+// seal, or 0 for an erased passport.
 func prove(c *country, company *resolver.Resolver, holder *person) (age time.Duration, err error) {
 	err = poll(c.ctx, proofLife, func() error {
 		result, err := company.Resolve(c.ctx, string(holder.id))
@@ -97,7 +98,7 @@ func prove(c *country, company *resolver.Resolver, holder *person) (age time.Dur
 	return age, nil
 }
 
-// checkRecords checks that every acknowledged write is proved, and is on every node.
+// checkRecords checks that every acknowledged write has a proof and is stored on every node.
 func checkRecords(c *country, people *people) error {
 	company, err := newCompany(c, c.Nodes())
 	if err != nil {
@@ -138,7 +139,7 @@ func checkNodeRecords(c *country, n *fleet.Node, holders []*person) error {
 	return nil
 }
 
-// compare compares an answer with what was acknowledged. The head is a hash over all earlier operations.
+// compare checks a response against the holder's acknowledged writes. The head is a hash that covers all earlier operations.
 func (p *person) compare(head registry.OpID, status registry.Status, strands []wire.Strand) error {
 	if head != p.head || status != p.status {
 		return fmt.Errorf("%s is %s with the head %s: expected %s with %s", p.id, status, head, p.status, p.head)

@@ -12,9 +12,9 @@ import (
 // cosigner is the witness or the auditor: an independent server that checks the registry's log, and signs its checkpoints
 // too.
 type cosigner struct {
-	role    string // its command
+	role    string // the dcann subcommand: "witness" or "audit"
 	address string
-	key     string // as in a trust file
+	key     string // the public key, in trust file format
 	process *sitetest.Process
 }
 

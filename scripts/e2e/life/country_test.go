@@ -27,18 +27,18 @@ import (
 
 const (
 	recoveryWindow = 3 * time.Second
-	memoryLimit    = 384 << 20 // the least that docs/reference/sizing.md allows
+	memoryLimit    = 384 << 20 // the minimum that docs/reference/sizing.md allows
 	roundTrip      = 150 * time.Millisecond
-	oldPassports   = 2000 // made in bulk at the start, so that a copy of the state takes time
+	oldPassports   = 2000 // created at the start, so that a snapshot transfer takes time
 )
 
-// country is the servers of a run. Apart from must, its methods are safe for concurrent use.
+// country holds all servers of a test run. Its methods are safe for concurrent use, except must.
 type country struct {
 	*fleet.Fleet
 	schedule
 
 	t     *testing.T
-	ctx   context.Context // ends at the first failure
+	ctx   context.Context // cancelled at the first failure
 	abort context.CancelFunc
 	began time.Time
 
@@ -48,7 +48,7 @@ type country struct {
 	cosigners []*cosigner
 	transport *http.Transport
 
-	filledIndex uint64 // the Raft index that the first node had applied when the old passports were made
+	filledIndex uint64 // the first node's applied Raft index after the old passports were created
 }
 
 // newCountry starts the voters, the witness and the auditor. The replica joins later.
@@ -96,7 +96,8 @@ func (c *country) makeFleet() {
 			"--set", "election-timeout=" + (10 * roundTrip).String(),
 			"--set", "scrub-every=" + c.scrubEvery.String(),
 		},
-		// A release that lacks a setting ignores its variable. The size of the log is the default, so only erasure cuts it.
+		// A release that lacks a setting ignores its variable. The Raft log has its default size limit, so only an erasure scrub
+		// truncates it.
 		Env: []string{"DCANN_ERASE_WITHIN=" + c.eraseWithin.String(), "DCANN_LOG_BYTES=256MiB"},
 	})
 	c.site.Accreditation = filepath.Join(c.InitDir(), "accreditation.pem")
@@ -122,7 +123,7 @@ func (c *country) check(err error) {
 	}
 }
 
-// must is check for the test's goroutine, which it stops if the run has failed.
+// must calls check, and stops the test if the run has failed. Only the test's own goroutine may call it.
 func (c *country) must(err error) {
 	c.t.Helper()
 	c.check(err)
@@ -131,14 +132,15 @@ func (c *country) must(err error) {
 	}
 }
 
-// await repeats try until it succeeds. Its time limit only ends a hang.
+// await retries try until it succeeds. The timeout is generous, and only guards against a hang.
 func (c *country) await(try func() error) error { return poll(c.ctx, testkit.Patience, try) }
 
 func (c *country) awaitReady(n *fleet.Node) error {
 	return c.await(testkit.Condition(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
 }
 
-// awaitLeader asks the voters in turn. Fleet.Leader expects frozen nodes, so it gives up too soon for a busy machine.
+// awaitLeader polls the voters until one reports that it is the leader. Fleet.Leader is designed for frozen nodes, so its timeout
+// is too short for a busy machine.
 func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
 	err = c.await(testkit.Condition("a leader", func() bool {
 		for _, n := range c.VoterNodes() {
@@ -154,7 +156,7 @@ func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
 	return leader, term, err
 }
 
-// client returns a client that tries these nodes in their order.
+// client returns a client that tries the given nodes in order.
 func (c *country) client(nodes ...*fleet.Node) (*client.Client, error) {
 	return client.New(registryFlag(nodes), client.Options{Transport: c.transport, Retry: time.Minute})
 }
@@ -192,7 +194,7 @@ func urls(nodes []*fleet.Node) []string {
 // registryFlag returns the value of --registry for these nodes.
 func registryFlag(nodes []*fleet.Node) string { return strings.Join(urls(nodes), ",") }
 
-// newRandom returns the choices of one actor. They depend on the seed, and not on what others have chosen.
+// newRandom returns a random source for one actor. Its values depend only on -seed and the actor's name, not on other actors.
 func newRandom(actor string) *rand.Rand {
 	hash := fnv.New64()
 	hash.Write([]byte(actor))
@@ -209,7 +211,7 @@ func shuffled[T any](random *rand.Rand, list []T) []T {
 	return result
 }
 
-// poll is testkit.Poll at a pace that adds little to the nodes' load.
+// poll wraps testkit.Poll with a longer pause between attempts, to add little load to the nodes.
 func poll(ctx context.Context, patience time.Duration, try func() error) error {
 	return testkit.Poll(ctx, patience, func() error {
 		err := try()

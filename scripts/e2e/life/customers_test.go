@@ -13,7 +13,7 @@ import (
 
 const customerFile = "purchases/2026.json"
 
-// customer is a holder who keeps a file in a real vault, with the wallet of one release.
+// customer is a holder who stores a file in a real vault, using the wallet of a given release.
 type customer struct {
 	country *country
 	name    string
@@ -34,8 +34,8 @@ func clientEnv(c *country) []string {
 	return []string{"DCANN_REGISTRY=" + registryFlag(c.VoterNodes()), "DCANN_TRUST=" + c.trustFile(), "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
 }
 
-// run repeats a command until it succeeds, because a gate takes a moment to learn of a change. wallet names the directory
-// for its state: "wallet" for the customer's own, and "company" for that of a company.
+// run retries a command until it succeeds, because a gate takes a moment to see a change. wallet selects the command's state
+// directory: "wallet" for the customer's, or "company" for a company's.
 func (u *customer) run(wallet string, args ...string) (out string) {
 	c := u.country
 	device := c.site.With(clientEnv(c)...).With("DCANN_WALLET=" + c.site.Path(u.name+"."+wallet))
@@ -59,7 +59,8 @@ func (u *customer) signUp(provider string) {
 	u.checkAccess()
 }
 
-// checkAccess has the customer read the file, and a company resolve the passport. Both remember what they have proved before.
+// checkAccess checks that the customer can read the file, and that a company can resolve the passport. Both clients keep the
+// state that they verified in earlier calls.
 func (u *customer) checkAccess() {
 	u.run("company", "resolve", u.id)
 	u.run("wallet", "passport", "check")

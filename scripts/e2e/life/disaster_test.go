@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// stateVersion names a state, as dcann restore prints it.
+// stateVersion identifies a registry state by the index and hash that "dcann restore" prints.
 type stateVersion struct {
 	Index     uint64
 	StateHash string
@@ -34,14 +34,15 @@ func (a *archive) loseAll() stateVersion {
 	return lost
 }
 
-// checkOlderBackup checks that the change files also lead from a backup that the restore would not choose to the lost state.
+// checkOlderBackup checks that the lost state can also be restored from an older backup plus the change files. A restore would
+// not choose that backup by default.
 func (a *archive) checkOlderBackup(backup string, lost stateVersion) {
 	n := a.Nodes()[0]
 	a.restore(n, lost, "--changes", backupDir, backup)
 	a.must(n.Wipe())
 }
 
-// checkRefusal checks that a restore does not choose between production and the drill, and that it names both.
+// checkRefusal checks that a restore without --timeline fails, and lists the timelines of both production and the test restore.
 func (a *archive) checkRefusal() {
 	result := proc.Run(a.t, a.restoreCommand(a.Nodes()[0]))
 
@@ -57,7 +58,7 @@ func (a *archive) checkRefusal() {
 	a.logf("the restore refuses: %s", strings.TrimSpace(result.Stderr))
 }
 
-// restoreAll restores the country with one command on each voter, from a bucket that misbehaves.
+// restoreAll restores the country with one command on each voter, while the bucket returns errors.
 func (a *archive) restoreAll(lost stateVersion) {
 	for _, n := range a.VoterNodes() {
 		a.restoreThroughFaults(n, lost)
@@ -72,7 +73,8 @@ func (a *archive) restoreAll(lost stateVersion) {
 	a.logf("the country is restored with the hash %s", lost.StateHash)
 }
 
-// saveLastChanges stops the timers, and returns the state up to which the archive reaches. The hash is that of dcann cluster check.
+// saveLastChanges stops the timers, writes a last change file, and returns the newest state that the archive can restore. The
+// hash comes from "dcann cluster check".
 func (a *archive) saveLastChanges() stateVersion {
 	for _, timer := range a.timers {
 		timer.stop()
@@ -93,7 +95,7 @@ func (a *archive) saveLastChanges() stateVersion {
 		}
 
 		applied, err := a.metric(n, "dcann_raft_applied_index")
-		if err == nil && uint64(applied) != report.Index { // a seal came between
+		if err == nil && uint64(applied) != report.Index { // a seal was applied after the check
 			return fmt.Errorf("%s has applied index %.0f: expected %d, as in the check", n.Name, applied, report.Index)
 		}
 		return err
@@ -101,7 +103,7 @@ func (a *archive) saveLastChanges() stateVersion {
 	return stateVersion{report.Index, report.Nodes[0].Hash}
 }
 
-// restore restores production's timeline on one voter.
+// restore restores the production timeline on one voter, and checks that the result is want.
 func (a *archive) restore(n *fleet.Node, want stateVersion, args ...string) {
 	cmd := a.restoreCommand(n)
 	cmd.Args = append(cmd.Args, "--timeline", a.timeline, "-o", "json")
@@ -120,7 +122,7 @@ func (a *archive) restoreCommand(n *fleet.Node) *exec.Cmd {
 
 var logLine = regexp.MustCompile(`(?m)^log .*\n`)
 
-// publishNewLog adds the restored registry's log to the trust file, which everybody reads, and restarts the cosigners.
+// publishNewLog adds the restored registry's log to the shared trust file, and restarts the cosigners.
 func (a *archive) publishNewLog() {
 	stated := a.site.Run("trust --registry %s --retry 90s", registryFlag(a.VoterNodes()))
 	trust, err := os.ReadFile(a.trustFile())

@@ -14,18 +14,19 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// This file checks that erased keys and strands leave the nodes' files in time. A scrub is the periodic job that removes them.
+// This file checks that erased keys and strands are removed from the nodes' files in time. The periodic erasure scrub removes
+// them.
 
 const pendingMetric = "dcann_erasure_oldest_pending_seconds"
 
-// usualPeriods is how many periods of scrub-every erased data may stay once the join is over. A small registry needs two.
-// The others are for slow backups and restarts, whose times do not shrink with the period.
+// usualPeriods is how many scrub-every periods erased data may stay on disk after the replica has joined. A small registry needs
+// two periods. The rest allow for slow backups and restarts, which do not get faster with a shorter period.
 const usualPeriods = 6
 
-// watchDeadline searches one node after the other until ctx ends. It fails for a secret that has stayed for too long.
+// watchDeadline scans the nodes' files in rotation until ctx is done. It fails if an erased secret stays on disk for too long.
 func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	var longest time.Duration
-	var joining time.Time // when the join was last seen to be unfinished
+	var joining time.Time // the last time that the replica was seen still joining
 	readsRaftLog := false
 
 	nodes := c.Nodes()
@@ -47,7 +48,7 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 				continue
 			}
 
-			// A slow join may delay an erasure up to erase-within. Later erasures have the tighter limit.
+			// A slow join may delay an erasure for up to erase-within. Erasures after the join have a tighter limit.
 			limit := c.eraseWithin
 			if s.erased.After(joining) {
 				limit = usualPeriods * c.scrubEvery
@@ -68,8 +69,8 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	return nil
 }
 
-// checkErased runs when people have stopped. Each node must report within the deadline that no erasure waits, and that must
-// be true.
+// checkErased runs after the holders have stopped writing. Each node must report within erase-within that no erasure is pending,
+// and its files must then contain no erased secret.
 func checkErased(c *country, all *secrets) error {
 	began := time.Now()
 	if err := applyDueErasures(c); err != nil {
@@ -89,7 +90,7 @@ func checkErased(c *country, all *secrets) error {
 			return err
 		}
 
-		// A scan may miss rows that a compaction moves, so it is repeated until it has seen all that the node keeps.
+		// A scan may miss rows that a compaction moves, so retry until it has found every secret that was not erased.
 		if err := c.await(func() error { return checkFiles(c, files, n) }); err != nil {
 			return err
 		}
@@ -99,8 +100,8 @@ func checkErased(c *country, all *secrets) error {
 	return nil
 }
 
-// applyDueErasures makes a write through each node, and reads it there. The node has then dropped all strands whose recovery
-// window was over.
+// applyDueErasures submits a write to each node and reads it back. By then the node has dropped every strand whose recovery
+// window had ended.
 func applyDueErasures(c *country) error {
 	for _, n := range c.Nodes() {
 		node, err := c.client(n)
@@ -122,7 +123,8 @@ func applyDueErasures(c *country) error {
 	return nil
 }
 
-// checkFiles ends the run if a node has an erased secret. It returns an error if it cannot find one that was not erased.
+// checkFiles fails the run if a node's files contain an erased secret. It returns an error if they lack a secret that was not
+// erased.
 func checkFiles(c *country, files *scanner, n *fleet.Node) error {
 	found, err := files.scan(n.DataDir())
 	if err != nil {

@@ -41,14 +41,14 @@ func (o *operator) restartLeader(random *rand.Rand) error {
 	return o.outage(func() error { return o.restart(random, leader) })
 }
 
-// pickFollower returns a random voter that neither leads nor is sending the replica its copy.
+// pickFollower returns a random voter that is neither the leader nor sending a snapshot to the replica.
 func (o *operator) pickFollower(random *rand.Rand) (*fleet.Node, error) {
 	leader, _, err := o.awaitLeader()
 	followers := slices.DeleteFunc(slices.Clone(o.VoterNodes()), func(n *fleet.Node) bool { return n == leader || n == o.sender.Load() })
 	return pick(random, followers), err
 }
 
-// restart stops or kills a node, and keeps it away for a fifth of scrub-every, as a reboot does.
+// restart stops or kills a node, and leaves it down for a fifth of scrub-every to simulate a reboot.
 func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 	began := time.Now()
 	copies := copiesOf(n)
@@ -76,7 +76,7 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 		return err
 	}
 
-	// The last third is for the leader to find the node again.
+	// The leader needs the last third of the period to reconnect to the node.
 	if away := time.Since(began); away > o.scrubEvery*2/3 {
 		o.logf("this machine is so busy that %s was away for %.1f s: it may take a copy", n.Name, away.Seconds())
 		o.allowCopies(n, copies+1)
@@ -94,7 +94,7 @@ func (o *operator) awaitMembers() error {
 	return nil
 }
 
-// replaceDisk empties a node and joins it again, for which it takes one copy.
+// replaceDisk wipes a node and joins it again. The node must install exactly one snapshot.
 func (o *operator) replaceDisk(n *fleet.Node) error {
 	want := copiesOf(n) + 1
 	o.allowCopies(n, want)
@@ -114,7 +114,7 @@ func (o *operator) replaceDisk(n *fleet.Node) error {
 	return nil
 }
 
-// awaitScrubs waits until each node has removed all that is erased by now.
+// awaitScrubs waits until each node has scrubbed everything that was erased before the call.
 func (o *operator) awaitScrubs() error {
 	began := time.Now()
 	for _, n := range o.Nodes() {
@@ -139,7 +139,7 @@ func (o *operator) transferLeadership(random *rand.Rand) error {
 	}
 
 	return o.outage(func() error {
-		err := o.await(func() error { // the leader refuses a voter that has only just restarted
+		err := o.await(func() error { // the leader rejects a voter that has just restarted
 			_, err := o.NodeCommand(o.ctx, next, "transfer", "--to", next.Name)
 			return err
 		})
@@ -176,7 +176,7 @@ func (o *operator) renewCertificates(random *rand.Rand) error {
 	return nil
 }
 
-// compareNodes has every node read all its rows.
+// compareNodes runs "cluster check --full", which makes every node read all of its rows.
 func (o *operator) compareNodes() error {
 	return o.unlessDisturbed(func() error {
 		out, err := o.NodeCommand(o.ctx, o.Nodes()[0], "check", "--full")
@@ -195,7 +195,7 @@ func (o *operator) backUp(random *rand.Rand) error {
 	})
 }
 
-// backUpSlowly makes a node keep a snapshot across a scrub.
+// backUpSlowly takes a backup so slowly that the node holds a snapshot open across an erasure scrub.
 func (o *operator) backUpSlowly(random *rand.Rand) error {
 	receiver := &lateWriter{delay: o.scrubEvery}
 	cmd := o.site.Command("backup --to - --config " + pick(random, o.members()).ConfigFile())

@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// oldBytes is less than the old passports take in the state.
+// oldBytes is a lower bound on the size of the old passports in the state.
 const oldBytes = oldPassports * 1000
 
-// joinSlowly joins the replica over a link so slow that the voters scrub while it copies their state.
+// joinSlowly joins the replica over a link so slow that the voters run an erasure scrub during the snapshot transfer.
 func (o *operator) joinSlowly() error {
 	if err := o.awaitTruncatedLogs(); err != nil {
 		return err
@@ -28,7 +28,7 @@ func (o *operator) joinSlowly() error {
 	began := time.Now()
 	replica := o.Replica()
 	joined := make(chan error, 1)
-	go func() { joined <- o.join(replica) }() // it returns only after the copy
+	go func() { joined <- o.join(replica) }() // join blocks until the snapshot has arrived
 	defer o.sender.Store(nil)
 	if err := o.disturbCopy(); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (o *operator) joinSlowly() error {
 	return nil
 }
 
-// disturbCopy stalls the line after a quarter of the copy, and changes the leader after a half.
+// disturbCopy stalls the link after a quarter of the snapshot transfer, and changes the leader halfway through.
 func (o *operator) disturbCopy() error {
 	sender, _, err := o.awaitLeader()
 	if err != nil {
@@ -69,26 +69,27 @@ func (o *operator) disturbCopy() error {
 	if err := o.awaitCarried(oldBytes / 2); err != nil {
 		return err
 	}
-	resume = o.line.stall() // so that the copy cannot end first
+	resume = o.line.stall() // so that the transfer cannot finish before the leader changes
 	defer resume()
 
 	sent, err := o.metric(sender, "dcann_raft_states_sent_total")
 	if err != nil {
 		return err
 	}
-	if int(sent) > o.allowedInAll() { // the metric also counts copies for voters that were away for too long
+	if int(sent) > o.allowedInAll() { // the metric includes snapshots for voters that were down too long
 		return fmt.Errorf("%s has begun %.0f copies of its state: expected 1 for the join", sender.Name, sent)
 	}
 	o.logf("%s hands the leadership over, in the middle of its copy", sender.Name)
 	return o.transferLeadership(newRandom("join"))
 }
 
-// awaitCarried waits until the link to the replica has carried more than so many bytes.
+// awaitCarried waits until the link to the replica has carried more than the given number of bytes.
 func (o *operator) awaitCarried(bytes int64) error {
 	return o.await(testkit.Condition("the copy goes on", func() bool { return o.line.carried.Load() > bytes }))
 }
 
-// awaitTruncatedLogs waits until scrubs have cut the old passports from each voter's Raft log, so that a join needs a copy.
+// awaitTruncatedLogs waits until erasure scrubs have removed the old passports from each voter's Raft log, so that a joining node
+// needs a snapshot.
 func (o *operator) awaitTruncatedLogs() error {
 	for _, n := range o.VoterNodes() {
 		err := poll(o.ctx, o.eraseWithin, func() error {
@@ -105,8 +106,8 @@ func (o *operator) awaitTruncatedLogs() error {
 	return nil
 }
 
-// scrubbedIndex returns the index up to which a scrub has removed a node's Raft entries. The metric of the log's size does
-// not tell: after a restart, it is estimated from the size of the file.
+// scrubbedIndex returns the index up to which erasure scrubs have removed a node's Raft entries. The metric for the Raft log's
+// size cannot show this, because after a restart it is estimated from the file size.
 func scrubbedIndex(n *fleet.Node) (uint64, error) {
 	file, err := os.Open(filepath.Join(n.DataDir(), "raft", "scrubbed"))
 	if err != nil {

@@ -1,8 +1,8 @@
 //go:build e2e && linux
 
-// Package life plays a country in which all routine jobs meet. People and companies use three voters and a distant replica,
-// while the operator joins, restarts, backs up and checks them, and the nodes erase. At last all disks are lost, and the country
-// is restored from a bucket. Hours are shortened to seconds.
+// Package life tests a country's registry while all routine jobs overlap. Holders and companies use three voters and a distant
+// replica. Meanwhile the operator joins, restarts, backs up and checks the nodes, and the nodes scrub erased data. Finally all
+// disks are lost, and the registry is restored from a bucket. Hours are shortened to seconds.
 package life
 
 import (
@@ -21,13 +21,13 @@ var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the people's storie
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
-// schedule has the periods of a run.
+// schedule holds the timing parameters of a run.
 type schedule struct {
 	scrubEvery  time.Duration
-	eraseWithin time.Duration // it must leave room for the join, also on a busy machine
-	copyTime    time.Duration // how long the thin line takes for the state: longer than scrubEvery
-	stall       time.Duration // how long the line also stands still in that copy
-	duration    time.Duration // the jobs go on for at least so long, and until each was done
+	eraseWithin time.Duration // must leave time for the join, even on a busy machine
+	copyTime    time.Duration // how long a snapshot takes over the slow link: more than scrubEvery
+	stall       time.Duration // how long the link also stalls during that transfer
+	duration    time.Duration // the minimum run time; each job also runs at least once
 }
 
 var (
@@ -45,8 +45,8 @@ var (
 	}
 )
 
-// TestLife checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever
-// the operator does meanwhile. With -short, it leaves out the disaster.
+// TestLife checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever the
+// operator does meanwhile. With -short, it skips the loss of all disks and the restore.
 func TestLife(t *testing.T) {
 	testkit.NeedRoot(t)
 	if testing.Short() {
@@ -84,12 +84,12 @@ func playRoutineAndDisaster(t *testing.T) {
 	archive := newArchive(operator, bucket)
 	archive.loseBucket(people)
 	olderBackup := archive.newestBackup() // from here on, the change files have no gap
-	drill := archive.startDrill()
+	practice := archive.startDrill()
 	archive.breakOneChain()
 	endTraffic()
 
-	// Two customers sign up, with today's wallet and with the last release's. Their passports are in no full backup, so the
-	// restore needs the incremental ones.
+	// Two customers sign up, one with the current wallet and one with the last release's. Their passports are in no full backup,
+	// so the restore needs the change files.
 	customers := []*customer{
 		{country: c, name: "today", binary: c.site.Program},
 		{country: c, name: release.String(), binary: oldBinary},
@@ -102,7 +102,7 @@ func playRoutineAndDisaster(t *testing.T) {
 
 	archive.killUpload()
 	lost := archive.loseAll()
-	drill.backUp() // so the newest files are the drill's
+	practice.backUp() // makes the test restore's files the newest in the bucket
 
 	archive.checkOlderBackup(olderBackup, lost)
 	archive.checkRefusal()
@@ -113,7 +113,7 @@ func playRoutineAndDisaster(t *testing.T) {
 	}
 }
 
-// startTraffic starts people, companies, and the search for overdue erasures. end waits until they have stopped.
+// startTraffic starts the holders, the companies, and the scan for overdue erasures. end stops them all and waits.
 func startTraffic(c *country, people *people) (end func()) {
 	ctx, cancel := context.WithCancel(c.ctx)
 	var running sync.WaitGroup
@@ -129,7 +129,7 @@ func startTraffic(c *country, people *people) (end func()) {
 	return end
 }
 
-// inspect checks a country whose traffic has ended.
+// inspect runs the final checks on the records, the erasures and the nodes. The traffic must have ended.
 func inspect(o *operator, people *people) {
 	o.must(people.checkStories())
 	o.must(checkRecords(o.country, people))

@@ -13,17 +13,17 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// line is a TCP proxy that simulates a slow, distant link. It runs in this process, because not every kernel has netem.
+// link is a TCP proxy that simulates a slow, distant network link. It runs in this process, because not every kernel has netem.
 type line struct {
 	delay time.Duration // in each direction
 
-	rate    atomic.Int64 // bytes a second, for each connection; 0: no limit
-	carried atomic.Int64 // bytes so far
-	stalled sync.RWMutex // held while the line stands still
-	down    atomic.Bool  // new connections are closed at once
+	rate    atomic.Int64 // bytes per second for each connection; 0 is unlimited
+	carried atomic.Int64 // total bytes delivered
+	stalled sync.RWMutex // write-locked while the link is stalled
+	down    atomic.Bool  // if set, new connections are closed at once
 }
 
-// newLine carries the connections that arrive at near to far, until the test ends.
+// newLink listens at near, and forwards each connection to far until the test ends.
 func newLine(t *testing.T, near, far string, delay time.Duration) *line {
 	listener, err := net.Listen("tcp", near)
 	if err != nil {
@@ -49,7 +49,7 @@ func newLine(t *testing.T, near, far string, delay time.Duration) *line {
 	return l
 }
 
-// stall delivers nothing until resume is called, and loses nothing.
+// stall holds back all data until resume is called. No data is lost.
 func (l *line) stall() (resume func()) {
 	l.stalled.Lock()
 	return l.stalled.Unlock
@@ -91,7 +91,7 @@ type packet struct {
 	arrival time.Time
 }
 
-// send reads from a connection at the line's rate, and stamps each packet with its time of arrival.
+// send reads from a connection at the link's rate, and stamps each packet with its arrival time.
 func (l *line) send(ctx context.Context, from net.Conn, inFlight chan<- packet) {
 	defer close(inFlight)
 	buffer := make([]byte, 16<<10)
@@ -112,7 +112,7 @@ func (l *line) send(ctx context.Context, from net.Conn, inFlight chan<- packet) 
 	}
 }
 
-// deliver writes each packet when it is due, and the line is not stalled.
+// deliver writes each packet at its arrival time, waiting while the link is stalled.
 func (l *line) deliver(ctx context.Context, inFlight <-chan packet, to net.Conn) {
 	for p := range inFlight {
 		timeutil.Sleep(ctx, time.Until(p.arrival))

@@ -15,17 +15,17 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// This file has what goes wrong with the backups before the disaster.
+// This file simulates the backup failures that happen before all disks are lost.
 
 const (
 	backupMetric  = "dcann_backup_last_success_timestamp_seconds"
 	changesMetric = "dcann_backup_changes_last_success_timestamp_seconds"
 
-	// multipartPassports take more than the first part of an upload, which has 8 MiB.
+	// multipartPassports is enough passports to make a backup larger than the first part of a multipart upload, which is 8 MiB.
 	multipartPassports = 9000
 )
 
-// lastSuccess is the times of a node's last backup and last change file, as its metrics show them.
+// lastSuccess holds the times of a node's last backup and last change file, from its metrics.
 type lastSuccess struct{ backup, changes float64 }
 
 func (a *archive) lastSuccessOf(n *fleet.Node) lastSuccess {
@@ -36,12 +36,12 @@ func (a *archive) lastSuccessOf(n *fleet.Node) lastSuccess {
 	return lastSuccess{backup, changes}
 }
 
-// loseBucket cuts the nodes off from the bucket until they have scrubbed. Writes must go on, and the metrics must stand still.
-// Afterwards the timers must catch up without help.
+// loseBucket cuts the nodes off from the bucket until each has run an erasure scrub. Writes must continue, and the backup metrics
+// must not advance. Afterwards the timers must catch up on their own.
 func (a *archive) loseBucket(people *people) {
 	began := time.Now()
 	a.bucketLine.down.Store(true)
-	a.awaitFailedRuns() // a run that was connected already may still succeed
+	a.awaitFailedRuns() // a backup that had already connected may still succeed
 
 	before := map[*fleet.Node]lastSuccess{}
 	for _, n := range a.VoterNodes() {
@@ -84,7 +84,7 @@ func (a *archive) awaitFailedRuns() {
 	}
 }
 
-// killUpload lets the country grow until a backup has several parts, and kills a backup while it sends them over a thin line.
+// killUpload adds passports until a backup needs a multipart upload, and then kills a backup while it uploads over a slow link.
 func (a *archive) killUpload() {
 	const rate = 64 << 10 // the first part would take two minutes
 
@@ -118,7 +118,7 @@ func (a *archive) killUpload() {
 	a.logf("the upload of %s was killed", unfinished[0])
 }
 
-// drill is a single node that was restored for practice, and has kept production's settings for backups.
+// testRestore is a single node that was restored for practice, and still has production's backup settings.
 type drill struct {
 	*archive
 	url string
@@ -126,7 +126,8 @@ type drill struct {
 
 const drillConfig = "drill.yaml"
 
-// startDrill restores a node while production goes on. The bucket has one timeline so far, so the keys are all that it needs.
+// startTestRestore restores and starts a separate node while production keeps running. The bucket has only one timeline so far,
+// so the restore needs the keys but no --timeline.
 func (a *archive) startDrill() *drill {
 	address := testkit.Address(a.t)
 	settings := fmt.Sprintf("country: %s\ndata: drill\nhttp: %s\n%s", fleet.Country, address, a.settings)
@@ -140,7 +141,7 @@ func (a *archive) startDrill() *drill {
 	return d
 }
 
-// backUp stores a backup of the drill, and a change file with a passport that production lacks.
+// backUp stores a backup of the practice node, and a change file with a passport that production lacks.
 func (d *drill) backUp() {
 	d.must(d.await(func() error { // the node may still be starting
 		_, err := proc.Check(d.ctx, d.site.Command("backup --keep 1 --config "+drillConfig))

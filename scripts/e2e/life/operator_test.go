@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// operator does the routine jobs. They run in lanes: the jobs of one lane follow each other, and the lanes overlap.
+// operator runs the routine jobs in lanes. The jobs in one lane run in sequence, and the lanes run concurrently.
 type operator struct {
 	*country
 
-	sender atomic.Pointer[fleet.Node] // of the replica's first copy, while that runs; it is not restarted
+	sender atomic.Pointer[fleet.Node] // the voter that is sending the replica's first snapshot; never restarted
 
 	inOutage sync.Mutex
-	outages  atomic.Int64 // raised at the start and at the end of each outage, so it is odd during one
+	outages  atomic.Int64 // incremented when an outage starts and ends, so odd during one
 
 	mu            sync.Mutex
 	allowedCopies map[*fleet.Node]int
@@ -34,7 +34,7 @@ type job struct {
 	do   func(*rand.Rand) error
 }
 
-// errDisturbed marks the failure of a job that an outage explains. The job is then repeated.
+// errDisturbed wraps a job's failure if an outage explains it. The job is then retried.
 var errDisturbed = errors.New("a node was away meanwhile")
 
 func newOperator(c *country) *operator {
@@ -42,13 +42,14 @@ func newOperator(c *country) *operator {
 	return &operator{country: c, allowedCopies: map[*fleet.Node]int{c.Replica(): 1}}
 }
 
-// work returns when the run's duration is over and each job was done, or when the run has failed.
+// work runs the jobs until the run's duration has passed and each job has run, or until the run fails.
 func (o *operator) work() {
 	restartFollower := job{"restart a follower", o.restartFollower}
 	backups := []job{{"back up", o.backUp}, {"back up over a slow line", o.backUpSlowly}}
 	renew := job{"renew the certificates", o.renewCertificates}
 
-	// A check needs all members, and a restart of either side would end the copy. So those jobs wait for the join.
+	// A cluster check needs all members, and restarting the leader or the replica would abort the snapshot transfer. So those
+	// jobs wait until the replica has joined.
 	var lanes sync.WaitGroup
 	lanes.Go(func() { o.check(o.joinSlowly()) })
 	lanes.Go(func() { o.lane(o.joined.Load, restartFollower) })
@@ -71,7 +72,7 @@ func (o *operator) work() {
 	lanes.Wait()
 }
 
-// lane does its jobs in random order: each once, and then until over returns true.
+// lane runs each job once in random order, and then runs random jobs until over returns true.
 func (o *operator) lane(over func() bool, jobs ...job) {
 	random := newRandom(fmt.Sprint(jobs[0].name, len(jobs)))
 	rest := int64(o.scrubEvery) / int64(len(jobs))
@@ -100,7 +101,7 @@ func (o *operator) lane(over func() bool, jobs ...job) {
 	}
 }
 
-// outage runs a job that may make others fail. Only one runs at a time.
+// outage runs a job that may make other jobs fail. Only one such job runs at a time.
 func (o *operator) outage(do func() error) error {
 	o.inOutage.Lock()
 	defer o.inOutage.Unlock()
@@ -109,7 +110,7 @@ func (o *operator) outage(do func() error) error {
 	return do()
 }
 
-// unlessDisturbed runs a job that must succeed, unless it meets an outage or an election.
+// unlessDisturbed runs a job. If the job fails during an outage or an election, the error wraps errDisturbed.
 func (o *operator) unlessDisturbed(do func() error) error {
 	outages := o.outages.Load()
 	_, termBefore, err := o.awaitLeader()
@@ -132,7 +133,7 @@ func (o *operator) unlessDisturbed(do func() error) error {
 	return failure
 }
 
-// members returns the nodes that serve.
+// members returns the voters, and the replica once it has joined.
 func (o *operator) members() []*fleet.Node {
 	if o.joined.Load() {
 		return o.Nodes()
@@ -147,7 +148,7 @@ func (o *operator) allowCopies(n *fleet.Node, copies int) {
 	o.allowedCopies[n] = copies
 }
 
-// allowedInAll returns the sum of the snapshots that all nodes may have received.
+// allowedInAll returns the total number of snapshots that the nodes may have received.
 func (o *operator) allowedInAll() (copies int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -157,7 +158,7 @@ func (o *operator) allowedInAll() (copies int) {
 	return copies
 }
 
-// checkNodes fails if a node has ended by itself, as for its memory, or has needed a copy of the state without cause.
+// checkNodes fails if a node has exited on its own, for example out of memory, or has installed more snapshots than allowed.
 func (o *operator) checkNodes() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -173,9 +174,9 @@ func (o *operator) checkNodes() error {
 	return nil
 }
 
-// copiesOf counts the snapshots that a node has installed. It reads the log, because a restart resets the metric.
-// joinSlowly fails if the message changes.
+// copiesOf counts the snapshots that a node has installed. It reads the server log, because a restart resets the metric.
+// joinSlowly fails if the log message changes.
 func copiesOf(n *fleet.Node) int {
-	log, _ := os.ReadFile(n.LogFile()) // a node that never ran has none
+	log, _ := os.ReadFile(n.LogFile()) // a node that never ran has no log file
 	return strings.Count(string(log), "has installed a copy of another node's state")
 }

@@ -16,10 +16,11 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// arrivalInterval gives about eight writes a second. The load is so low that it causes no fault on a busy machine.
+// arrivalInterval is the time between new holders, which yields about eight writes a second. That load is too low to cause
+// failures on a busy machine.
 const arrivalInterval = 500 * time.Millisecond
 
-// people are the holders and their provider. They are safe for concurrent use.
+// people simulates the holders and their provider. It is safe for concurrent use.
 type people struct {
 	country     *country
 	provider    registry.ID
@@ -27,13 +28,13 @@ type people struct {
 	secrets     *secrets
 
 	mu       sync.Mutex
-	finished []*person      // whose story is over, so that their fields change no more
-	played   map[string]int // by the story's name
+	finished []*person      // holders whose story has ended, so their fields are stable
+	played   map[string]int // the number of completed stories, by name
 	writes   int
-	slowest  time.Duration // of a write, with its retries
+	slowest  time.Duration // the longest write, including its retries
 }
 
-// accreditProvider registers a provider, whose sign key is the file NAME-sign.pem. It returns the identifier.
+// accreditProvider registers a provider whose signing key is in NAME-sign.pem, and returns its identifier.
 func (c *country) accreditProvider(name, endpoint string) string {
 	clerk := c.site.With("DCANN_REGISTRY="+registryFlag(c.VoterNodes()), "DCANN_RETRY=1m")
 	return clerk.Register(name, "--name Life-%s --role provider --endpoint %s", name, endpoint)
@@ -65,7 +66,7 @@ func (p *people) arrive(ctx context.Context) {
 		running.Go(func() {
 			err := holder.signUp()
 			if err == nil {
-				timeutil.Sleep(ctx, delay) // so that some records are in tables by then, and others only in the Raft log
+				timeutil.Sleep(ctx, delay) // so that some records are in SSTables, others only in the Raft log
 				err = stories[story](holder)
 			}
 			p.finish(holder, story, err)
@@ -102,7 +103,7 @@ func (p *people) all() []*person {
 	return slices.Clip(p.finished)
 }
 
-// checkStories fails a run in which a story was never played to its end.
+// checkStories returns an error if some kind of story was never completed.
 func (p *people) checkStories() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -17,15 +17,15 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// throttleFor is longer than the S3 client would try by itself.
+// throttleFor is how long the bucket throttles requests. It outlasts the S3 client's built-in retries.
 const throttleFor = 6 * time.Second
 
-// badBucket answers as a service does for rotten objects, and under load.
+// badBucket simulates an S3 service that has corrupt objects and throttles requests.
 type badBucket struct {
-	rotten []string // the names of objects
+	rotten []string // the names of the corrupt objects
 
 	mu             sync.Mutex
-	throttledUntil time.Time // it begins with the first download of another backup
+	throttledUntil time.Time // set when the first readable backup is requested
 	throttled      int
 }
 
@@ -74,7 +74,7 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	a.must(json.Unmarshal([]byte(restore("--plan").Stdout), &plan))
 	bad := &badBucket{rotten: []string{path.Base(plan.Backup)}}
 
-	// A rehearsal shows which change files the restore reads without that backup.
+	// A test restore shows which change files are read when that backup is unavailable.
 	var read sync.Map
 	proxy.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		read.Store(path.Base(r.URL.Path), true)
@@ -101,7 +101,8 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	}
 }
 
-// replaceableChangeFile returns the oldest change file that a restore has read. The other voters have backed up its entries too.
+// replaceableChangeFile returns the oldest change file that a restore has read. The other voters' change files contain the same
+// entries.
 func (a *archive) replaceableChangeFile(read *sync.Map) string {
 	var oldest string
 	var lowest uint64

@@ -24,18 +24,18 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// secret is a holder's key, or the path of her strand.
+// secret is a holder's key or strand path, which the test searches for on disk.
 type secret struct {
 	what   string
 	erased time.Time // zero if the registry must keep it
 }
 
-// pattern is a piece of a secret in one encoding.
+// pattern is a fixed-length fragment of a secret in one encoding.
 type pattern [patternLen]byte
 
 const patternLen = 16
 
-// secrets are what the run looks for in the nodes' files. They are safe for concurrent use.
+// secrets is the set of values that the test searches for in the nodes' files. It is safe for concurrent use.
 type secrets struct {
 	mu       sync.Mutex
 	patterns map[pattern]secret
@@ -43,7 +43,7 @@ type secrets struct {
 
 func newSecrets() *secrets { return &secrets{patterns: map[pattern]secret{}} }
 
-// addKey looks for a key, as text and as raw bytes. erased is the time of its erasure, or zero if it must stay.
+// addKey adds a key to the search, as text and as raw bytes. erased is the time of its erasure, or zero if it must stay.
 func (s *secrets) addKey(id registry.ID, key jws.PublicKey, erased time.Time) {
 	found := secret{"the key " + key.String() + " of " + string(id), erased}
 	s.add(found, []byte(key.Multikey()))
@@ -54,7 +54,7 @@ func (s *secrets) addStrand(id registry.ID, d registry.Disclosure, erased time.T
 	s.add(secret{"the strand " + d.Strand.Path + " of " + string(id), erased}, []byte(d.Strand.Path))
 }
 
-// add looks for the end of value: plain, in hex, and at each of the three alignments that it can have within base64.
+// add adds the tail of value to the search: raw, in hex, and in base64 at each of the three possible alignments.
 func (s *secrets) add(found secret, value []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,7 +71,7 @@ func (s *secrets) add(found secret, value []byte) {
 // scanner searches files for the secrets that were known when it was made.
 type scanner struct {
 	patterns map[pattern]secret
-	filter   [1 << filterBits]bool // spares most positions the lookup in patterns
+	filter   [1 << filterBits]bool // a prefilter that avoids the map lookup at most offsets
 }
 
 const filterBits = 20
@@ -92,7 +92,7 @@ func (s *secrets) scanner() *scanner {
 	return result
 }
 
-// scan returns the secrets that are below dir, each with the first of its files. A node may be working there.
+// scan returns the secrets found under dir, each with the first file that contains it. A node may be writing to dir meanwhile.
 func (s *scanner) scan(dir string) (map[secret]string, error) {
 	found := map[secret]string{}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -131,7 +131,7 @@ func (s *scanner) scanFile(path string, found map[secret]string) error {
 	return nil
 }
 
-// tableMagic ends each finished table of Pebble.
+// tableMagic is the last bytes of every complete Pebble SSTable.
 const tableMagic = "\xf0\x9f\xaa\xb3\xf0\x9f\xaa\xb3"
 
 // eachRow decompresses a table, and visits the key and the value of every version of every row.

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// stories are what a person may do after she has signed up.
+// stories maps a name to each scenario that a holder may run after signing up.
 var stories = map[string]func(*person) error{
 	"change":  (*person).addKey,
 	"remove":  (*person).removeStrand,
@@ -26,7 +26,7 @@ var stories = map[string]func(*person) error{
 	"erase":   (*person).erase,
 }
 
-// person is one holder with her wallet.
+// person is one holder with a wallet.
 type person struct {
 	people   *people
 	client   *client.Client
@@ -34,7 +34,7 @@ type person struct {
 	phoneKey jws.PrivateKey // the everyday rotation key
 	strand   registry.Disclosure
 
-	// What the registry has acknowledged.
+	// The passport's state, as acknowledged by the registry.
 	id               registry.ID
 	head             registry.OpID
 	status           registry.Status
@@ -80,7 +80,7 @@ func (p *person) signUp() error {
 	return p.submit([]byte(statement.Compact()))
 }
 
-// addKey adds a grant key. The key and the strand must stay in the nodes' files, which the zero times below say.
+// addKey adds a grant key. The key and the strand must stay in the nodes' files, so their erasure time is zero.
 func (p *person) addKey() error {
 	key := testkit.Key().Public()
 	err := p.update(func(d *wallet.Draft) error { return wallet.AddKey(d.Record, registry.UseGrant, "", key.Multikey()) })
@@ -93,7 +93,8 @@ func (p *person) addKey() error {
 	return nil
 }
 
-// removeStrand removes the strand. It counts as erased once the recovery window is over, and the removal cannot be undone.
+// removeStrand removes the strand. The strand counts as erased once the recovery window has ended, because the removal is then
+// final.
 func (p *person) removeStrand() error {
 	if err := p.update(func(d *wallet.Draft) error { return d.RemoveStrand(p.phoneKey, p.strand.Digest) }); err != nil {
 		return err
@@ -154,7 +155,7 @@ func (p *person) erase() error {
 	return nil
 }
 
-// update edits the current record, and submits the change under the everyday key.
+// update edits the current record, and submits the change signed with phoneKey.
 func (p *person) update(edit func(*wallet.Draft) error) error {
 	history, err := p.history()
 	if err != nil {
@@ -187,7 +188,7 @@ func (p *person) history() (*registry.Replay, error) {
 	return history, nil
 }
 
-// send signs and submits an operation, and notes it as the acknowledged head.
+// send signs and submits an operation, and records it as the acknowledged head.
 func (p *person) send(draft *wallet.Draft, key jws.Signer) error {
 	op, err := draft.Sign(key, time.Now())
 	if err != nil {

@@ -1,6 +1,7 @@
 //go:build e2e
 
-// Package logins_test signs in at a real connector with other people's libraries, set up as docs/apps/connector.md says.
+// Package logins_test signs in at a real connector with third-party OpenID Connect libraries, configured as in
+// docs/apps/connector.md.
 package logins_test
 
 import (
@@ -27,12 +28,12 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-const wallet = "https://wallet.example/" // never fetched: the command line answers its links
+const wallet = "https://wallet.example/" // never fetched: the test approves its links with the CLI
 
-// clients has an example shop for each OpenID Connect library.
+// clients lists an example shop for each OpenID Connect library.
 var clients = []struct {
 	name, program, source, callback string
-	tryStolenCode                   bool // passport-openidconnect has a nonce alone, and Auth.js PKCE alone
+	tryStolenCode                   bool // passport-openidconnect uses only a nonce, and Auth.js only PKCE
 }{
 	{name: "passport-openidconnect", program: "node", source: "shop.mjs", callback: "/callback", tryStolenCode: true},
 	{name: "Auth.js", program: "node", source: "shop.mjs", callback: "/auth/callback/dcann", tryStolenCode: true},
@@ -101,7 +102,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 				serveGoOIDC(t, issuer, secret, shop)
 			} else {
 				program := testkit.Tool(t, c.program)
-				if c.program == "django-admin" { // the Python of its environment
+				if c.program == "django-admin" { // use the Python of django-admin's environment
 					program = filepath.Join(filepath.Dir(rogue.Must(filepath.EvalSymlinks(program))), "python")
 				}
 				cmd := exec.Command(program, c.source, c.name)
@@ -137,7 +138,7 @@ func localURL(t *testing.T) string {
 	return "http://" + strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 }
 
-// demoEnv is a running demonstration, with the settings of its file env.
+// demoEnv is a running "dcann demo", with the variables from its env file.
 type demoEnv struct {
 	binary, dir string
 	vars        map[string]string
@@ -190,8 +191,8 @@ func (w *demoEnv) startServer(t *testing.T, cmd *exec.Cmd, address string) {
 	}
 }
 
-// login begins at a shop, submits the first form of each page, and approves in the wallet. It returns the shop's callback
-// with the code, which is not opened yet.
+// login starts at a shop's login page, submits the first form on each page, and approves the request in the wallet. It returns
+// the shop's callback URL with the authorization code, without opening it.
 func (w *demoEnv) login(b *browser, shop string) string {
 	b.Helper()
 	p := b.open(shop+"/login", nil)
@@ -225,7 +226,8 @@ func attribute(tag, name string) string {
 	return html.UnescapeString(value)
 }
 
-// browser keeps cookies. It follows redirects, except to the wallet and to an address with a code.
+// browser is an HTTP client that keeps cookies. It follows redirects, except to the wallet or to a URL with an authorization
+// code.
 type browser struct {
 	*testing.T
 	client *http.Client
@@ -251,7 +253,7 @@ type page struct {
 	body string
 }
 
-// open posts the form, or gets the address if that is nil.
+// open posts form to address, or sends a GET request if form is nil.
 func (b *browser) open(address string, form url.Values) page {
 	b.Helper()
 	var answer *http.Response

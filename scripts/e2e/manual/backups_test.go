@@ -20,7 +20,7 @@ var (
 	nodeSettings  = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 )
 
-// editNodes is what the reader does with a block of nodeSettings.
+// editNodes replaces each YAML block of the page (see nodeSettings) with commands that append it to every node's config file.
 const editNodes = "```sh\n" + `for n in n1 n2 n3; do
 sed -i /^backup-dir:/d $$n/etc/dcann/node.yaml
 cat >> $$n/etc/dcann/node.yaml <<END
@@ -28,7 +28,7 @@ ${1}END
 done
 ` + "```"
 
-// The commands with which the tests go on after the page.
+// Commands that the subtests run after the page's own commands.
 const (
 	backUpNode  = "dcann backup --config n1/etc/dcann/node.yaml"
 	backUpGate  = "dcann gate backup --config n1/etc/dcann/gate.yaml --recipient $(age-keygen -y D/backup-key.txt)"
@@ -37,7 +37,8 @@ const (
 `
 )
 
-// TestBackupsPage types backups.md against three nodes and MinIO, and then checks what the page says of its bucket and its copies.
+// TestBackupsPage runs the commands of backups.md against three nodes and MinIO, and then checks the page's claims about the
+// bucket and the fetched copies.
 func TestBackupsPage(t *testing.T) {
 	testkit.Long(t)
 	h := typeBackupsPage(t, bash)
@@ -92,7 +93,7 @@ func blockOf(t *testing.T, block *regexp.Regexp, page string) string {
 func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 	t.Helper()
 	endpoint = storagetest.MinIO(t)
-	t.Setenv("AWS_ENDPOINT_URL_S3", endpoint) // so that no change of the page reaches Amazon
+	t.Setenv("AWS_ENDPOINT_URL_S3", endpoint) // so that no edit to the page can send requests to Amazon
 
 	saveCredentials := func(command, file string) {
 		h.write(t, file, os.ExpandEnv("[default]\naws_access_key_id = $AWS_ACCESS_KEY_ID\n"+
@@ -107,7 +108,7 @@ func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 	storagetest.LimitCredentials(t, endpoint, strings.Trim(string(policy.Statement), "[]"))
 	saveCredentials("aws-as-node", "D/backup-credentials")
 
-	t.Setenv("AWS_ACCESS_KEY_ID", "") // the nodes must use their files
+	t.Setenv("AWS_ACCESS_KEY_ID", "") // the nodes must use their credentials files
 	return endpoint
 }
 
@@ -154,7 +155,7 @@ dcann gate place add --config n1/etc/dcann/gate.yaml $passport notes accounts/1
 	h.expect(t, rehearse, "other acts: 1")
 }
 
-// checkRunningTransfer fetches while the lock of n1's full backups is held, as by a long transfer.
+// checkRunningTransfer runs the fetch script while the lock for n1's full backups is held, as it is during a long transfer.
 func (h *hosts) checkRunningTransfer(t *testing.T) {
 	h.run(t, `set -x
 full=$(`+backUpNode+` --dir n1/var/backups/dcann)
@@ -168,7 +169,8 @@ test ! -e copies/srv/${full##*/}
 cmp $full copies/srv/${full##*/}`)
 }
 
-// checkEmptiedSource fetches after the gate's backups have moved to another server.
+// checkEmptiedSource runs the fetch script after the gate's backup directory was emptied, as when the gate moves to another
+// server.
 func (h *hosts) checkEmptiedSource(t *testing.T) {
 	h.run(t, "find n1/var/backups/dcann-gate -type f -delete")
 	h.expect(t, fetchCopies+" 2>&1", "dcann-gate/*.backup*", "No such file")

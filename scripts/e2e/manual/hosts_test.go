@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// hosts are the servers n1, n2 and n3 of the first day, each in a directory. All run a node of the test country xz, and n1 a gate.
+// hosts simulates the servers n1, n2 and n3 of the first-day guide, each as a directory. Each runs a node of the test country xz,
+// and n1 also runs a gate.
 type hosts struct {
 	dir      string // also the laptop's working directory
 	registry string // the URL of n1
@@ -70,14 +71,14 @@ END`)
 
 func (h *hosts) path(name string) string { return filepath.Join(h.dir, name) }
 
-// write saves a private file, which can also be run.
+// write creates a file that only its owner can read, write and execute.
 func (h *hosts) write(t *testing.T, name, content string) {
 	t.Helper()
 	storagetest.Must(t, os.MkdirAll(filepath.Dir(h.path(name)), 0o700))
 	storagetest.Must(t, os.WriteFile(h.path(name), []byte(content), 0o700))
 }
 
-// laptop returns the commands after which a shell reaches the hosts with ssh.
+// laptop returns the shell commands that set up the operator's laptop, so that ssh reaches the simulated hosts.
 func (h *hosts) laptop() string {
 	return "cd '" + h.dir + "'\n" + `export TEST_HOSTS="$PWD" PATH="$PWD/bin:$PATH"` + "\n"
 }

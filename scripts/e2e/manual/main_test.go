@@ -1,6 +1,6 @@
 //go:build e2e
 
-// Package manual types the commands of the README and of the pages under docs, and compares their output with the samples.
+// Package manual runs the commands in the README and in the pages under docs, and compares their output with the pages' samples.
 package manual
 
 import (

@@ -15,10 +15,11 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// defaultAddress is where a node listens and a client asks, if nothing else is said.
+// defaultAddress is the address that a node listens on, and a client connects to, by default.
 const defaultAddress = "127.0.0.1:7400"
 
-// enterProject changes to a new directory that has our client and the recipes, below one that has the other npm packages.
+// enterProject changes to a new Node.js project directory that contains our client and the recipes. Its parent directory provides
+// the other npm packages.
 const enterProject = `cd "$(mktemp -d)"
 mkdir -p project/node_modules/@dcann
 ln -s "$OLDPWD/scripts/e2e/recipes/node_modules" .
@@ -30,29 +31,29 @@ cd project
 const endOfBlock = "--- end of a block"
 
 var (
-	// sourceBlock finds a Go, JavaScript or Python file whose first line is its name.
+	// sourceBlock matches a Go, JavaScript or Python code block whose first line is a comment with the file's name.
 	sourceBlock = regexp.MustCompile("(?ms)^```(?:go|js|python)\n((?://|#) (\\w+\\.(?:go|mjs|py))\n.*?)^```$")
 
-	// npmInstall finds the sentence that sets up a Node.js project, wherever its line breaks.
+	// npmInstall matches the sentence that sets up a Node.js project, even if it is wrapped across lines.
 	npmInstall = regexp.MustCompile("run\\s+`npm install (jose`|\\./dcann-client)")
 
 	pageAddress = regexp.MustCompile(`(127\.0\.0\.1|localhost):[0-9]{4}\b`)
 	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
 )
 
-// TestPages types the shell blocks of each page of the manual, like a reader who copies them into a terminal:
-// in order, in one shell, from the top of the repository, with the real binary. Only the addresses differ, so
-// that the test does not meet a registry that already runs here. Each line of a sample must be printed by the
-// commands above it, in the same order. README.md in this directory says how to write a page.
+// TestPages runs the shell blocks of each page of the manual, like a reader who copies them into a terminal: in order, in one
+// shell, from the top of the repository, with the real binary. Only the addresses differ, so that the test does not reach a
+// registry that is already running on this machine. Each line of a sample must be printed by the commands above it, in the same
+// order. README.md in this directory says how to write a page.
 func TestPages(t *testing.T) { typePages(t, bash) }
 
-// TestGuidesInZsh is TestPages in the shell of macOS.
+// TestGuidesInZsh repeats TestPages in zsh, the default shell of macOS.
 func TestGuidesInZsh(t *testing.T) {
 	testkit.Long(t)
 	typePages(t, zsh)
 }
 
-// firstPages are also typed with -short.
+// firstPages lists the pages that are tested even with -short.
 var firstPages = []string{"tutorial", "running", "endpoints", "resolving", "companies", "holders"}
 
 // typedElsewhere are the pages that have a test or a suite of their own.
@@ -77,7 +78,7 @@ func typePages(t *testing.T, run shell) {
 				}
 				t.Parallel()
 				if strings.Contains(text, "dcann coalition publish") {
-					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
+					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes automatically at month end
 				}
 				typePage(t, run, withFixture(t, name, withExtraCommands(t, name, text)))
 			})
@@ -89,7 +90,7 @@ func typePages(t *testing.T, run shell) {
 	}
 }
 
-// No backup has the root zone, so the steps for a change must leave a copy in D.
+// Backups do not include the root zone, so the guide's steps for changing the zone must leave a copy in the laptop's directory D.
 func TestZoneChangeReachesLaptop(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -98,7 +99,7 @@ func TestZoneChangeReachesLaptop(t *testing.T) {
 	typePage(t, bash, withFixture(t, "federation", section+"\n```sh\ndiff -r /var/lib/dcann-zone-public D/zone\n```\n"))
 }
 
-// TestTrialPage types the indented lines of dcann help trial. They must print the sample file {"shoes":38}.
+// TestTrialPage runs the indented lines of "dcann help trial". They must print the sample file {"shoes":38}.
 func TestTrialPage(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -107,8 +108,8 @@ func TestTrialPage(t *testing.T) {
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
-// TestOperatorsPage types the indented lines of dcann help operators, as they stand and for a real country. --yes stands for the
-// operator's answers.
+// TestOperatorsPage runs the indented lines of "dcann help operators", once as written and once for a real country. --yes
+// replaces the operator's answers to prompts.
 func TestOperatorsPage(t *testing.T) {
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "operators")
@@ -132,8 +133,8 @@ org=$(dcann org create --rotation shop.pem --name "Corner Shop" --role company)
 	}
 }
 
-// TestReadmeLookup follows the demo's last lines. The first link must show Alice's passport, and others a node's home page
-// and API reference. The curl command and its response must match the README. No secret may be printed.
+// TestReadmeLookup follows the links that the demo prints last. The first link must show Alice's passport, and two others a
+// node's home page and API reference. The curl command and its response must match the README. No secret may be printed.
 func TestReadmeLookup(t *testing.T) {
 	t.Parallel()
 	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
@@ -174,14 +175,14 @@ echo
 	typePage(t, bash, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
 }
 
-// typePage runs a page's shell blocks in one shell, and compares the output of each with the sample below it.
+// typePage runs a page's shell blocks in one shell, and compares each block's output with the sample below it.
 func typePage(t *testing.T, run shell, text string) {
 	t.Helper()
-	// The reader saves a source file where the page shows it.
+	// Write each source file to disk at the point where the page shows it, as a reader would.
 	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
 	blocks := e2e.ShellBlock.FindAllStringSubmatch(text, -1)
 
-	// Join the blocks into one script, which prints a marker after each so that the output can be split again.
+	// Join the blocks into one script, which prints a separator after each block so that the output can be split again.
 	var commands strings.Builder
 	if npmInstall.MatchString(text) {
 		commands.WriteString(enterProject)
@@ -203,12 +204,12 @@ func typePage(t *testing.T, run shell, text string) {
 	}, strings.ReplaceAll(withFreeAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
 
 	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
-		output = strings.Replace(output, endOfBlock, "", 1) // the last block keeps its marker, which may end a line
+		output = strings.Replace(output, endOfBlock, "", 1) // the last block still has its separator, possibly mid-line
 		checkSample(t, blocks[i][2], output, printed)
 	}
 }
 
-// withFreeAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.
+// withFreeAddresses replaces each loopback address with a free one, including the default address of "dcann serve --dev".
 func withFreeAddresses(t *testing.T, commands string) string {
 	t.Helper()
 	commands = devNode.ReplaceAllStringFunc(commands, func(line string) string {
@@ -221,7 +222,7 @@ func withFreeAddresses(t *testing.T, commands string) string {
 	free := map[string]string{}
 	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
 		host, port, _ := strings.Cut(address, ":")
-		named := strings.Contains(commands, "localhost:"+port) // then only the port can differ
+		named := strings.Contains(commands, "localhost:"+port) // localhost must stay, so only the port can change
 		if free[port] == "" && named {
 			free[port] = testkit.AddressOn(t, "127.0.0.1")
 		} else if free[port] == "" {
@@ -234,14 +235,14 @@ func withFreeAddresses(t *testing.T, commands string) string {
 	})
 }
 
-// masks hide what differs from run to run. A sample may cut a long random name after eight characters.
+// masks replace the values that differ between runs. A sample may abbreviate a long random name to eight characters.
 var masks = []struct {
 	found *regexp.Regexp
 	shown string
 }{
 	{regexp.MustCompile(`[A-Za-z0-9_-]{40,}|[A-Za-z0-9_-]{8}…`), "NAME"},
 	{regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z`), "TIME"},
-	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // how many seals come before depends on the time
+	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // depends on timing, through the number of earlier seals
 	{regexp.MustCompile(`(127(\.[0-9]+){3}|localhost):[0-9]+`), "ADDRESS"},
 }
 
@@ -252,9 +253,8 @@ func masked(text string) string {
 	return text
 }
 
-// checkSample checks that output has the lines of a sample in their order. Other lines may be between them.
-// What a node logs in the background may come later, and is looked for in all that was printed. … stands for
-// any text.
+// checkSample checks that output contains the lines of sample in order, with any other lines between them. A node's log lines may
+// appear later, so they are searched for in printed, the whole page's output. In a sample, … matches any text.
 func checkSample(t *testing.T, sample, output, printed string) {
 	t.Helper()
 	rest := masked(output)

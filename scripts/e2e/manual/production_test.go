@@ -23,12 +23,12 @@ const (
 
 var (
 	productionPath = regexp.MustCompile(`/(etc/dcann|var/lib/dcann|var/backups|var/tmp|media/|root/)`)
-	commentLine    = regexp.MustCompile(`(?m)^ *#.*\n`) // an interactive zsh knows no comments
+	commentLine    = regexp.MustCompile(`(?m)^ *#.*\n`) // an interactive zsh does not support comments
 )
 
-// withFixture prepares a page that is written for production's servers. It puts the commands of testdata/NAME.sh before the page,
-// and moves production's paths into a temporary directory. A page without such a file stays as it is.
-// The page NAME-TOPIC shares the file of NAME.
+// withFixture adapts a page that is written for production servers. It prepends the commands of testdata/NAME.sh, and moves
+// production paths into a temporary directory. A page without such a file is returned unchanged. A page called NAME-TOPIC also
+// uses testdata/NAME.sh.
 func withFixture(t *testing.T, name, text string) string {
 	t.Helper()
 	name, _, _ = strings.Cut(name, "-")
@@ -48,8 +48,8 @@ func withFixture(t *testing.T, name, text string) string {
 	return productionPath.ReplaceAllString(text, testkit.SocketDir(t)+"/$1")
 }
 
-// withExtraCommands adds commands that a page describes but does not show. They are in testdata/extra/NAME.md, whose first line
-// is the heading of the page before which they run.
+// withExtraCommands inserts commands that a page describes but does not show. They come from testdata/extra/NAME.md, whose first
+// line is the heading to insert them before.
 func withExtraCommands(t *testing.T, name, text string) string {
 	t.Helper()
 	file := fixtures + "extra/" + name + ".md"

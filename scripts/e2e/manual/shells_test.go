@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// A shell runs commands with further variables, and returns all that they print. The test fails if a command does.
+// A shell runs commands with extra environment variables, and returns their output. If a command fails, the test fails.
 type shell func(t *testing.T, env []string, commands string) string
 
 const strictMode = "exec 2>&1\nset -euo pipefail\n"
@@ -24,8 +24,8 @@ func bash(t *testing.T, env []string, commands string) string {
 	return e2e.Run(t, "", env, "bash", "-c", strictMode+stopServers+commands)
 }
 
-// zsh types the commands into an interactive zsh without start-up files. Unlike a script, it knows no comments, and
-// expands ! from its history. The commands must stop all servers that they start.
+// zsh feeds the commands to an interactive zsh without start-up files. Unlike a script, an interactive zsh does not support
+// comments, and applies history expansion to "!". The commands must stop all servers that they start.
 func zsh(t *testing.T, env []string, commands string) string {
 	t.Helper()
 	const requireNoJobs = `

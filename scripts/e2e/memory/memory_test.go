@@ -41,8 +41,8 @@ func TestNodeFitsItsLimit(t *testing.T) {
 	growRegistry(t, s, limit)
 	node := serve(s, limit, "")
 
-	// Readers go on until the creates and the backup are done. A busy node pauses batches for up to a second after every
-	// 32 identifiers, in favour of single lookups. So the batches are short enough to end within the client's timeout.
+	// The readers run until the creates and the backup are done. A busy node pauses a batch for up to a second after every 32
+	// identifiers, to favour single lookups, so the batches must be small enough to finish within the client's timeout.
 	var readers, jobs sync.WaitGroup
 	var done atomic.Bool
 	for _, load := range [][]string{{"resolve", "--conns", "32"}, {"batch", "--conns", "4", "--size", "200"}} {
@@ -79,7 +79,7 @@ func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 	node := serve(newSite(t), 160<<20, "--limit-loopback")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*needs_memory\W+3\d\dMiB`)
 
-	// The results of the longest batch must still fit into one address's share of the memory.
+	// The results of the largest batch must still fit in the memory budget of one client address.
 	body := strings.Repeat("\"no operation\"\n", wire.MaxBatch)
 	response, err := http.Post(node.url+wire.PathBatch, wire.TypeNDJSON, strings.NewReader(body))
 	if err != nil {
@@ -93,7 +93,7 @@ func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 	}
 }
 
-// The cgroup's 1 GiB would be enough. So the warning shows that the node goes by GOMEMLIMIT.
+// The cgroup's 1 GiB would be enough, so the warning shows that the node uses GOMEMLIMIT instead.
 func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
 	node := serve(newSite(t).With("GOMEMLIMIT=100MiB"), 1<<30, "")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
@@ -116,7 +116,8 @@ func TestResolverReadsCgroupLimit(t *testing.T) {
 	e2e.AwaitLog(t, resolver.Process, `memory is limited.*gomemlimit\W+416MiB`)
 }
 
-// growRegistry makes a registry in the directory data, whose state has at least this size. It lists the passports in ids.
+// growRegistry creates a registry in the directory "data", with a state of at least minBytes. It writes the passports'
+// identifiers to the file "ids".
 func growRegistry(t *testing.T, s *sitetest.Site, minBytes int64) {
 	t.Helper()
 	node := serve(s, 1<<30, "")
@@ -154,7 +155,7 @@ func newSite(t *testing.T) *sitetest.Site {
 
 type server struct {
 	*proc.Process
-	site *sitetest.Site // without the limit
+	site *sitetest.Site // runs commands without the memory limit
 	url  string
 }
 
@@ -175,7 +176,7 @@ func start(s *sitetest.Site, limit int64, line string) *server {
 	return &server{p.Process, s, url}
 }
 
-// report is what the tests need of the output of dcann bench.
+// report holds the fields of the "dcann bench" output that the tests use.
 type report struct {
 	Provider string
 	Items    int
@@ -195,7 +196,8 @@ func (s *server) dcann(t *testing.T, args ...string) (r report) {
 	return r
 }
 
-// readUntil repeats a load of dcann bench. The node may refuse a request because it is busy, but for no other reason.
+// readUntil runs "dcann bench" with the arguments in load until done is set. The node may reject a request because it is busy,
+// but for no other reason.
 func (s *server) readUntil(t *testing.T, done *atomic.Bool, load []string) {
 	answered := 0
 	for !done.Load() && !t.Failed() {
@@ -214,7 +216,7 @@ func (s *server) readUntil(t *testing.T, done *atomic.Bool, load []string) {
 	}
 }
 
-// countFound returns how many of the passports in a file the node has.
+// countFound returns how many of the passports listed in file the node can resolve.
 func (s *server) countFound(t *testing.T, file string) (found int) {
 	t.Helper()
 	var ids []registry.ID

@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestArm64 runs one node under qemu beside two nodes for amd64. It follows, it leads, and then each build opens the other's
-// data. qemu keeps the host's order of memory accesses, so a race that needs a real arm64 processor does not show.
+// TestArm64 runs one arm64 node under qemu in a cluster with two amd64 nodes. The arm64 node is first a follower and then the
+// leader. Then each build opens the other's data. qemu keeps the host's memory ordering, so the test cannot find a race that
+// needs a real arm64 processor.
 func TestArm64(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	amd := newTerminal(t, dir, proc.Binary(t))
@@ -50,7 +51,8 @@ func TestArm64(t *testing.T) {
 	amd.expect(0, "--registry $n2 --wallet later --trust D/trust.txt resolve $alice", "proved")
 }
 
-// TestArm64SignatureVectors runs the state's vectors under qemu, because each architecture has its own code for the curves.
+// TestArm64SignatureVectors runs the signature test vectors of node/state under qemu, because each architecture has its own
+// elliptic curve code.
 func TestArm64SignatureVectors(t *testing.T) {
 	tests := filepath.Join(t.TempDir(), "state.test")
 	proc.Output(t, e2e.Command("", []string{"GOARCH=arm64", "CGO_ENABLED=0"}, "go", "test", "-c", "-o", tests, "./node/state"))

@@ -34,8 +34,8 @@ func TestMacOSDemo(t *testing.T) {
 	proc.Output(t, goOnMacOS(t, "run", "./cmd/dcann", "demo", "--once"))
 }
 
-// After a sleep, the wall clock of a Mac has gained on its uptime. A test cannot set either clock. So it changes the difference
-// that a node has saved, while the node is stopped.
+// After a Mac has slept, its wall clock has advanced more than its uptime. A test cannot set either clock, so this one stops a
+// node and edits the offset between the two clocks that the node has saved.
 func TestMacOSDemoTakesWritesAfterSleep(t *testing.T) {
 	deep := filepath.Join(t.TempDir(), strings.Repeat("deep/", 25))
 	check(t, os.MkdirAll(deep, 0o700))
@@ -63,8 +63,8 @@ func TestMacOSDemoTakesWritesAfterSleep(t *testing.T) {
 	term.run("wallet init --sheet sheet.txt")
 }
 
-// goOnMacOS returns a go command that meets the conditions of a Mac: a long temporary directory, no loopback address but
-// 127.0.0.1, a soft limit of 256 open files, and none of our code for Linux.
+// goOnMacOS returns a go command that runs in a simulated macOS environment: a long temporary directory path, 127.0.0.1 as the
+// only loopback address, a soft limit of 256 open files, and none of our Linux-specific code.
 func goOnMacOS(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	testkit.NeedRoot(t)
@@ -80,7 +80,8 @@ func goOnMacOS(t *testing.T, args ...string) *exec.Cmd {
 	return e2e.Command("", env, "unshare", append([]string{"--net", "bash", "-ec", setUp, "bash"}, args...)...)
 }
 
-// longTempDir imitates /var/folders/…/T/, which has 49 bytes, and in which /var is a link to /private/var.
+// longTempDir imitates the temporary directory of macOS, /var/folders/…/T/. The path is 49 bytes long, and /var is a symlink to
+// /private/var.
 func longTempDir(t *testing.T) string {
 	t.Helper()
 	root := testkit.SocketDir(t)
@@ -90,7 +91,8 @@ func longTempDir(t *testing.T) string {
 	return root + "/var/" + padding + "/T/"
 }
 
-// withoutLinuxCode returns an overlay for the go command, in which this module takes its code paths for other systems.
+// withoutLinuxCode writes an overlay file for the go command that makes this module use its non-Linux code, and returns the
+// file's path.
 func withoutLinuxCode(t *testing.T) string {
 	t.Helper()
 	notLinux := strings.NewReplacer("//go:build !linux\n", "\n", `GOOS == "linux"`, `GOOS == "other"`, `GOOS != "linux"`, `GOOS != "other"`)

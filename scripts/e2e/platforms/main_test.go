@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-// Package platforms imitates other people's computers on Linux: macOS, Windows, Safari's engine and arm64.
+// Package platforms simulates other platforms on Linux: macOS, Windows, WebKit (Safari's engine) and arm64.
 package platforms
 
 import (
@@ -17,7 +17,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	proc.Isolate() // Wine and WebKit get no network but loopback
+	proc.Isolate() // Wine and WebKit can only reach loopback
 	e2e.Main(m)
 }
 
@@ -28,7 +28,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// crossCompile returns the path of dcann for another system, such as GOOS=windows.
+// crossCompile builds dcann for target, such as "GOOS=windows", and returns the binary's path.
 func crossCompile(t *testing.T, name, target string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
@@ -36,11 +36,12 @@ func crossCompile(t *testing.T, name, target string) string {
 	return path
 }
 
-// terminal types commands of one build of dcann in a directory. In a line, spaces separate the arguments, and $name is a variable.
+// terminal runs the commands of one dcann build in a directory. Command lines are split at spaces, and $name is expanded from
+// vars.
 type terminal struct {
 	t       *testing.T
 	dir     string
-	program []string // dcann, after its emulator if it needs one
+	program []string // the dcann binary, preceded by its emulator if any
 	env     []string
 	vars    map[string]string
 }
@@ -89,7 +90,7 @@ func (term *terminal) read(name string) string {
 	return string(content)
 }
 
-// startDemo starts a demo with its data in demo, and takes its settings into the terminal.
+// startDemo starts "dcann demo" in the directory "demo", and loads the variables of its env file into the terminal.
 func (term *terminal) startDemo() *proc.Process {
 	term.t.Helper()
 	demo := proc.Start(term.t, term.command("demo --no-story --data demo --http 127.0.0.1:0"))

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestWebKit plays the wallet's main journey in WebKitGTK, which needs a display.
+// TestWebKit runs the wallet's main user journey in WebKitGTK, which needs a display.
 func TestWebKit(t *testing.T) {
 	term := newTerminal(t, t.TempDir(), proc.Binary(t))
 	demo := term.startDemo()

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestWindows does a holder's and a company's jobs with dcann.exe under Wine. The servers run on Linux.
+// TestWindows runs a holder's and a company's commands with dcann.exe under Wine. The servers run on Linux.
 func TestWindows(t *testing.T) {
 	program := crossCompile(t, "dcann.exe", "GOOS=windows")
 	linux := newTerminal(t, t.TempDir(), proc.Binary(t))
@@ -54,7 +54,7 @@ func storeWithWildcard(term *terminal) {
 	}
 }
 
-// upload stores files in a folder of the vault. The content of each is its name.
+// upload stores files in a directory of the vault. Each file contains its own name.
 func upload(term *terminal, folder string, names ...string) {
 	for _, name := range names {
 		term.write("upload", name)
@@ -64,7 +64,7 @@ func upload(term *terminal, folder string, names ...string) {
 
 func downloadEqualNames(term *terminal) {
 	upload(term, "equal", "bill", "BILL", "bill.")
-	for range 2 { // the second run finds the file of the first
+	for range 2 { // the second run finds the file that the first one wrote
 		term.expect(1, "vault get purchases/equal/ --out equal", "collides", "2 files are left out")
 	}
 
@@ -113,7 +113,7 @@ func copyWallet(term *terminal) {
 	term.expect(0, "--wallet third vault get purchases/scans/march.pdf", "March")
 }
 
-// resolveListsAtOnce makes commands read the files of one cache while others replace them.
+// resolveListsAtOnce runs several resolve commands on one cache, so that some read its files while others replace them.
 func resolveListsAtOnce(term *terminal, ids []string) {
 	for round := range 4 {
 		running := map[string]*proc.Process{}
@@ -136,7 +136,8 @@ func resolveListsAtOnce(term *terminal, ids []string) {
 	}
 }
 
-// TestWindowsCheckout checks out the index with and without the setting that Git for Windows has by default.
+// TestWindowsCheckout checks that a checkout is identical with and without core.autocrlf, which Git for Windows enables by
+// default.
 func TestWindowsCheckout(t *testing.T) {
 	dir := t.TempDir()
 	for _, setting := range []string{"true", "false"} {

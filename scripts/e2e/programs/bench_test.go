@@ -25,8 +25,8 @@ type loadReport struct {
 	Errors                   map[string]int
 }
 
-// TestBenchmarkTools runs the load generator of the benchmarks against a real node, and compares the
-// reference of the benchmarks with the node's own answers. It does not test how fast anything is.
+// TestBenchmarkTools runs the benchmarks' load generator against a real node, and compares the responses of the baseline server
+// with the node's. It does not measure speed.
 func TestBenchmarkTools(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	t.Parallel()
@@ -69,7 +69,7 @@ func TestBenchmarkTools(t *testing.T) {
 		t.Errorf("an accepted strand of an accredited provider shows no endpoint: %s", body)
 	}
 
-	// On a busy machine, a short load may be over before its first request.
+	// On a busy machine, a short run may end before it has sent a request.
 	benchUntilAnswered := func(args ...string) (r loadReport) {
 		t.Helper()
 		testkit.Eventually(t, "an answer to bench "+args[0], func() bool {
@@ -100,7 +100,8 @@ func TestBenchmarkTools(t *testing.T) {
 	checkReference(t, url, all[0])
 }
 
-// checkReference starts the benchmarks' baseline, a bare Echo server that replays a node's answers, and compares the two.
+// checkReference starts the benchmarks' baseline, a bare Echo server that replays a node's responses, and compares it with the
+// node.
 func checkReference(t *testing.T, url, id string) {
 	t.Helper()
 	echo := filepath.Join(t.TempDir(), "echo")

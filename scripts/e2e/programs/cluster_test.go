@@ -43,8 +43,8 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 	return r
 }
 
-// TestClusterScript starts the cluster as a reader of docs/reference/servers.md does, stops it, and finds all data again in
-// the next run.
+// TestClusterScript starts the cluster as docs/reference/servers.md describes, stops it, and checks that the next run still has
+// the data.
 func TestClusterScript(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	t.Parallel()
@@ -94,7 +94,7 @@ func TestClusterScript(t *testing.T) {
 	}
 }
 
-// TestClusterScriptUsage: the script refuses arguments that it does not know, before it does anything.
+// The script rejects invalid arguments before it does anything.
 func TestClusterScriptUsage(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	t.Parallel()

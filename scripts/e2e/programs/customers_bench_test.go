@@ -23,16 +23,16 @@ var (
 	phaseTime     = flag.Duration("phase", 10*time.Second, "how long BenchmarkCustomers measures beside each job; at least 1s")
 )
 
-// A phase is the load beside one routine job.
+// A phase is a period of load during which one routine job runs.
 type phase struct {
 	name    string
-	length  int                                                // in units of the flag -phase
+	length  int                                                // in multiples of the -phase flag
 	prepare func(*crowd)                                       // may be nil
-	job     func(*crowd, context.Context, time.Duration) error // runs beside the load, and is cut off at its end; may be nil
+	job     func(*crowd, context.Context, time.Duration) error // runs during the load, and is cancelled when it ends; may be nil
 }
 
-// A backup of a large gate takes minutes, and its cost can grow with its length. The passes of the connector come last,
-// because they do not end within their phases.
+// phases lists the phases in order. The gate's backup gets the longest, because a large backup takes minutes and its cost can
+// grow as it runs. The connector's background scans come last, because they outlast their phases.
 var phases = []phase{
 	{name: "none", length: 2},
 	{name: "the gate's backup", length: 3, job: (*crowd).backUpGate},
@@ -45,8 +45,8 @@ var phases = []phase{
 	{name: "after a restore", length: 1, prepare: (*crowd).restoreGate},
 }
 
-// BenchmarkCustomers measures reads, sign-ins and revocations beside each routine job of a gate and a connector with many
-// customers. It prints Markdown tables, and fails if any request does. scripts/bench/README.md has the method.
+// BenchmarkCustomers measures reads, sign-ins and revocations during each routine job of a gate and a connector with many
+// customers. It prints Markdown tables, and fails if any request fails. scripts/bench/README.md describes the method.
 func BenchmarkCustomers(b *testing.B) {
 	if *customerCount < 20 || *phaseTime < time.Second {
 		b.Fatal("give at least -customers 20 and -phase 1s")
@@ -59,7 +59,7 @@ func BenchmarkCustomers(b *testing.B) {
 	})
 }
 
-// measureCrowd takes the URLs of the two databases, which are empty for the embedded store.
+// measureCrowd runs all phases. gateStore and connectorStore are database URLs, or empty for the embedded store.
 func measureCrowd(b *testing.B, gateStore, connectorStore string) {
 	revocations := 0
 	for _, p := range phases {
@@ -103,7 +103,7 @@ func (c *crowd) backUpConnector(ctx context.Context, length time.Duration) error
 	return c.connector.backUpSlowly(ctx, length)
 }
 
-// backUpSlowly reads a backup so slowly that its rows take the given time.
+// backUpSlowly takes a backup, and throttles its output so that the seeded rows take the given time.
 func (s *server) backUpSlowly(ctx context.Context, length time.Duration, flags ...string) error {
 	cmd := s.operator(append([]string{"backup", "--to", "-"}, flags...)...)
 	cmd.Stdout = &slowWriter{ctx: ctx, began: time.Now(), perSecond: float64(s.seeded) / length.Seconds()}
@@ -111,7 +111,7 @@ func (s *server) backUpSlowly(ctx context.Context, length time.Duration, flags .
 	return err
 }
 
-// slowWriter discards so many bytes a second.
+// slowWriter discards its input at a rate of perSecond bytes per second.
 type slowWriter struct {
 	ctx       context.Context
 	began     time.Time
@@ -152,7 +152,7 @@ func (c *crowd) cancelInvitations(ctx context.Context, _ time.Duration) error {
 	return nil
 }
 
-// scheduleScan queues the job that a new scope leaves, without the minutes that the connector would wait before it.
+// scheduleScan queues the vault scan that adding a scope would trigger, without the connector's usual delay of several minutes.
 func (c *crowd) scheduleScan() {
 	c.restartWithJobs(func(due time.Time) []customers.Job {
 		return []customers.Job{{Kind: customers.CheckVault, Lane: "scan:" + string(c.provider), Provider: c.provider, Due: due}}
@@ -171,12 +171,13 @@ func (c *crowd) scheduleRechecks() {
 	})
 }
 
-// restartWithJobs replaces the jobs that earlier phases have left at the connector. It returns when the new ones are due.
+// restartWithJobs restarts the connector, and replaces the jobs left by earlier phases with new ones. It returns when the new
+// jobs are due.
 func (c *crowd) restartWithJobs(jobs func(due time.Time) []customers.Job) {
 	c.connector.process.Shutdown()
 	c.dropJobs()
 
-	// The time is for storing the jobs, for the start, and for filling the caches again.
+	// Allow time to store the jobs, start the connector and refill the caches.
 	due := time.Now().Add(5*time.Second + time.Duration(*customerCount)*50*time.Microsecond).Truncate(time.Second)
 	c.putJobs(jobs(due))
 	c.connector.start()
@@ -203,7 +204,7 @@ func (c *crowd) restoreGate() {
 
 	if c.gate.database != "" {
 		c.gate.process.Shutdown()
-		c.gate.deleteRows("w/", func(key string) bool { return strings.Count(key, "/") == 2 }) // the stamps of its commits
+		c.gate.deleteRows("w/", func(key string) bool { return strings.Count(key, "/") == 2 }) // the gate's commit stamps
 	} else {
 		proc.Output(c.T, c.gate.operator("backup", "--without-files", "--to", "gate.backup"))
 		c.gate.process.Shutdown()

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// This file has the load of BenchmarkCustomers.
+// This file generates the load for BenchmarkCustomers.
 
-// Requests a second. A revocation includes a sign-in at the gate, which so gets 50 writes a second.
+// Request rates, per second. Each revocation includes a sign-in at the gate, so the gate receives 50 writes per second in total.
 const (
 	readRate            = 50
 	gateSignInRate      = 40
@@ -26,13 +26,13 @@ const requestTimeout = 2 * time.Minute
 
 func requestsIn(length time.Duration, rate int) int { return int(length.Seconds() * float64(rate)) }
 
-// series has the results of one kind of request.
+// series holds the results for one kind of request.
 type series struct {
 	took []time.Duration
 	errs []error
 }
 
-// atRate starts requests on time, whether or not the earlier ones have ended. It waits for all.
+// atRate starts requests at a fixed rate, whether or not earlier ones have finished, and then waits for all of them.
 func atRate(ctx context.Context, length time.Duration, rate int, request func(context.Context, int) error) series {
 	n := requestsIn(length, rate)
 	s := series{make([]time.Duration, n), make([]error, n)}
@@ -54,18 +54,18 @@ func atRate(ctx context.Context, length time.Duration, rate int, request func(co
 	return s
 }
 
-// p99 is in milliseconds. Of fewer than a hundred requests, it is the slowest.
+// p99 returns the 99th percentile latency in milliseconds. With fewer than a hundred requests, that is the maximum.
 func (s series) p99() int64 {
 	return slices.Sorted(slices.Values(s.took))[len(s.took)*99/100].Milliseconds()
 }
 
-// usage is what a server has used during a phase.
+// usage is a server's resource usage during a phase.
 type usage struct {
-	memory          int64   // the peak in MiB, without the files that it has mapped
+	memory          int64   // the peak in MiB, excluding memory-mapped files
 	written, growth float64 // KiB for each commit of the embedded store
 }
 
-// watch samples the server until ctx ends.
+// watch samples the server's resource usage until ctx is done.
 func (s *server) watch(ctx context.Context) (u usage) {
 	before := s.fileState()
 	for timeutil.Sleep(ctx, 50*time.Millisecond) {
@@ -79,7 +79,7 @@ func (s *server) watch(ctx context.Context) (u usage) {
 	return u
 }
 
-// measure runs a phase, and prints its row.
+// measure runs a phase, and prints its row of the results table.
 func (c *crowd) measure(p phase) {
 	ctx := c.T.Context()
 	length := time.Duration(p.length) * *phaseTime

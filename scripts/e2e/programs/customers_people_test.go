@@ -29,14 +29,14 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// This file has the real customers of BenchmarkCustomers, and what they and the application do.
+// This file simulates the real (not cloned) customers of BenchmarkCustomers, and the company's application.
 
 const (
 	maxPeople  = 500 // real customers; the others are clones
-	maxReaders = 100 // of them, those whose records the application reads
+	maxReaders = 100 // real customers whose records the application reads
 )
 
-// person is a customer with a passport, a strand with one file, and a grant that stays.
+// person is a customer with a passport, a strand with one file, and a grant that is never revoked.
 type person struct {
 	rotation       jws.PrivateKey
 	auth, granting grant.Signer
@@ -46,13 +46,13 @@ type person struct {
 	grant          grant.Name
 }
 
-// revocable is a further grant, which a phase will revoke.
+// revocable is an extra grant that a phase will revoke.
 type revocable struct {
 	holder *person
 	name   grant.Name
 }
 
-// addTemplate adds the customer whose rows are cloned. She has signed in once, and was read once.
+// addTemplate adds the customer whose rows are cloned. That customer signs in once, and the application reads their records once.
 func (c *crowd) addTemplate() {
 	c.template = c.newPeople(1)[0]
 	c.Await(func() error { return c.logIn(c.T.Context(), c.template) })
@@ -72,7 +72,8 @@ func (c *crowd) addPeople(n, revocations int) {
 	})
 }
 
-// newPeople takes all through one step before the next, so that they wait for each publication of the registry together.
+// newPeople creates n customers. All of them finish one step before the next begins, so that they share each wait for the
+// registry to publish its log.
 func (c *crowd) newPeople(n int) []*person {
 	ctx := c.T.Context()
 	people := make([]*person, n)
@@ -84,7 +85,7 @@ func (c *crowd) newPeople(n int) []*person {
 		return err
 	}
 	publish := func() {
-		// A proof waits only for its own record, so that one is written last.
+		// "dcann prove" waits only for the record that it names, so write that record last.
 		c.forAll(n-1, submit)
 		c.forAll(1, func(int) error { return submit(n - 1) })
 		c.Run("prove %s", people[n-1].head.ID)
@@ -113,7 +114,7 @@ func (c *crowd) newPeople(n int) []*person {
 	return people
 }
 
-// forAll runs a step of the set-up for 0 to n-1, many at a time, and repeats each until it succeeds.
+// forAll calls step concurrently for each i from 0 to n-1, and retries each call until it succeeds.
 func (c *crowd) forAll(n int, step func(i int) error) {
 	c.T.Helper()
 	const width = 50
@@ -151,7 +152,7 @@ func (c *crowd) newPerson() *person {
 	return p
 }
 
-// addStrand gets a place at the gate, and signs the operation that adds its strand.
+// addStrand creates a folder at the gate, and signs the operation that adds a strand for that folder.
 func (c *crowd) addStrand(p *person) error {
 	place, err := p.session.Place(c.T.Context(), "purchases", "")
 	if err != nil {
@@ -167,7 +168,7 @@ func (c *crowd) addStrand(p *person) error {
 	return nil
 }
 
-// acceptOffer deposits a new grant, and waits until the application knows it.
+// acceptOffer deposits a new grant, and waits until the application has received its webhook.
 func (c *crowd) acceptOffer(p *person) (grant.Name, error) {
 	content := c.offer.Request().Approve(c.provider, []string{p.strand.Strand.Path}, 1, 0, time.Now())
 	g := rogue.Must(content.Sign(p.granting))
@@ -181,7 +182,7 @@ func permissionID(name grant.Name) string {
 	return fmt.Sprintf("prm_%.12x", sha256.Sum256([]byte(name)))
 }
 
-// arrival returns a channel that gets a value when the application has such an event.
+// arrival returns a channel that receives a value when the application gets a webhook of this kind for this grant.
 func (c *crowd) arrival(kind customers.EventType, permission string) chan struct{} {
 	arrived, _ := c.webhooks.LoadOrStore(string(kind)+permission, make(chan struct{}, 1))
 	return arrived.(chan struct{})
@@ -196,7 +197,7 @@ func (c *crowd) takeWebhook(w http.ResponseWriter, r *http.Request) {
 
 	select {
 	case c.arrival(e.Type, e.Data.Permission) <- struct{}{}:
-	default: // it has come before
+	default: // a duplicate delivery
 	}
 }
 
@@ -232,7 +233,7 @@ func (c *crowd) readOne(ctx context.Context, i int) error {
 	return c.readRecords(ctx, c.people[i%min(len(c.people), maxReaders)])
 }
 
-// warmUp makes the first read of each reader, which also fetches proofs and a token.
+// warmUp reads the records of each of the first maxReaders customers once, so that the connector fetches their proofs and tokens.
 func (c *crowd) warmUp() {
 	c.forAll(min(len(c.people), maxReaders), func(i int) error { return c.readOne(c.T.Context(), i) })
 }
@@ -249,7 +250,7 @@ func (c *crowd) readRecords(ctx context.Context, p *person) error {
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
-// logIn plays the browser, the wallet and the application in a sign-in with OpenID Connect.
+// logIn performs an OpenID Connect sign-in, acting as the browser, the wallet and the application.
 func (c *crowd) logIn(ctx context.Context, p *person) error {
 	jar := rogue.Must(cookiejar.New(nil))
 	verifier := oauth2.GenerateVerifier()
@@ -280,7 +281,7 @@ func (c *crowd) logIn(ctx context.Context, p *person) error {
 	return err
 }
 
-// send makes a request of the connector, and follows no redirect. jar and form may be nil.
+// send sends a request to the connector, without following redirects. jar and form may be nil.
 func (c *crowd) send(ctx context.Context, jar http.CookieJar, method, address string, form url.Values) (location, body string, _ error) {
 	r := rogue.Must(http.NewRequestWithContext(ctx, method, address, strings.NewReader(form.Encode())))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")

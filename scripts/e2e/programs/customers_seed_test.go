@@ -26,8 +26,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file fills the stores of BenchmarkCustomers with clones of one real customer's rows. A clone has her own passport, path and
-// grant, but the registry does not know her. Clones sort after the real customers, so a pass meets those first.
+// This file fills the stores of BenchmarkCustomers with clones of one real customer's rows. Each clone has its own passport, path
+// and grant, but does not exist in the registry. Clones sort after the real customers, so a scan of the store reaches the real
+// ones first.
 
 type row struct {
 	key   string
@@ -53,27 +54,27 @@ func (c *crowd) seed(n int) {
 			}
 			s.putRows(clones)
 		}
-		if s.database != "" { // or PostgreSQL would do this by itself, during the first phases
+		if s.database != "" { // otherwise autovacuum would run during the first phases
 			c.Must(storagetest.SQL(c.T.Context(), s.database, "vacuum analyze dcann_gate_rows"))
 		}
 		s.start()
 	}
 }
 
-// template has the names in which clones differ.
+// template holds the template customer's identifiers, which each clone replaces with its own.
 type template struct {
 	passport                registry.ID
 	grant, path, invitation string
 }
 
-// names returns the template's names. Those of clone i have the same lengths.
+// names returns the template's identifiers. namesOf returns those of a clone, with the same lengths.
 func (t template) names() []string {
 	subject := wire.Subject(t.passport.Subject()).String()
 	return []string{string(t.passport), subject, t.grant, t.path, t.invitation}
 }
 
 func (t template) namesOf(i int) []string {
-	mark := []byte("pzzz00000") // the highest that the digest of an identifier can begin with
+	mark := []byte("pzzz00000") // "pzzz" is the highest possible prefix of an identifier's digest
 	for digit := len(mark) - 1; digit >= 4; digit-- {
 		mark[digit] = byte('a' + i%26)
 		i /= 26
@@ -88,15 +89,16 @@ func (t template) namesOf(i int) []string {
 	}.names()
 }
 
-// keyTime finds the time in the key of a receipt, an event or a job.
+// keyTime matches the timestamp in the key of a receipt, an event or a job.
 var keyTime = regexp.MustCompile(`[/_]([0-9a-f]{14})(/|$)`)
 
-// rowsAt returns the rows that the template has at a server, without the jobs that are due soon.
+// rowsAt returns the template customer's rows in a server's store, except jobs that are due within a day.
 func (t template) rowsAt(s *server) (found []row) {
 	var all []row
 	s.eachRow("", func(key string, value []byte) { all = append(all, row{key, bytes.Clone(value)}) })
 
-	// The company's list of receipts names nobody in the clear. It has the same receipts as her own list.
+	// The company's receipt list has no plaintext passport IDs. Its rows are found by value: they equal those in the customer's
+	// own list.
 	receipts := map[string]bool{}
 	for _, r := range all {
 		if strings.HasPrefix(r.key, "r/"+string(t.passport)+"/") {
@@ -120,12 +122,12 @@ func (t template) rowsAt(s *server) (found []row) {
 	return found
 }
 
-// checksumMember precedes the CRC-32C that some rows of a gate end with. It covers the key too.
+// checksumMember precedes the CRC-32C at the end of some gate rows. The checksum also covers the row's key.
 const checksumMember = "\x64~crc\x81\x44"
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// clone returns a row of clone i. Her receipts and events are more than an hour older than the template's.
+// clone returns the copy of row r for clone i. A clone's receipts and events are more than an hour older than the template's.
 func (t template) clone(r row, i int) row {
 	old := t.names()
 	cloned := t.namesOf(i)
@@ -137,7 +139,7 @@ func (t template) clone(r row, i int) row {
 
 	for j := range old {
 		r.key = strings.ReplaceAll(r.key, old[j], cloned[j])
-		r.value = bytes.ReplaceAll(r.value, []byte(old[j]), []byte(cloned[j])) // always a copy
+		r.value = bytes.ReplaceAll(r.value, []byte(old[j]), []byte(cloned[j])) // ReplaceAll always returns a copy
 	}
 
 	if end := len(r.value) - crc32.Size; end > 0 && bytes.HasSuffix(r.value[:end], []byte(checksumMember)) {
@@ -147,7 +149,7 @@ func (t template) clone(r row, i int) row {
 	return r
 }
 
-// dropJobs removes the stopped connector's jobs, except the timers of permissions.
+// dropJobs removes the stopped connector's jobs, except the grants' timers.
 func (c *crowd) dropJobs() {
 	c.connector.deleteRows("job/", func(key string) bool { return !strings.HasPrefix(key, "job/local/") })
 }
@@ -196,7 +198,7 @@ func (s *server) deleteRows(prefix string, match func(key string) bool) {
 	update(s, keys, func(tx storage.Tx, key []byte) error { return tx.Delete(string(key)) })
 }
 
-// putRows adds rows that the store does not have.
+// putRows inserts rows, which must not exist yet.
 func (s *server) putRows(rows []row) {
 	slices.SortFunc(rows, func(a, b row) int { return strings.Compare(a.key, b.key) })
 	if s.database == "" {

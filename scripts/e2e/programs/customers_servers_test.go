@@ -30,9 +30,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has the processes of BenchmarkCustomers.
+// This file starts the server processes of BenchmarkCustomers.
 
-// callback is where the application's logins end. Nothing requests it.
+// callback is the application's OAuth redirect URI. It is never requested.
 const callback = "http://localhost:1/back"
 
 // crowd is a registry, a gate, a connector with its application, and their customers.
@@ -46,14 +46,14 @@ type crowd struct {
 	vault           *vault.Gate
 	offer           *grant.Offer
 	public, api     string // the connector's URLs
-	secret          string // the application's
+	secret          string // the application's client secret
 
 	template  *person
 	people    []*person
 	revocable chan revocable
-	webhooks  sync.Map // by event type and permission: see arrival
+	webhooks  sync.Map // channels by event type and grant: see arrival
 
-	// Of the gate's start after a kill.
+	// Measurements of the gate's startup after a kill.
 	crashStart  time.Duration
 	crashMemory int64 // MiB
 }
@@ -128,10 +128,10 @@ func (c *crowd) startConnector(database string) {
 type server struct {
 	*crowd
 	name         string
-	config, data string // below the crowd's directory
+	config, data string // paths relative to the crowd's directory
 	database     string // a URL, or empty for the embedded store
 
-	seeded    int64 // the bytes of all rows that were cloned
+	seeded    int64 // the total size in bytes of the cloned rows
 	process   *sitetest.Process
 	startTime time.Duration
 }
@@ -142,14 +142,14 @@ func (s *server) start() {
 	s.startTime = time.Since(began)
 }
 
-// operator returns a subcommand of the server, such as its backup.
+// operator returns the command for one of the server's admin subcommands, such as "backup".
 func (s *server) operator(args ...string) *exec.Cmd {
 	return s.CommandOf(s.Program, append(append([]string{s.name}, args...), "--config", s.config)...)
 }
 
 func (s *server) file() string { return filepath.Join(s.Dir, s.data, s.name+".db") }
 
-// counter returns a number from a file of the process in /proc, or 0 if the process has ended.
+// counter returns the named value from /proc/PID/file, or 0 if the process has exited.
 func (s *server) counter(file, name string) int64 {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", s.process.Pid(), file))
 	_, rest, _ := strings.Cut(string(text), name+":")
@@ -162,10 +162,10 @@ func (s *server) counter(file, name string) int64 {
 type fileState struct {
 	size    int64 // up to its last page in use; the file itself grows in steps of 16 MiB
 	commits int64
-	written int64 // by the process, also to other files and sockets
+	written int64 // bytes that the process wrote, including to other files and sockets
 }
 
-// fileState reads the newer of the two meta pages that a file of bbolt begins with.
+// fileState reads the newer of the two meta pages at the start of the bbolt file.
 func (s *server) fileState() (state fileState) {
 	if s.database != "" {
 		return state

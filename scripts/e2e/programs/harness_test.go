@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// fatalRecorder is a test that survives its fatal error.
+// fatalRecorder is a testing.TB that records a Fatal call instead of ending the test.
 type fatalRecorder struct {
 	testing.TB
 	fatal string
@@ -19,7 +19,7 @@ type fatalRecorder struct {
 
 func (r *fatalRecorder) Fatal(args ...any) { r.fatal = fmt.Sprint(args...) }
 
-// If a drill lost the failure of one of its goroutines, the fault suites would pass whatever happens.
+// If sitetest.Play ignored a failure in one of its goroutines, the fault injection suites would always pass.
 func TestFailedCommandEndsDrillAndFailsTest(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	recorder := &fatalRecorder{TB: t}

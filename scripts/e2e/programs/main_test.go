@@ -1,7 +1,7 @@
 //go:build e2e
 
-// Package programs checks the programs in scripts/ that people type: the local cluster and federation, and the tools of the
-// benchmarks.
+// Package programs tests the programs in scripts/ that users run: the local cluster, the local federation and the benchmark
+// tools.
 package programs
 
 import (
@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { e2e.Main(m) }
 
-// The script checks each of its steps.
+// The script checks each of its own steps, so its exit code is enough.
 func TestFederationScript(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	port := testkit.BasePort(t, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12)

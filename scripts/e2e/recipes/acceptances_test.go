@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// TestProviderAcceptsAbroad has providers of country xy accept and withdraw strands of passports in xz, from their own code.
+// Providers in country xy use their own code to accept and withdraw strands of passports in country xz.
 func TestProviderAcceptsAbroad(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -48,7 +48,7 @@ func TestProviderAcceptsAbroad(t *testing.T) {
 				expect(`$program queue $arguments s/0`, "withdrawn")
 			}
 
-			// Three processes sign with the same time, as if they ran within one second.
+			// Three processes sign with the same timestamp, as if they ran within one second.
 			s.variables["at"] = fmt.Sprint(time.Now().Unix() + 1)
 			expect(`export SIGN_AT=$at NODE_OPTIONS='--import ./stopped-clock.mjs'
 				run() { ${program/python3/python3 stopped_clock.py} "$@"; }

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// A stock library that has nothing but the URL of a JWK Set must take an attestation only while its attestor is accredited.
+// A stock JWT library that is given only a JWK Set URL must accept an attestation only while its attestor is accredited.
 func TestStockLibraryEnforcesAccreditation(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()

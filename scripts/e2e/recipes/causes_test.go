@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// Each library reads the cause of a real node's refusal.
+// Each client library must report the cause code with which a real node rejects a write.
 func TestLibrariesReadCauses(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -61,7 +61,7 @@ func testCausesOfOneNode(t *testing.T) {
 		status, _, _ := sitetest.Get(s.node + wire.PathReady)
 		return status == http.StatusServiceUnavailable
 	}))
-	s.expectCause("stopping", trial{object: stored, asksReady: true}) // a node that drains still accepts writes
+	s.expectCause("stopping", trial{object: stored, asksReady: true}) // a draining node still accepts writes
 	s.StopServer("xa/n1", syscall.SIGKILL)
 
 	s.Start("xa/n1", "serve --config xa/n1/node.yaml --min-free 1000000GiB")
@@ -75,7 +75,7 @@ func testCausesOfCluster(t *testing.T) {
 	urls := s.InitCluster("xa", 3)
 	s.node = urls[0]
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		// The leader then outlasts its followers long enough to propose a write.
+		// With this election timeout, the leader keeps leading long enough to propose a write after its followers freeze.
 		s.Start(node, "serve --config %s/node.yaml --min-free 32MiB --election-timeout 2500ms", node)
 	}
 
@@ -92,21 +92,22 @@ func testCausesOfCluster(t *testing.T) {
 	s.expectCause("no-leader", trial{object: s.newCreate(testkit.Key()).Bytes()})
 }
 
-// A causeSite is a site whose node refuses writes.
+// A causeSite is a test site with a node that is made to reject writes.
 type causeSite struct {
 	*sitetest.Site
-	node string // its URL
+	node string // that node's URL
 }
 
-// A trial is a write that the node refuses.
+// A trial describes a write that the node will reject.
 type trial struct {
 	object    []byte
-	prepare   func() []byte // if set, it runs before each library's call, and returns the object
-	frozen    []string      // the nodes that do not run while the write is under way
-	asksReady bool          // the node gets a request for /readyz in place of the write
+	prepare   func() []byte // if set, builds the object before each library's call
+	frozen    []string      // nodes that are suspended during the write
+	asksReady bool          // request /readyz instead of sending the write
 }
 
-// expectCause makes a call with each library through a relay. The node's response and the library must both have the code.
+// expectCause makes one call with each library through a relay. Both the node's response and the library's error must have the
+// given cause code.
 func (s causeSite) expectCause(code string, tr trial) {
 	t := s.T
 	t.Helper()
@@ -136,8 +137,8 @@ func (s causeSite) expectCause(code string, tr trial) {
 	}
 }
 
-// libraryCalls returns functions that make one call at url, and return the code of its error. The company libraries write nothing to
-// a registry, so they look up a record, and get the node's response to the write.
+// libraryCalls returns, for each library, a function that makes one call to url and returns the error's cause code. The company
+// libraries cannot write to a registry, so they look up a record, and the relay replies with the node's response to the write.
 func (s causeSite) libraryCalls(url string) map[string]func(object []byte) string {
 	t := s.T
 	const testdata = "scripts/e2e/recipes/testdata/"
@@ -165,7 +166,7 @@ func (s causeSite) libraryCalls(url string) map[string]func(object []byte) strin
 	}
 }
 
-// relay sends the write until the node refuses it, and copies that response to w. It returns the cause in the response.
+// relay repeats the write until the node rejects it, and copies that response to w. It returns the response's cause code.
 func (s causeSite) relay(w http.ResponseWriter, tr trial, object []byte) string {
 	for _, node := range tr.frozen {
 		s.Running[node].Signal(syscall.SIGSTOP)
@@ -218,7 +219,7 @@ func (s causeSite) newCreate(key jws.PrivateKey) *registry.Operation {
 	return op
 }
 
-// useUp submits the objects that next returns, and returns the first one that a quota refuses.
+// useUp submits the objects that next returns, and returns the first one that exceeds a quota.
 func (s causeSite) useUp(next func() []byte) []byte {
 	for range 100 {
 		object := next()
@@ -232,7 +233,7 @@ func (s causeSite) useUp(next func() []byte) []byte {
 	return nil
 }
 
-// useUpRecordLimit returns an update of a passport that was updated too often.
+// useUpRecordLimit updates a passport until it reaches its quota, and returns the rejected update.
 func (s causeSite) useUpRecordLimit() []byte {
 	key := testkit.Key()
 	op := s.newCreate(key)
@@ -246,7 +247,7 @@ func (s causeSite) useUpRecordLimit() []byte {
 	})
 }
 
-// useUpStrandLimit returns an acceptance of a strand that was accepted and withdrawn too often.
+// useUpStrandLimit accepts and withdraws a strand until it reaches its quota, and returns the rejected statement.
 func (s causeSite) useUpStrandLimit() []byte {
 	vault := s.NewVault()
 	passport, strand := s.NewCustomer(s.node, "alice", vault)

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// row is a file in the directory grants of the example shops.
+// row is one stored grant: a file in an example shop's "grants" directory.
 type row struct {
 	Text     string  `json:"text"`
 	Name     string  `json:"name"`
@@ -27,16 +27,16 @@ type row struct {
 	Due      float64 `json:"due,omitzero"`
 }
 
-// jobs runs a job of each language on a database of its own. Both databases get the same grants.
+// jobs runs the JavaScript and Python versions of a job, each on its own database. Both databases get the same grants.
 type jobs struct {
 	*fixture
 	t         *testing.T
-	customers map[string]*holder // by the name of their row
+	customers map[string]*holder // keyed by row name
 	stored    map[string]bool    // the rows that must exist
 }
 
-// TestChangesJob takes docs/recipes/changes.* through all that can happen to a grant. Each run must resume exactly the expected
-// grants, so a deletion shows that the feed or a reset has led to it.
+// This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume exactly the expected
+// grants, which shows that a deletion was triggered by the grant feed or by a reset.
 func TestChangesJob(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -95,8 +95,8 @@ func TestChangesJob(t *testing.T) {
 	front.failResumes.Store(false)
 	j.run("the next run retries", "", "eve")
 
-	// The restore loses a receipt that the jobs have read, and replays fay's revocation from the journal. It loses joe's grant
-	// and the successor of kim's altogether: the journal has only their names.
+	// The restore loses a receipt that the jobs have read, and replays fay's revocation from the revocation journal. It loses
+	// joe's grant and the successor of kim's grant entirely, because the journal has only their IDs.
 	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
 	j.add("joe", own)
 	j.run("a grant after the backup", "joe", "")
@@ -152,13 +152,14 @@ func (j jobs) skipWeek() {
 	}
 }
 
-// run runs both jobs that read the feed. resumed and deleted list rows by name. A row counts as resumed if it has a new grant or a later due time.
+// run runs the grant feed job in both languages. resumed and deleted are the expected row names, separated by spaces. A row
+// counts as resumed if it has a new grant or a later due time.
 func (j jobs) run(step, resumed, deleted string) {
 	j.t.Helper()
 	j.runAndExit(0, step, resumed, deleted)
 }
 
-// runAndExit is like run, for jobs that must exit with this code.
+// runAndExit is like run, but the jobs must exit with the given code.
 func (j jobs) runAndExit(code int, step, resumed, deleted string) {
 	j.t.Helper()
 	for name := range strings.FieldsSeq(deleted) {
@@ -182,7 +183,7 @@ func (j jobs) runAndExit(code int, step, resumed, deleted string) {
 	}
 }
 
-// jobCommand runs a job as the demo's shop, on the database of a language.
+// jobCommand returns a command that runs job as the demo's shop, on the database for language l.
 func (j jobs) jobCommand(l language, job string) *exec.Cmd {
 	return j.shellCommand(`cd "$1"; cp "$shop_key" sign.pem; COMPANY=$shop `+job, l.name)
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestDailyJob runs docs/recipes/daily.*. TestStatus has the states themselves.
+// TestDailyJob runs docs/recipes/daily.*. TestLibrariesAgreeOnGrantStatus covers the individual grant states.
 func TestDailyJob(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -65,7 +65,7 @@ func TestDailyJob(t *testing.T) {
 		check(t, os.Remove(list))
 	}
 
-	// Ann's vault falls silent. Her grant is one of nine, and then one of ten.
+	// Ann's vault stops responding. Her grant is first one of nine grants, and then one of ten.
 	for i := range 6 {
 		j.store(fmt.Sprint("dan", i), j.customers["dan"].grant)
 	}
@@ -83,7 +83,7 @@ func TestDailyJob(t *testing.T) {
 	}
 }
 
-// addStrayFiles adds what a file system or a file manager leaves in a directory.
+// addStrayFiles adds lost+found and .DS_Store to each database directory. The jobs must ignore them.
 func (j jobs) addStrayFiles() {
 	for _, l := range languages {
 		dir := filepath.Join(j.dir, l.name, "grants")
@@ -92,7 +92,7 @@ func (j jobs) addStrayFiles() {
 	}
 }
 
-// failWrites runs a job that has something to store, while no file can be written. It must fail, and change no row.
+// failWrites runs a job that has changes to store, while every file write fails. The job must fail, and change no row.
 func (j jobs) failWrites(job func(language) string) {
 	j.t.Helper()
 	for _, l := range languages {
@@ -104,7 +104,8 @@ func (j jobs) failWrites(job func(language) string) {
 	}
 }
 
-// runDaily runs both daily jobs, and returns what they print. deleted lists rows by name.
+// runDaily runs the daily job in both languages, and returns their output. deleted is the names of the rows that the jobs must
+// delete.
 func (j jobs) runDaily(step, deleted string, wantCode int) (printed []string) {
 	j.t.Helper()
 	for name := range strings.FieldsSeq(deleted) {

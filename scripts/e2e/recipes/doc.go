@@ -1,14 +1,18 @@
 // Package recipes checks that a company or a provider can use the registry with the libraries that it already has.
 //
-// The tests start the demo and a resolver with the manual's commands. They install our libraries for Node.js and Python, and
-// take each example shop through the life of a grant. They ask all three libraries for the state of grants, run the daily jobs
-// through moves, outages and a gate's restore, and read through tinyproxy, msw and nock. They run the other programs of docs/recipes on good and bad tokens,
-// and each library in the table of docs/reference/jwt.md on grants of both wallets. They also compile
-// TypeScript programs against the packed tarball of the JavaScript client, and against a client that is generated from
-// openapi.yaml. Further tests do a provider's job with stock JWT libraries, and use generated clients at all three servers.
+// The tests start the demo and a resolver with the manual's commands. Then they:
+//   - install our Node.js and Python libraries, and take each example shop through a grant's lifecycle;
+//   - query grant status with the Go, Node.js and Python libraries;
+//   - run the daily jobs during moves, outages and a gate restore;
+//   - read through tinyproxy, msw and nock;
+//   - run the other programs in docs/recipes on valid and invalid tokens;
+//   - verify grants from both wallets with each library that docs/reference/jwt.md lists;
+//   - compile TypeScript programs against the JavaScript client's tarball, and against a client generated from openapi.yaml;
+//   - act as a provider with stock JWT libraries, and use generated clients against all three servers.
 //
-// TestLibrariesReadCauses has real nodes refuse writes, and reads the cause's code in Go, JavaScript and Python.
-// TestPreviousRecipes runs the previous release's recipes against today's servers.
+// TestLibrariesReadCauses makes real nodes reject writes, and reads the cause code in Go, JavaScript and Python.
+// TestPreviousRecipes runs the previous release's recipes against the current servers.
 //
-// They have the tag e2e, and need what .ci/tools.sh lists for the suite. Their Go libraries are in modules of their own.
+// The tests have the build tag e2e, and need the tools that .ci/tools.sh lists for the suite. Their Go libraries are in separate
+// modules.
 package recipes

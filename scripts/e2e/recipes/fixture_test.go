@@ -18,8 +18,8 @@ import (
 
 const (
 	suite           = "scripts/e2e/recipes"
-	resolverAddress = "127.0.0.1:7506" // in jwtPage
-	appAddress      = "localhost:3000" // in companyPage
+	resolverAddress = "127.0.0.1:7506" // as written in jwtPage
+	appAddress      = "localhost:3000" // as written in companyPage
 
 	companyPage = "docs/resolving.md"
 	jwtPage     = "docs/reference/jwt.md"
@@ -29,12 +29,12 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 
 // fixture is a company's project outside the checkout, and the servers that the manual starts.
 type fixture struct {
-	dir       string            // has the programs of docs/recipes, those of testdata, and the installed client
-	recipes   string            // the checkout whose docs/recipes the project has
-	libraries string            // the checkout whose libraries it installs
-	compilers map[string]string // the paths of tsc, by a name for its version
-	variables map[string]string // of the shell in which the page was typed
-	prefix    []string          // runs a command in the fixture's namespaces, if it has any
+	dir       string            // holds docs/recipes, testdata and the installed client
+	recipes   string            // the checkout that docs/recipes is copied from
+	libraries string            // the checkout that the libraries are installed from
+	compilers map[string]string // paths of tsc, keyed by TypeScript version
+	variables map[string]string // the shell variables that the manual's commands have set
+	prefix    []string          // a command prefix that enters the fixture's namespaces, if any
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -45,8 +45,8 @@ func newFixture(t *testing.T) *fixture {
 	return s
 }
 
-// newProject returns a project without our client, and starts no server. Others' packages are linked into the directory above
-// it, where npm leaves them alone and Node.js finds them.
+// newProject returns a project without our client, and starts no server. Third-party packages are linked into the parent
+// directory, where Node.js finds them and npm does not prune them.
 func newProject(t *testing.T) *fixture {
 	t.Helper()
 	return newProjectFrom(t, e2e.Root(), e2e.Root())
@@ -68,11 +68,11 @@ func newProjectFrom(t *testing.T, recipes, libraries string) *fixture {
 	return s
 }
 
-// install gives the project the client's tarball.
+// install packs our JavaScript client, and installs the tarball in the project.
 func (s *fixture) install(t *testing.T) {
 	t.Helper()
 
-	// Packing writes into the package's directory, so it gets a copy.
+	// npm pack writes into the package's directory, so pack a copy.
 	source := t.TempDir()
 	const copyClient = `tar -C "$2" -cf - --exclude node_modules LICENSE registry/client/js | tar -C "$1" -xf -`
 	proc.Output(t, exec.Command("bash", "-o", "pipefail", "-c", copyClient, "bash", source, s.libraries))
@@ -110,7 +110,8 @@ func firstBlock(t *testing.T, page, heading string) string {
 	return block[1]
 }
 
-// startShell runs lines of commands, and keeps their variables. The servers that they start run until the test ends.
+// startShell runs commands in a shell, and saves its variables in s.variables. Servers that the commands start run until the test
+// ends.
 func (s *fixture) startShell(t *testing.T, commands string) {
 	t.Helper()
 
@@ -135,7 +136,7 @@ func (s *fixture) startShell(t *testing.T, commands string) {
 	}))
 }
 
-// command returns a command that runs in the project, and knows the address of the resolver.
+// command returns a command that runs in the project directory, with RESOLVER set to the resolver's URL.
 func (s *fixture) command(name string, args ...string) *exec.Cmd {
 	words := slices.Concat(s.prefix, []string{name}, args)
 	cmd := exec.Command(words[0], words[1:]...)
@@ -144,7 +145,7 @@ func (s *fixture) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// shell runs commands with the variables of the page's shell, and returns their output. args are $1 and so on.
+// shell runs commands with s.variables in the environment, and returns their output. args become $1, $2 and so on.
 func (s *fixture) shell(t *testing.T, commands string, args ...string) string {
 	t.Helper()
 	return strings.TrimSpace(proc.Output(t, s.shellCommand(commands, args...)))
@@ -159,7 +160,7 @@ func (s *fixture) shellCommand(commands string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// build compiles the Go program in a directory of the repository, in the module that has it.
+// build compiles the Go program in dir, which may belong to a separate module, and returns the binary's path.
 func build(t *testing.T, dir string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "program")

@@ -23,9 +23,9 @@ import (
 // front is a reverse proxy that makes a real gate misbehave.
 type front struct {
 	*httptest.Server
-	failResumes  atomic.Bool // rejects the token requests for grants
+	failResumes  atomic.Bool // if set, token requests for grants fail
 	hideReceipts atomic.Bool
-	forged       atomic.Pointer[[]grant.Name] // each page of the feed reports these as revoked
+	forged       atomic.Pointer[[]grant.Name] // each page of the grant feed reports these as revoked
 }
 
 func startFront(t *testing.T, gateAddress string) *front {

@@ -20,7 +20,7 @@ func (s *fixture) registerProvider(t *testing.T, endpoint string) string {
 	return s.variables["own"]
 }
 
-// startGate starts the gate of registerProvider, with its data in the directory own.
+// startGate starts a gate for the provider that registerProvider added, with its data in the directory "own".
 func (s *fixture) startGate(t *testing.T, flags ...string) *proc.Process {
 	t.Helper()
 	ready := filepath.Join(t.TempDir(), "ready")

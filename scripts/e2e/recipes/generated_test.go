@@ -33,7 +33,7 @@ func TestGeneratedClients(t *testing.T) {
 	s.variables["FILE"] = strings.TrimPrefix(folder, gate+"/") + file
 	s.shell(t, `printf green | dcann --wallet "$customer_wallet" vault put "purchases/$1" -`, file)
 
-	// The manual's login gives the connector a customer with an e-mail address.
+	// Run the manual's login commands, which give the connector a customer with an email address.
 	login := regexp.MustCompile("(?s)# Test your login in CI\n.*?```sh\n(.*?)```")
 	s.shell(t, login.FindStringSubmatch(e2e.ReadFile(t, "docs/apps/connector.md"))[1])
 
@@ -41,7 +41,7 @@ func TestGeneratedClients(t *testing.T) {
 		curl -sf -o clients/gate.yaml "$GATE/dcann/openapi.yaml"
 		curl -sf -o clients/connector.yaml "$CONNECTOR_API/v1/openapi.yaml"`)
 
-	// go tool would compile the standard library anew, with flags of its own.
+	// Build the generator directly: "go tool" uses different flags, and would recompile the standard library.
 	s.shell(t, `go build -C clients github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen`)
 
 	for _, c := range []struct{ name, generate, compile, run string }{
@@ -70,7 +70,7 @@ func TestGeneratedClients(t *testing.T) {
 	}
 }
 
-// signedInputs returns the variables that a real program would make with its JWT library.
+// signedInputs returns environment variables with the signed objects that a real program would create with its JWT library.
 func (s *fixture) signedInputs(t *testing.T) map[string]string {
 	t.Helper()
 	create := signCreate(t, registry.Record{

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// testPagesShowRecipes checks that the code on the company's page is a part of docs/recipes/shop.mjs.
+// testPagesShowRecipes checks that the JavaScript code on companyPage is an excerpt of docs/recipes/shop.mjs.
 func testPagesShowRecipes(t *testing.T) {
 	shown := regexp.MustCompile("(?ms)^```js\n(.*?)^```$").FindStringSubmatch(e2e.ReadFile(t, companyPage))
 	if shown == nil || !strings.Contains(e2e.ReadFile(t, "docs/recipes/shop.mjs"), shown[1]) {
@@ -26,11 +26,11 @@ func testPagesShowRecipes(t *testing.T) {
 	}
 }
 
-// token is a case of testdata/tokens.mjs.
+// token is one test case that testdata/tokens.mjs generates.
 type token struct {
 	Name     string
 	Text     string
-	Passport string // the one that the company expects
+	Passport string // the passport that the company expects
 	Good     bool
 }
 
@@ -40,7 +40,7 @@ type recipe struct {
 	command []string
 }
 
-// expectOutput requires the recipe to accept the grant text from this passport, and to print want. name labels a failure.
+// expectOutput checks that the recipe accepts the grant in text as coming from passport, and prints want. name labels a failure.
 func (r recipe) expectOutput(t *testing.T, name, text, passport, want string) {
 	t.Helper()
 	got := proc.Run(t, r.cmd(text, passport))
@@ -65,7 +65,7 @@ func (s *fixture) testGrants(t *testing.T) {
 	var tokens []token
 	check(t, json.Unmarshal([]byte(s.shell(t, `node tokens.mjs "$DCANN_REGISTRY" "$shop" "$vault"`)), &tokens))
 
-	// A recipe must print the URL at which the shop really finds the holder's files.
+	// A recipe must print the URL where the holder's files really are.
 	listed := s.shell(t, `echo "$grant" > demo.grant; dcann fetch ls --key "$shop_key" demo.grant`)
 	folder, _, _ := strings.Cut(listed, "purchase/")
 	endpoint := folder[:strings.Index(folder, "/s/")+1]
@@ -97,7 +97,8 @@ func (s *fixture) testGrants(t *testing.T) {
 	}
 }
 
-// testClockSkewAndKeyChange has a holder of its own, because one recipe's lookup renews the resolver's cache for all.
+// testClockSkewAndKeyChange creates a separate holder for each recipe, because one recipe's lookup would refresh the resolver's
+// cache for the others.
 func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
 	h := r.fixture.newHolder(t)
 	first := h.grant
@@ -107,7 +108,7 @@ func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
 	key, err := wallet.ReadKey(filepath.Join(h.wallet, "keys", "grant.pem"))
 	check(t, err)
 
-	// dated signs the grant again. iat and exp are seconds from now.
+	// dated signs the grant again with new times. iat and exp are seconds from now.
 	dated := func(iat, exp int64) string {
 		content := first.Content
 		content.Iat = time.Now().Unix() + iat
@@ -128,8 +129,8 @@ func (r recipe) testClockSkewAndKeyChange(t *testing.T, endpoint string) {
 	r.expectRefusal(t, "her lost device after that", first.Text(), passport)
 }
 
-// testPythonArguments gives verify.py wrong arguments, a file with a grant, and a grant that the manual's grep must show
-// as refused.
+// testPythonArguments runs verify.py with invalid arguments, with a grant in a file, and with the manual's command for an expired
+// grant.
 func (s *fixture) testPythonArguments(t *testing.T) {
 	v := s.variables
 	for _, args := range [][]string{

@@ -18,15 +18,15 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// holder is a customer of the demo's shop, with the last grant that she has given.
+// holder is a customer of the demo's shop, with the customer's latest grant.
 type holder struct {
 	fixture *fixture
-	sheet   string // file
-	wallet  string // directory; empty while she has only a browser
+	sheet   string // the path of the recovery sheet
+	wallet  string // the CLI wallet's directory; empty for a browser-only holder
 	grant   *grant.Grant
 }
 
-// newHolder makes a passport with a private strand on the command line, and grants that.
+// newHolder creates a passport with a private strand on the command line, and grants the shop access to that strand.
 func (s *fixture) newHolder(t *testing.T) *holder {
 	t.Helper()
 	return s.newHolderAt(t, s.variables["vault"])
@@ -73,7 +73,7 @@ func (h *holder) signer(use string) grant.Signer {
 	return grant.Signer{ID: h.grant.Iss, KeyID: use + "-1", Key: key}
 }
 
-// deposit gives a grant that a wallet would not sign.
+// deposit signs a grant directly and stores it at the gate, so that tests can use content that a wallet would refuse to sign.
 func (h *holder) deposit(t *testing.T, content grant.Content) *grant.Grant {
 	t.Helper()
 	g, err := content.Sign(h.signer("grant"))
@@ -89,7 +89,7 @@ func (h *holder) deposit(t *testing.T, content grant.Content) *grant.Grant {
 	return g
 }
 
-// grantFor gives a copy of the last grant that expires after life. A wallet gives none of less than a day.
+// grantFor deposits a copy of the latest grant that expires after life. A wallet never issues a grant for less than a day.
 func (h *holder) grantFor(t *testing.T, life time.Duration) *grant.Grant {
 	t.Helper()
 	content := h.grant.Content
@@ -98,7 +98,7 @@ func (h *holder) grantFor(t *testing.T, life time.Duration) *grant.Grant {
 	return h.deposit(t, content)
 }
 
-// backdated signs a copy of the last grant that expired this long ago.
+// backdated signs a copy of the latest grant, dated so that it expired the given duration ago.
 func (h *holder) backdated(t *testing.T, ago time.Duration) *grant.Grant {
 	t.Helper()
 	content := h.grant.Content
@@ -109,14 +109,14 @@ func (h *holder) backdated(t *testing.T, ago time.Duration) *grant.Grant {
 	return g
 }
 
-// loseDevice recovers the passport into a new wallet directory, which removes the keys that she had.
+// loseDevice recovers the passport into a new wallet directory, which removes the old device's keys from the passport.
 func (h *holder) loseDevice(t *testing.T) {
 	t.Helper()
 	h.wallet = filepath.Join(t.TempDir(), "wallet")
 	h.fixture.shell(t, `dcann --wallet "$1" wallet recover --undo none --yes "$2"`, h.wallet, h.sheet)
 }
 
-// fetchGrant does the shop's part: it gets the grant from the link of its request and the wallet's answer.
+// fetchGrant acts as the shop: it fetches the grant, given the request link and the wallet's response.
 func (s *fixture) fetchGrant(t *testing.T, link, answer string) *grant.Grant {
 	t.Helper()
 	g, err := grant.Parse(s.shell(t, `dcann fetch grant --key "$shop_key" "$1" "$2"`, link, answer))

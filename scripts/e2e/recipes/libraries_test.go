@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// language has the commands for one company library, in a project that has installed it.
+// language holds the commands that exercise one company library, in a project where it is installed.
 type language struct{ name, shop, daily, changes, sandboxTest, download, read, status string }
 
 var languages = []language{
@@ -39,14 +39,14 @@ var languages = []language{
 	},
 }
 
-// intercepted has the Node.js library under the tools with which a company's tests mock other services.
+// intercepted runs the Node.js library under the HTTP mocking tools that a company's tests may use.
 var intercepted = []language{
 	{name: "msw", download: "node --import ./with-msw.mjs download.mjs", read: "node --import ./with-msw.mjs read.mjs"},
 	{name: "nock", download: "node --import ./with-nock.mjs download.mjs", read: "node --import ./with-nock.mjs read.mjs"},
 	{name: "nock14", download: "node --import ./with-nock14.mjs download.mjs", read: "node --import ./with-nock14.mjs read.mjs"},
 }
 
-// installWheel builds the wheel, and installs it in a virtual environment that has Debian's other packages.
+// installWheel builds our Python wheel, and installs it in a virtual environment that also sees Debian's Python packages.
 func (s *fixture) installWheel(t *testing.T) {
 	t.Helper()
 	proc.Output(t, exec.Command(build(t, "scripts/release/wheel"), s.libraries, "v1.2.4-0.20270102030405-abcdef012345", s.dir))
@@ -55,7 +55,8 @@ func (s *fixture) installWheel(t *testing.T) {
 		test -e venv/lib/python*/site-packages/dcann/py.typed`)
 }
 
-// testLibraries registers a company as the manual does. The languages take turns, since they share its domain.
+// testLibraries registers a company as the manual does, and tests each language's shop and sandbox test. The languages run in
+// sequence, because they share the company's domain.
 func (s *fixture) testLibraries(t *testing.T) {
 	s.installWheel(t)
 	company := s.shell(t, "{\n"+firstBlock(t, companyPage, "## Register\n")+`} >&2; echo "$COMPANY"`)
@@ -125,7 +126,8 @@ func TestLibrariesStreamFiles(t *testing.T) {
 	})
 }
 
-// testInterception reads a file that needs backpressure, and repeats the library's tests of connecting.
+// testInterception runs under each HTTP mocking tool. It downloads a file that is large enough to need backpressure, and reruns
+// the library's connection tests.
 func (s *fixture) testInterception(t *testing.T) {
 	h := s.newHolder(t)
 	s.shell(t, `truncate -s 20M medium; dcann --wallet "$1" vault put purchases medium`, h.wallet)
@@ -136,7 +138,7 @@ func (s *fixture) testInterception(t *testing.T) {
 
 		tool := filepath.Join(s.dir, "with-"+l.name+".mjs")
 		tests := map[string]string{"company-connections.mjs": "address", "company-proxy.mjs": "proxy"}
-		if l.name == "nock14" { // it keeps the handle of the first attempt, so any request that needs a second address fails
+		if l.name == "nock14" { // nock 14 keeps the first attempt's handle, so a request that needs a second address fails
 			tests["company-connections.mjs"] = "slow address"
 		}
 		for file, names := range tests {

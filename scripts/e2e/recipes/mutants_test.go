@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestEachGrantCheckHasAVector disables one check at a time, in a copy of each library. A vector must then fail.
+// This test disables one grant check at a time, in a copy of each library. At least one test vector must then fail.
 func TestEachGrantCheckHasAVector(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()

@@ -16,8 +16,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// TestPreviousRecipes runs the previous release's docs/recipes, unchanged, against today's servers. A company that has copied
-// them may upgrade its libraries before or after its servers, so those that use our libraries run with both releases of them.
+// TestPreviousRecipes runs the previous release's docs/recipes, unchanged, against the current servers. A company that copied the
+// recipes may upgrade our libraries before or after its servers, so the recipes run with both the previous and the current
+// libraries.
 func TestPreviousRecipes(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -53,8 +54,8 @@ func TestPreviousRecipes(t *testing.T) {
 	})
 }
 
-// testJobsFollowGrants checks that the daily job and the job that reads the feed keep a live grant, follow a move, and delete a
-// revoked grant.
+// testJobsFollowGrants checks that the daily job and the grant feed job keep an active grant, follow a move, and delete a revoked
+// grant.
 func (s *fixture) testJobsFollowGrants(t *testing.T) {
 	j := jobs{s, t, map[string]*holder{}, map[string]bool{}}
 	for _, name := range []string{"ann", "ben", "cleo"} {
@@ -75,7 +76,7 @@ func (s *fixture) testJobsFollowGrants(t *testing.T) {
 	j.runDaily("revoked successors", "ben cleo", 0)
 }
 
-// testGoRead builds read.go with the fixture's libraries, and has it read a holder's file.
+// testGoRead builds read.go with the fixture's libraries, and checks that it reads a holder's file.
 func (s *fixture) testGoRead(t *testing.T) {
 	proc.Output(t, exec.Command("go", "build", "-C", s.libraries, "-o", filepath.Join(s.dir, "read"), filepath.Join(s.dir, "read.go")))
 
@@ -90,7 +91,7 @@ func (s *fixture) testGoRead(t *testing.T) {
 	}
 }
 
-// loginBlock finds the manual's commands for a login without a browser. They define the functions sign_in and browse.
+// loginBlock matches the manual's commands for logging in without a browser. They define the shell functions sign_in and browse.
 var loginBlock = regexp.MustCompile("(?s)# Test your login in CI\n.*?```sh\n(.*?\n)sign_in \"")
 
 // testFlaskLogins signs a holder in at both Flask applications, through the demo's connector.

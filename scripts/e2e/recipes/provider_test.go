@@ -19,15 +19,16 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestProviderWithStockLibraries does the job of docs/reference/provider-api.md five times in each language, with 21 signatures each time.
-// About half of these 105 signatures have a high s. A proof verifies only if the registry has stored the low form.
+// TestProviderWithStockLibraries runs the workflow of docs/reference/provider-api.md five times in each language, with 21
+// signatures each time. About half of these 105 ECDSA signatures are high-S. A proof verifies only if the registry has stored the
+// low-S form.
 func TestProviderWithStockLibraries(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	testProviders(t, e2e.Root(), 5)
 }
 
-// testProviders runs the provider's recipes of a checkout.
+// testProviders runs the provider recipes from the checkout at the path recipes.
 func testProviders(t *testing.T, recipes string, rounds int) {
 	for library, program := range map[string]string{"jose": "node provider.mjs", "PyJWT": "/usr/bin/python3 provider.py"} {
 		t.Run(library, func(t *testing.T) {
@@ -69,7 +70,8 @@ func TestReferenceRegistersAnEndpoint(t *testing.T) {
 	}
 }
 
-// registerWithOtherInput tries a list of nodes, a vault on localhost, and the kind of key that dcann generates by default.
+// registerWithOtherInput registers a provider with less common input: a list of nodes and a vault on localhost. It also checks
+// that an Ed25519 key, dcann's default, is rejected with a clear error.
 func (s *fixture) registerWithOtherInput(t *testing.T) {
 	shown := s.shell(t, `nodes="$DCANN_REGISTRY/, $DCANN_REGISTRY"
 		dcann org show "$(DCANN_REGISTRY=$nodes $program register rotation.pem http://localhost:7430/ sign-1.pub)"`)
@@ -83,7 +85,7 @@ func (s *fixture) registerWithOtherInput(t *testing.T) {
 	}
 }
 
-// doProvidersJob makes a provider's five operations, and eight acceptances with each of its two sign keys.
+// doProvidersJob submits a provider's five operations, and eight acceptances with each of its two signing keys.
 func (s *fixture) doProvidersJob(t *testing.T) {
 	s.shell(t, `for key in rotation sign-1 sign-2; do
 			openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out $key.pem
@@ -124,7 +126,7 @@ func (s *fixture) doProvidersJob(t *testing.T) {
 	}
 }
 
-// rename has the provider hand in an update with a new name and domain, and the operator approve it.
+// rename makes the provider submit an update with a new name and domain, and the operator approve it.
 func (s *fixture) rename(t *testing.T, vault string) {
 	t.Helper()
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, vault) }))
@@ -146,7 +148,7 @@ func (s *fixture) rename(t *testing.T, vault string) {
 	}
 }
 
-// acceptAll accepts strands at the same time, as a provider's server does.
+// acceptAll accepts the strands concurrently, as a provider's server would.
 func (s *fixture) acceptAll(t *testing.T, keyID, passport string, strands []registry.Disclosure) {
 	t.Helper()
 	var pairs []string
@@ -156,7 +158,7 @@ func (s *fixture) acceptAll(t *testing.T, keyID, passport string, strands []regi
 	s.shell(t, `echo "$3" | xargs -n 2 -P 8 $program accept "$1.pem" "$vault#$1" "$2"`, keyID, passport, strings.Join(pairs, " "))
 }
 
-// createPassport registers a passport with so many public strands at a provider.
+// createPassport registers a passport with count public strands at provider.
 func (s *fixture) createPassport(t *testing.T, provider registry.ID, count int) (id string, strands []registry.Disclosure) {
 	t.Helper()
 	var digests []registry.Digest

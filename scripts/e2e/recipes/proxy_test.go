@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// Both are addresses of the loopback interface in the test's namespace, which has no other interface.
+// Both addresses belong to the loopback interface of the test's network namespace, which has no other interface.
 const publicAddress, privateAddress = "11.0.0.2", "10.0.0.2"
 
 const tinyproxyConfig = `Listen 127.0.0.1
@@ -27,8 +27,8 @@ LogLevel Connect
 LogFile "tinyproxy.log"
 `
 
-// TestLibrariesReadThroughProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on both addresses,
-// and the proxy would connect to either, so only the library can refuse the private one.
+// TestLibrariesReadThroughProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on the public and the
+// private address, and the proxy would connect to either, so only the library can reject the private one.
 func TestLibrariesReadThroughProxy(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -51,7 +51,7 @@ func TestLibrariesReadThroughProxy(t *testing.T) {
 
 	log := filepath.Join(s.dir, "tinyproxy.log")
 	readLog := func() string {
-		text, _ := os.ReadFile(log) // it is absent until the proxy has started
+		text, _ := os.ReadFile(log) // the file is missing until the proxy has started
 		return string(text)
 	}
 	check(t, os.WriteFile(filepath.Join(s.dir, "tinyproxy.conf"), []byte(tinyproxyConfig), 0o600))
@@ -87,8 +87,8 @@ func TestLibrariesReadThroughProxy(t *testing.T) {
 	}
 }
 
-// isolate gives the fixture's later commands a network and a file /etc/hosts of their own. The result sets the address of
-// vault.example there.
+// isolate runs the fixture's later commands in their own network namespace, with their own /etc/hosts. setAddress sets the
+// address of vault.example in that file.
 func (s *fixture) isolate(t *testing.T) (setAddress func(string)) {
 	t.Helper()
 	hosts := filepath.Join(t.TempDir(), "hosts")

@@ -63,7 +63,8 @@ func (s *fixture) testTypes(t *testing.T) {
 	}
 }
 
-// testGeneratedClient fails if openapi.yaml has a read that testdata/generated.ts does not call.
+// testGeneratedClient runs a TypeScript client that is generated from openapi.yaml. It fails if testdata/generated.ts does not
+// call every read operation.
 func (s *fixture) testGeneratedClient(t *testing.T) {
 	node := s.variables["DCANN_REGISTRY"]
 	specification := proc.Output(t, exec.Command("curl", "-sf", node+"/openapi.yaml"))
@@ -91,7 +92,7 @@ func (s *fixture) testGeneratedClient(t *testing.T) {
 	}
 }
 
-// readsIn returns the method and path of each operation without the tag writing.
+// readsIn returns the method and path of each OpenAPI operation that lacks the tag "writing".
 func readsIn(t *testing.T, specification string) []string {
 	t.Helper()
 	type operation struct{ Tags []string }

@@ -19,8 +19,8 @@ import (
 
 const proxyPassword = "s3cret/@"
 
-// behindPassword serves next on loopback, as a company's proxy does. It returns the environment for a recipe, whose http_proxy must
-// get no request.
+// behindPassword serves next on loopback behind basic authentication, like a company's reverse proxy. It returns the environment
+// for a recipe. The test fails if the http_proxy in that environment receives a request.
 func behindPassword(t *testing.T, next http.Handler) (env []string) {
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, password, _ := r.BasicAuth(); password != proxyPassword || strings.HasPrefix(r.UserAgent(), "Python-urllib") {
@@ -39,7 +39,8 @@ func behindPassword(t *testing.T, next http.Handler) (env []string) {
 	return []string{"RESOLVER=" + address.String(), "http_proxy=" + outbound.URL, "no_proxy=", "NO_PROXY="}
 }
 
-// testVerifyBehindPassword expects that verify.py logs in, and that the recipes for Node.js, which cannot, print no password.
+// testVerifyBehindPassword checks that verify.py authenticates with the password in the resolver's URL. The Node.js recipes do
+// not support such a URL, and must fail without printing the password.
 func (s *fixture) testVerifyBehindPassword(t *testing.T) {
 	v := s.variables
 	resolver, err := url.Parse(v["RESOLVER"])
@@ -61,8 +62,8 @@ func (s *fixture) testVerifyBehindPassword(t *testing.T) {
 	}
 }
 
-// testCustomersBehindProxy expects that customers.py outlasts a proxy's errors, reads the demo's feed, and exits only when the
-// resolver itself rejects its request.
+// testCustomersBehindProxy checks that customers.py retries after a proxy's errors, reads the demo's change feed, and exits only
+// when the resolver itself rejects a request.
 func (s *fixture) testCustomersBehindProxy(t *testing.T) {
 	resolver, err := url.Parse(s.variables["resolver"])
 	check(t, err)

@@ -13,14 +13,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// dcann demo writes its settings to the shell file env. After a kill, that file must be gone, and sourcing a copy of it must
-// fail. There are two rounds, since the next demo must take the directory over.
+// "dcann demo" writes its settings to the shell file "env". After a kill, that file must be gone, and sourcing a copy of it must
+// fail. The second round checks that a new demo can reuse the directory.
 func TestKilledDemoLeavesNoUsableEnv(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "demo")
 	env := filepath.Join(data, "env")
-	copied := filepath.Join(t.TempDir(), "env") // stands for the plain file of other systems
+	copied := filepath.Join(t.TempDir(), "env") // simulates other platforms, where env is a plain file
 
 	for range 2 {
 		demo := proc.Start(t, exec.Command(proc.Binary(t), "demo", "--no-story", "--data", data, "--http", "127.0.0.1:0"))

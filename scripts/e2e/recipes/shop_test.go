@@ -26,7 +26,7 @@ type visitor struct {
 	site, cookies string
 }
 
-// testShop takes an example of docs/recipes through the life of a grant.
+// testShop takes an example shop from docs/recipes through a grant's lifecycle.
 func (s *fixture) testShop(t *testing.T, l language, company string) {
 	v := visitor{s.newHolder(t), t, "http://" + s.variables["domain"], filepath.Join(t.TempDir(), "cookies")}
 	s.shell(t, `echo "$2" | dcann --wallet "$1" vault put purchases/purchase/2026-03.test.ndjson -`, v.wallet, tea)
@@ -76,7 +76,7 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	s.shell(t, "rm -r grants")
 }
 
-// endSessions removes the device that began the session, but keeps the permission. It then signs in and out with the new device.
+// endSessions removes the device that began the session, but keeps the grant. It then signs in and out with the new device.
 func (v visitor) endSessions() {
 	v.loseDevice(v.t)
 	v.dcann("grant", "renew", "--yes", "Tea Shop")
@@ -112,7 +112,7 @@ func (v visitor) dcann(args ...string) string {
 	return v.fixture.shell(v.t, `dcann --wallet "$@"`, append([]string{v.wallet}, args...)...)
 }
 
-// connect returns the link of a new request.
+// connect makes the shop create a new grant request, and returns the request's wallet link.
 func (v visitor) connect() string {
 	v.t.Helper()
 	return v.fixture.shell(v.t, `curl -sSf -b "$1" -c "$1" -o /dev/null -w '%{redirect_url}' "$2/connect"`, v.cookies, v.site)
@@ -133,7 +133,8 @@ func (v visitor) expectSignedOut(step string) {
 	}
 }
 
-// approveWithPrice deposits a grant with a price of the customer's own choice, and returns the callback. The gate takes any price.
+// approveWithPrice deposits a grant with a price that the customer chose, and returns the callback URL. The gate accepts any
+// price.
 func (v visitor) approveWithPrice(link string, price *grant.Consideration) string {
 	v.t.Helper()
 	_, text, _ := strings.Cut(link, "#request=")

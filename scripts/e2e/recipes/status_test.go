@@ -27,7 +27,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// statusScene asks the libraries for Go, Node.js and Python about the same grants.
+// statusScene queries the status of the same grants with the Go, Node.js and Python libraries.
 type statusScene struct {
 	*fixture
 	t        *testing.T
@@ -35,7 +35,7 @@ type statusScene struct {
 	deadline time.Duration
 }
 
-// TestStatus takes grants at real gates to each state. The shared vectors have the situations that need a registry's operator.
+// This test drives grants at real gates into each state. The shared test vectors cover the cases that need a registry operator.
 func TestStatus(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -99,7 +99,7 @@ func TestStatus(t *testing.T) {
 	s.expectAtSilentVault()
 }
 
-// expectAtSilentVault stops the demo's vault, as a company's own test does.
+// expectAtSilentVault suspends the demo's vault, as a company's own test might, and checks that the grant is reported as paused.
 func (s statusScene) expectAtSilentVault() {
 	s.shell(s.t, `kill -STOP "$vault_pid"`)
 	defer s.shell(s.t, `kill -CONT "$vault_pid"`)
@@ -119,7 +119,7 @@ func (s *statusScene) followZone() {
 	check(s.t, s.zone.Refresh(s.t.Context()))
 }
 
-// askGo calls Status in a new Company, whose resolver's clock is ahead by shift.
+// askGo calls Status on a new Company, with the resolver's clock ahead by shift.
 func (s statusScene) askGo(g *grant.Grant, shift time.Duration) (company.Status, error) {
 	r := resolver.New(s.zone, resolver.Options{Now: func() time.Time { return time.Now().Add(shift) }})
 	defer r.Close()
@@ -132,7 +132,7 @@ func (s statusScene) askGo(g *grant.Grant, shift time.Duration) (company.Status,
 	return c.Status(ctx, g)
 }
 
-// ask returns the state, the reason and the grant's name, by language.
+// ask returns each language's result for g: the state, the reason and the grant ID.
 func (s statusScene) ask(g *grant.Grant) map[string]string {
 	s.t.Helper()
 	status, err := s.askGo(g, 0)
@@ -145,7 +145,7 @@ func (s statusScene) ask(g *grant.Grant) map[string]string {
 	return got
 }
 
-// awaitProof waits until the resolver's proof of the shop is dated at or after a time.
+// awaitProof waits until the resolver's proof of the shop is dated no earlier than the Unix time at.
 func (s statusScene) awaitProof(at int64) {
 	s.t.Helper()
 	testkit.Eventually(s.t, "the registry has proved the time", func() bool {
@@ -177,7 +177,7 @@ func (s statusScene) expectSuccessor(step string, g *grant.Grant) {
 	}
 }
 
-// expectWithClockAhead requires that a clock beyond a grant's expiry does not end it.
+// expectWithClockAhead checks that a grant is not reported as ended just because the company's clock is past its expiry.
 func (s statusScene) expectWithClockAhead(g *grant.Grant, shift time.Duration) {
 	s.t.Helper()
 	for _, l := range languages {
@@ -187,13 +187,13 @@ func (s statusScene) expectWithClockAhead(g *grant.Grant, shift time.Duration) {
 		}
 	}
 
-	// In Go, the resolver has the company's clock too, and rejects every proof as too old.
+	// The Go resolver is embedded, so it shares the company's clock, and rejects every proof as too old.
 	if status, err := s.askGo(g, shift); grant.ReasonOf(err) != grant.CountryUnreachable {
 		s.t.Errorf("Go, with a clock that is %s ahead: got %q and the error %v, want country-unreachable", shift, status.State, err)
 	}
 }
 
-// awaitRefusal waits until a grant's gate gives this reason.
+// awaitRefusal waits until the gate rejects the grant with the given reason.
 func (s statusScene) awaitRefusal(g *grant.Grant, reason grant.Reason) {
 	s.t.Helper()
 	file := filepath.Join(s.t.TempDir(), "stored.grant")
@@ -204,7 +204,7 @@ func (s statusScene) awaitRefusal(g *grant.Grant, reason grant.Reason) {
 	})
 }
 
-// expectOfRelease reads a.txt with the previous release's libraries. want is its content, or the error's reason.
+// expectOfRelease reads a.txt with the previous release's libraries. want is the file's content, or the error's reason.
 func (s statusScene) expectOfRelease(g *grant.Grant, want string) {
 	s.t.Helper()
 	previous := s.releasedLibraries(s.t, released.Last())

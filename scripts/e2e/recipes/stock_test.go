@@ -20,7 +20,7 @@ import (
 // library is a row of the table of JWT libraries in docs/reference/jwt.md.
 type library struct {
 	name         string
-	command      []string // takes the name, the URL of a JWK Set and a token; exits with 0 if the library accepts that
+	command      []string // arguments: the name, a JWK Set URL and a token; exits 0 if the token is accepted
 	takesEd25519 bool
 }
 
@@ -51,7 +51,7 @@ func stockLibraries(t *testing.T) []library {
 	return libraries
 }
 
-// TestStockLibraries checks that each library accepts and rejects the grants that the table says.
+// Each library must accept and reject grants as the table in docs/reference/jwt.md says.
 func TestStockLibraries(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -61,11 +61,12 @@ func TestStockLibraries(t *testing.T) {
 	all := func(library) bool { return true }
 	none := func(library) bool { return false }
 
-	// expect gives every library the grant text and the URL of the passport's keys. accepts says which must accept it.
+	// expect runs every library on the grant in text, with the passport's JWK Set URL. accepts selects the libraries that must
+	// accept the grant.
 	expect := func(name string, passport registry.ID, text string, accepts func(library) bool) {
 		t.Helper()
 		keys := s.variables["RESOLVER"] + "/v1/records/" + string(passport) + "/jwks"
-		s.shell(t, `curl -sf --retry 8 "$1?consistency=linearizable"`, keys) // renews the resolver's cache
+		s.shell(t, `curl -sf --retry 8 "$1?consistency=linearizable"`, keys) // refreshes the resolver's cache
 		for _, l := range libraries {
 			got := proc.Run(t, s.command(l.command[0], slices.Concat(l.command[1:], []string{l.name, keys, text})...))
 			if accepted := got.Code == 0; accepted != accepts(l) {
@@ -90,7 +91,7 @@ func TestStockLibraries(t *testing.T) {
 	expect("a grant with another's signature", h.grant.Iss, strings.Join(parts, "."), none)
 }
 
-// grantWithEd25519 lists a second key, and signs the holder's last grant with that.
+// grantWithEd25519 adds an Ed25519 grant key to the passport, and signs the holder's latest grant with that key.
 func (h *holder) grantWithEd25519(t *testing.T) *grant.Grant {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "older.pem")

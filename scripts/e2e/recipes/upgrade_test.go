@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// releasedLibraries returns a directory with the company libraries of a release. Node.js finds that client from there.
+// releasedLibraries returns a directory with the company libraries of a release. A Node.js program in that directory imports that
+// release's client.
 func (s *fixture) releasedLibraries(t *testing.T, release released.Release) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -25,12 +26,12 @@ func (s *fixture) releasedLibraries(t *testing.T, release released.Release) stri
 	return dir
 }
 
-// The manual's commands must replace the installed code, also if the old file is still there, or has the same version.
+// The manual's commands must replace the installed library, even if the old package file is still there or has the same version.
 func TestUpgradeReplacesLibraries(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
 	s := newProject(t)
-	older := s.releasedLibraries(t, "df07847e") // 0.18.0: the lack of status tells its code from today's
+	older := s.releasedLibraries(t, "df07847e") // 0.18.0, recognisable because it has no status method
 	release := proc.Output(t, exec.Command("node", "-p", `require("./registry/client/js/package.json").version`))
 	version := "v" + strings.TrimSpace(release)
 	checkout, err := filepath.Abs(".")
@@ -45,7 +46,7 @@ func TestUpgradeReplacesLibraries(t *testing.T) {
 		for _, step := range []struct{ source, version, hasStatus string }{
 			{older, "v0.0.0", "False"},
 			{checkout, version, "True"},
-			{older, version, "False"}, // stands for an earlier build of this release
+			{older, version, "False"}, // simulates an earlier build of this release
 			{checkout, version, "True"},
 		} {
 			proc.Output(t, exec.Command(builder, step.source, step.version, s.dir))

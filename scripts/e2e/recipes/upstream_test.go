@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestUpstreamRecipe puts a gate in front of docs/recipes/upstream.mjs.
+// This test runs a gate that stores its files in docs/recipes/upstream.mjs.
 func TestUpstreamRecipe(t *testing.T) {
 	t.Parallel()
 	s := newProject(t)
@@ -50,7 +50,7 @@ func TestUpstreamRecipe(t *testing.T) {
 		expect(path, s.shell(t, status, "Bearer secret", storage+path), "400")
 	}
 
-	// Later, the proxy turns the recipe into a store without folders.
+	// Once noFolders is set, the proxy makes the recipe behave like a store without directories.
 	var noFolders atomic.Bool
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: storage})
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// While a witness is paused, a fresh lookup must not return a removed key, and must not fail for a passport that has not changed.
+// While a witness is suspended, a fresh lookup must not return a removed key, and must still succeed for an unchanged passport.
 func TestLibrariesWithPausedWitness(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()

@@ -22,7 +22,7 @@ import (
 
 // In each test, a released program stores data and is killed. The current program must then serve the same data.
 
-// newCompany registers an organisation whose domain is the address and whose key is in sign.pem, and waits for its accreditation.
+// newCompany registers and accredits an organisation, with address as its domain and its signing key in sign.pem.
 func (s *site) newCompany(address, flags string) (id string) {
 	s.T.Helper()
 	s.NewKeys("company", "sign")
@@ -59,8 +59,8 @@ func (s *site) getLink(account, flags string) error {
 
 var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
-// A link is an attested fact, here a phone number. After the upgrade the holder can still show it to a shop, and the
-// attestor still knows which passport the account belongs to.
+// An identity link is an attested fact, here a phone number. After the upgrade the holder can still present it to a shop, and the
+// attestor still remembers which passport the account belongs to.
 func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -69,7 +69,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	attestor := s.newCompany(address, "--role attestor")
 	s.Run("org update --yes --key shop.pem --use DeliveryOfGoods:TelephoneNumber %s", g.Shop)
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", g.Shop)
-	s.Run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
+	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, which also covers the earlier accreditations
 
 	s.Start("login", "demo login --http %s", login)
 	s.Start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
@@ -103,8 +103,8 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	}
 }
 
-// A company's offer and the holder's wish survive the upgrade, and an offer that was accepted before it can be used after
-// it.
+// A company's offer and the holder's wish survive the upgrade. An offer that was accepted before the upgrade still works
+// afterwards.
 func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -133,7 +133,7 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	s.AwaitText("http://"+sitetest.Localhost(host)+"/v1/offers", company)
 	back := s.Run("offer accept --yes bike@%s", sitetest.Localhost(address))
 
-	// Upgrade the wallet's host, which collects the offers.
+	// Upgrade the wallet host, which collects the offers.
 	line := s.StopServer("host", syscall.SIGKILL)
 
 	s.Program = s.current
@@ -156,7 +156,7 @@ const (
 	tablesPath = "/.well-known/dcann-benchmarks"
 )
 
-// awaitMember waits until the coalition in the directory club has found its member.
+// awaitMember waits until the coalition with the data directory "club" reports one member.
 func (s *site) awaitMember() {
 	s.T.Helper()
 	s.Await(func() error {
@@ -190,7 +190,7 @@ func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
 		s.Must(os.CopyFS(s.Path(copyTo), os.DirFS(s.Path("club"))))
 	}
 
-	// The release leaves three directories: before publishing, after it, and with the marker file alone.
+	// Make the old release write three data directories: one before publishing, one after, and one with only the marker file.
 	serve("club")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// secondVault starts another provider's gate with the program in use.
+// secondVault registers a second provider, and starts its gate with s.Program.
 func (s *site) secondVault() (id string) {
 	s.T.Helper()
 	s.NewKeys("next", "next-sign")
@@ -33,8 +33,8 @@ func (s *site) secondVault() (id string) {
 	return id
 }
 
-// A strand (a holder's folder at a vault) moves from an old gate to today's, and back. Its files, the live second.grant and
-// the revocation of first.grant must follow. StartGate supplies both grants and the file "kept".
+// A strand moves from the previous release's gate to a current gate, and back. Its files, the active second.grant and the
+// revocation of first.grant must move with it. StartGate creates both grants and the file "kept".
 func TestMoveFromAndToAReleasedGate(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -55,7 +55,8 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 	}
 }
 
-// The gate's store is rolled back, but the release's journal is not. The current gate must replay that journal.
+// The gate's store is rolled back, but the revocation journal that the old release wrote is not. The current gate must replay
+// that journal.
 func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -88,7 +89,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	s.Program = s.current
 	s.Start("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
-	s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept") // before the wallet can repeat the revocation
+	s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept") // checked before the wallet can resend the revocation
 	s.ExpectOutput("the file a%20b", "vault get %s", "purchases/a%20b")
 	s.ExpectFailure("damaged: ", "vault get purchases/damaged")
 	if listed := s.Run("vault ls purchases"); strings.Contains(listed, "late") {
@@ -97,8 +98,8 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	s.expectGateWorks()
 }
 
-// The old release's move stops after it has frozen the strand, since the registry takes no write. Today's programs finish
-// the move on another device.
+// A move with the old release stops after freezing the strand, because the registry accepts no writes. The current release
+// finishes the move from another device.
 func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -124,7 +125,7 @@ func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
 	s.ExpectOutput("the file kept", "vault get --wallet phone purchases/kept")
 }
 
-// withoutWrites returns the address of a proxy for the registry that takes no operation.
+// withoutWrites returns the URL of a registry proxy that aborts every request to submit an operation.
 func (s *site) withoutWrites() string {
 	var node *url.URL
 	for _, setting := range s.Env {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// A network is two countries of one node each, with all the servers around them. The fields are URLs.
+// A network is two single-node countries, with a resolver, witnesses and an auditor. The fields are URLs.
 type network struct {
 	xa, xb, resolver string
 	cosigners        map[string]string // the witness of each country, and the auditor
@@ -68,8 +68,8 @@ func (s *site) startNetwork() network {
 	return n
 }
 
-// Today's servers start while the registries and the keeper of the zone are down. So whatever they answer then
-// comes from the files of the release.
+// The current servers start while the registries and the zone's keeper are down, so their responses must come from the files that
+// the old release wrote.
 func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -97,7 +97,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	s.Run("zone propose --dir zone --status xb=leaving --reason drill --decision 2 --out second.json")
 	s.Run("zone sign --dir zone --zone-root zone/1.root.json --key anna.pem second.json")
 
-	// Stop the release's servers, and record what they last answered.
+	// Stop the old release's servers, and record their last responses.
 	lines, cosigned := map[string]string{}, map[string]string{}
 	for _, name := range []string{"xa/n1", "xb/n1", "keeper"} {
 		lines[name] = s.StopServer(name, syscall.SIGKILL)
@@ -112,9 +112,9 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	for _, path := range cached {
 		resolved[path] = s.JSONValues(s.AwaitText(n.resolver+path, `"stale":true`))
 	}
-	lines["resolver"] = s.StopServer("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
+	lines["resolver"] = s.StopServer("resolver", syscall.SIGTERM) // a kill may lose cached responses, by design
 
-	// Start today's resolver and cosigners, and compare their answers.
+	// Start the current resolver and cosigners, and compare their responses.
 	s.Program = s.current
 	s.Start("resolver", "%s", lines["resolver"])
 	for path, before := range resolved {
@@ -137,7 +137,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	s.Run("zone publish --dir zone --key online.pem second.json")
 	s.AwaitText(n.xa+"/metrics", `dcann_zone_version{role="targets"} 2`)
 	head := s.Run("passport rotate --yes --key bob.pem --rotation next.pem %s", bob)
-	s.AwaitText(n.resolver+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor
+	s.AwaitText(n.resolver+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
 	for _, s.Program = range []string{s.current, s.old} {
 		s.ExpectOutput(head, "resolve %s", bob)
 	}
@@ -145,8 +145,8 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 
 var cosignedLine = regexp.MustCompile(`(?m)^(\S+): cosigned up to size (\d+)$`)
 
-// expectSizesPreserved compares the front pages of a cosigner before a kill and after it. It may have cosigned once more in
-// between.
+// expectSizesPreserved compares a cosigner's home page before and after a kill. No cosigned log size may shrink, but one may grow
+// if the cosigner signed again in between.
 func (s *site) expectSizesPreserved(name, before, after string) {
 	s.T.Helper()
 	for log, size := range sizes(before) {
@@ -156,7 +156,7 @@ func (s *site) expectSizesPreserved(name, before, after string) {
 	}
 }
 
-// sizes reads the front page of a witness or an auditor.
+// sizes parses the home page of a witness or an auditor, and returns the cosigned size of each log.
 func sizes(page string) map[string]int {
 	byLog := map[string]int{}
 	for _, m := range cosignedLine.FindAllStringSubmatch(page, -1) {

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// expectGateWorks checks the files, that the first grant is revoked and the second lives, and that new receipts are written.
+// expectGateWorks checks that the files are intact, that first.grant is revoked and second.grant is active, and that the gate
+// writes new receipts.
 func (s *site) expectGateWorks() {
 	s.T.Helper()
 	s.ExpectFailure("revoked", "fetch get --key shop-sign.pem first.grant kept")
@@ -27,7 +28,8 @@ func (s *site) expectGateWorks() {
 	s.ExpectOutput("revoked", "receipts")
 }
 
-// Today's gate opens the data of a killed older one. Old and new clients see the same receipts, grants and files as before.
+// The current gate opens the data of an older gate that was killed. Old and new clients see the same receipts, grants and files
+// as before.
 func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -51,7 +53,7 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	s.ExpectOutput("the file kept", "vault get --wallet another purchases/kept")
 }
 
-// Today's gate restores an older one's backup. A revocation that came after the backup is taken from the file "revocations".
+// The current gate restores an older gate's backup. A revocation made after the backup is replayed from the revocation journal.
 func TestReleasedGateBackupRestores(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -72,15 +74,15 @@ func TestReleasedGateBackupRestores(t *testing.T) {
 	s.expectGateWorks()
 }
 
-// putBack replaces the gate's data directory with the copy that the test has made.
+// putBack replaces the gate's data directory with the directory "copy", which the test saved earlier.
 func (s *site) putBack() {
 	s.T.Helper()
 	s.Must(os.RemoveAll(s.Path("gate")))
 	s.Must(os.Rename(s.Path("copy"), s.Path("gate")))
 }
 
-// An older gate has its journal in its data directory. Once the upgrade step has moved it, a revocation survives the restore of
-// an earlier copy of that directory.
+// An older gate keeps its revocation journal inside its data directory. After the upgrade step moves the journal out, a
+// revocation survives restoring an earlier copy of that directory.
 func TestMovedJournalKeepsRevocations(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -108,7 +110,8 @@ func TestMovedJournalKeepsRevocations(t *testing.T) {
 	s.awaitRevoked()
 }
 
-// The previous release can replay the journal of an erase that has left grants behind, and honours none of them.
+// The current gate erases a customer who still has grants. The previous release must be able to replay that from the revocation
+// journal, and must then honour none of the grants.
 func TestPreviousGateReplaysEraseOfCustomerWhoLeft(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -131,7 +134,7 @@ func TestPreviousGateReplaysEraseOfCustomerWhoLeft(t *testing.T) {
 	s.ExpectFailure("strand-gone", "fetch get --key shop-sign.pem first.grant kept")
 }
 
-// awaitRevoked waits until the shop is told that the first grant is revoked. It uses no wallet, which would repeat a lost
+// awaitRevoked waits until the gate rejects the shop's first.grant as revoked. It avoids the wallet, which would resend a lost
 // revocation.
 func (s *site) awaitRevoked() {
 	s.T.Helper()

@@ -19,15 +19,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A mixedCluster has the previous release on n1 and n3, and today's on n2 and n4. With four voters, a leader can talk to one
-// follower and still have no majority.
+// A mixedCluster runs the previous release on n1 and n3, and the current one on n2 and n4. With four voters, a leader can reach
+// one follower and still lack a quorum.
 type mixedCluster struct {
 	*site
 	urls          []string
 	peerAddresses []string
 }
 
-// bothLeaders are the numbers of one node of each release.
+// bothLeaders holds the node numbers that take turns as leader: one node of each release.
 var bothLeaders = []int{1, 2}
 
 func newMixedCluster(t *testing.T, flags string) *mixedCluster {
@@ -44,7 +44,7 @@ func newMixedCluster(t *testing.T, flags string) *mixedCluster {
 
 func nodeName(n int) string { return fmt.Sprintf("xa/n%d", n) }
 
-// serve starts a node with its release. Today's program is in use afterwards.
+// serve starts node n with the release assigned to it, and leaves c.Program set to the current release.
 func (c *mixedCluster) serve(n int, flags string) {
 	if n%2 == 1 {
 		c.Program = c.old
@@ -59,10 +59,10 @@ func (c *mixedCluster) lead(n int) {
 	c.Await(func() error { return c.EnsureLeader(fmt.Sprintf("n%d", n)) })
 }
 
-// A leader loses its majority while a follower of the other release forwards a write.
+// A leader loses quorum while a follower of the other release is forwarding a write.
 func TestMixedClusterReportsUnknownOutcome(t *testing.T) {
 	testkit.Long(t)
-	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader then outlasts its followers long enough to propose
+	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader must stay long enough to propose after losing quorum
 	c := newMixedCluster(t, flags)
 
 	for _, leader := range bothLeaders {
@@ -93,7 +93,7 @@ func TestMixedClusterReportsUnknownOutcome(t *testing.T) {
 	c.ExpectOutput("equal: hashes of 4 nodes", "cluster check --admin unix:xa/n1/data/admin.sock")
 }
 
-// signalMinority sends a signal to n3 and n4, without which there is no majority.
+// signalMinority sends a signal to n3 and n4. Without those two, the cluster has no quorum.
 func (c *mixedCluster) signalMinority(signal syscall.Signal) {
 	c.Running[nodeName(3)].Signal(signal)
 	c.Running[nodeName(4)].Signal(signal)
@@ -105,7 +105,7 @@ func (c *mixedCluster) newCreate() *registry.Operation {
 	return op
 }
 
-// refusalOf sends an operation once, and returns the error.
+// refusalOf submits an operation once, and returns the error with which the node must reject it.
 func (c *mixedCluster) refusalOf(url string, op *registry.Operation) *registry.Error {
 	c.T.Helper()
 	node, err := client.New(url, client.Options{Timeout: sitetest.Timeout})
@@ -120,7 +120,7 @@ func (c *mixedCluster) refusalOf(url string, op *registry.Operation) *registry.E
 	return refusal
 }
 
-// forwards returns how many writes a node has sent to a leader.
+// forwards returns how many writes a node has forwarded to a leader.
 func (c *mixedCluster) forwards(url string) int {
 	const name = "\ndcann_forwards_total "
 	_, rest, _ := strings.Cut(c.AwaitText(url+wire.PathMetrics, name), name)
@@ -129,7 +129,8 @@ func (c *mixedCluster) forwards(url string) int {
 	return count
 }
 
-// Nodes send each other the operator's details of a failure. No public response of either release may have them.
+// The errors that nodes send each other include details meant for the operator. Neither release may expose those in a public
+// response.
 func TestMixedClusterHidesPrivateAddresses(t *testing.T) {
 	testkit.Long(t)
 	const flags = "--min-free 32MiB"
@@ -166,7 +167,7 @@ func TestMixedClusterHidesPrivateAddresses(t *testing.T) {
 	}
 }
 
-// expectPublicPages checks the responses of n1 and n2 that report on the cluster.
+// expectPublicPages checks that the public status pages of n1 and n2 contain no private details.
 func (c *mixedCluster) expectPublicPages(id registry.ID) {
 	c.T.Helper()
 	for _, url := range c.urls[:2] {
@@ -188,7 +189,7 @@ func (c *mixedCluster) expectNothingPrivate(what, text string) {
 	}
 }
 
-// Voters compare their settings as text, so both releases must write each value alike.
+// Voters compare their settings as text, so both releases must format each value identically.
 func TestMixedClusterAgreesOnSettings(t *testing.T) {
 	testkit.Long(t)
 	for name, flags := range map[string]string{
@@ -216,7 +217,8 @@ func TestMixedClusterAgreesOnSettings(t *testing.T) {
 	}
 }
 
-// expectDifferences checks the settings that the leader reports as different, once every node has answered it.
+// expectDifferences checks that the leader reports exactly the settings in want as differing between nodes. It first waits until
+// every node has responded to the leader.
 func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 	c.T.Helper()
 	var status string
@@ -237,7 +239,8 @@ func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 	}
 }
 
-// Each release's command gets a status from each release's node. Only today's command and node know of backups.
+// The status command of each release works with the nodes of each release. The last backup is shown only if both are the current
+// release.
 func TestMixedClusterShowsStatus(t *testing.T) {
 	c := newMixedCluster(t, "--min-free 32MiB")
 	c.Run("backup --admin unix:xa/n2/data/admin.sock --to xa.backup")
@@ -260,7 +263,8 @@ func TestMixedClusterShowsStatus(t *testing.T) {
 	}
 }
 
-// Installing a package restarts nothing, so today's commands meet the previous release's servers. They show their refusals too.
+// Installing a package restarts nothing, so the current commands must work with the previous release's servers, and must also
+// display those servers' errors.
 func TestCommandsManageReleasedServers(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)

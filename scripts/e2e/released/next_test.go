@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// nextRelease builds a made-up future release, with one more cluster version and two new fields of a record. It
-// refuses Motto until the cluster has that version. Forgotten lacks that guard, as if its authors had forgotten it.
+// nextRelease builds a made-up future release with one more cluster version and two new record fields. It rejects the field Motto
+// until the cluster has that version. The field Forgotten deliberately lacks that guard.
 func nextRelease(t *testing.T) (program string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -70,8 +70,8 @@ func nextRelease(t *testing.T) (program string) {
 	}
 
 	program = filepath.Join(dir, "dcann")
-	// The change is in package registry, so everything above it is compiled again. Without optimisation that
-	// takes two thirds of the time.
+	// The patch changes package registry, so everything that imports it is recompiled. Disabling optimisation saves a third of
+	// the time.
 	const quickly = "-gcflags=github.com/dcann/dcann/...=-N -l"
 	if err := proc.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func nextRelease(t *testing.T) (program string) {
 	return program
 }
 
-// newCreateOpWith returns the create of a passport with one more member in its record.
+// newCreateOpWith returns an operation that creates a passport whose record has an extra JSON member.
 func newCreateOpWith(t *testing.T, member string) []byte {
 	t.Helper()
 	key := testkit.Key()
@@ -95,7 +95,7 @@ func newCreateOpWith(t *testing.T, member string) []byte {
 	return registry.AppendOperation(nil, msg, nil)
 }
 
-// submit sends an operation to one node. It retries only while the registry cannot take it.
+// submit sends an operation to one node. It retries only while the registry is unavailable.
 func (s *site) submit(url string, op []byte) error {
 	s.T.Helper()
 	c, err := client.New(url, client.Options{Retry: sitetest.Timeout})
@@ -110,16 +110,16 @@ func (s *site) submit(url string, op []byte) error {
 func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
-	next := nextRelease(t) // takes long, so no nodes wait for it
+	next := nextRelease(t) // slow, so build it before any node starts
 	s := newSite(t)
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		s.Serve(node) // founders of one release begin at its cluster version
+		s.Serve(node) // a new single-release cluster starts at that release's cluster version
 	}
 
 	s.AwaitHealthy(urls)
 
-	// Upgrade n1 and n2. n3 keeps today's release, so it is the old node here.
+	// Upgrade n1 and n2. n3 stays on the current release, so it is the old node in this test.
 	s.Program = next
 	for _, node := range []string{"xa/n1", "xa/n2"} {
 		s.StopServer(node, syscall.SIGTERM)
@@ -128,7 +128,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	}
 	s.Await(func() error { return s.EnsureLeader("n1") })
 
-	// A field that is tied to the next cluster version is refused by every node.
+	// Every node rejects a field that requires the next cluster version.
 	motto := newCreateOpWith(t, "Motto")
 	tests := []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at cluster version %d and the feature needs version %d",
@@ -144,7 +144,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	}
 	s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 
-	// A field that is not tied to it gets into the log. The old node must exit rather than diverge.
+	// A field without that guard gets into the Raft log. The old node must exit rather than diverge.
 	s.Must(s.submit(urls[1], newCreateOpWith(t, "Forgotten")))
 	expectN3Exits := func() {
 		t.Helper()

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The commands of the previous release work against today's node. fill creates the records, among them Alice's passport, which
-// was recovered from a theft and has a vault whose endpoint has changed.
+// The previous release's commands work against a current node. fill creates the records, including Alice's passport, which was
+// recovered after a theft and has a vault whose endpoint has changed.
 func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -44,8 +44,8 @@ func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 	s.expectRegistryWorks(r)
 }
 
-// A rolling upgrade from the previous release, and the downgrade of one node, lose no acknowledged write. They preserve the
-// answers about existing records.
+// A rolling upgrade from the previous release, and the downgrade of one node, lose no acknowledged write and change no response
+// for an existing record.
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -68,14 +68,14 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 		s.Serve(node)
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
-		if i == 0 { // today's release leads released nodes, whichever led before
+		if i == 0 { // make the upgraded node lead the old ones, whichever led before
 			s.Await(func() error { return s.EnsureLeader("n1") })
 			w.awaitMoreWrites()
 		}
 		s.Run("cluster check --admin unix:xa/n1/data/admin.sock")
 	}
 
-	for _, program := range []string{s.old, s.current} { // until the cluster version rises, a node can go back
+	for _, program := range []string{s.old, s.current} { // a node can downgrade until the cluster version is raised
 		s.Program = program
 		s.StopServer("xa/n3", syscall.SIGTERM)
 		s.Serve("xa/n3")
@@ -95,7 +95,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	s.expectRegistryWorks(r)
 }
 
-// Nodes of both releases reject an entry with a bad signature, so they stay equal.
+// Nodes of both releases reject a Raft entry with a bad signature, so their states do not diverge.
 func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -137,7 +137,7 @@ func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 	s.expectResolves(urls[2], w.stop())
 }
 
-// expectResolves expects a node to have all these records. It first waits for the last one, since a follower may lag.
+// expectResolves checks that the node at url resolves all of ids. It first waits for the last one, since a follower may lag.
 func (s *site) expectResolves(url string, ids []string) {
 	s.T.Helper()
 	s.AwaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
@@ -158,11 +158,11 @@ func (s *site) raiseClusterVersion() {
 	})
 }
 
-// A writer creates passports without a pause, at each node in turn.
+// A writer continuously creates passports, rotating through the nodes.
 type writer struct {
 	s            *site
 	acknowledged atomic.Int64
-	stop         func() []string // ends the writer, and returns the identifiers
+	stop         func() []string // stops the writer, and returns the created identifiers
 }
 
 func (s *site) startWriter(urls []string) *writer {
@@ -191,7 +191,7 @@ func (s *site) startWriter(urls []string) *writer {
 			ids = append(ids, string(id))
 			w.acknowledged.Add(1)
 			select {
-			case <-time.After(20 * time.Millisecond): // leaves processor time to the nodes
+			case <-time.After(20 * time.Millisecond): // leaves CPU time for the nodes
 			case <-stop:
 				return
 			}
@@ -207,7 +207,7 @@ func (s *site) startWriter(urls []string) *writer {
 	return w
 }
 
-// awaitMoreWrites waits until each node was given further writes, and these are acknowledged.
+// awaitMoreWrites waits until ten more writes are acknowledged, which is enough to reach every node.
 func (w *writer) awaitMoreWrites() {
 	w.s.T.Helper()
 	want := w.acknowledged.Load() + 10
@@ -219,7 +219,7 @@ func (w *writer) awaitMoreWrites() {
 	})
 }
 
-// newCreateOp returns the create of a passport in xa.
+// newCreateOp returns an operation that creates a passport in country xa.
 func newCreateOp(key jws.PrivateKey) (*registry.Operation, error) {
 	record := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 	return registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(key)
@@ -234,7 +234,7 @@ func create(ctx context.Context, c *client.Client) (registry.ID, error) {
 	return op.ID, err
 }
 
-// During an upgrade, either release names the cause of a peer's failure in public, and keeps the operator's details to itself.
+// During an upgrade, both releases publicly report why a peer is unreachable, but omit the details meant for the operator.
 func TestMixedClusterReportsSameCauses(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -251,7 +251,7 @@ func TestMixedClusterReportsSameCauses(t *testing.T) {
 	s.Serve("xa/n3")
 	s.AwaitHealthy(urls)
 
-	// A node of each release waits to join. The members of both releases refuse it.
+	// Start one node of each release that has not been joined yet. Members of both releases must reject it.
 	const unknown = " (it does not know this node as a member)"
 	for i, program := range programs {
 		s.Program = program
@@ -267,10 +267,10 @@ func TestMixedClusterReportsSameCauses(t *testing.T) {
 	}
 }
 
-// operatorDetails matches what a public response must not have.
+// operatorDetails matches text that must not appear in a public response.
 var operatorDetails = regexp.MustCompile(`details:|127\.\d+\.\d+\.\d+|/site-|cannot be reached at|it refused`)
 
-// awaitCause waits until the node's /readyz has want, and checks each response for an operator's details.
+// awaitCause waits until the node's /readyz contains want. The test fails if any response matches operatorDetails.
 func (s *site) awaitCause(url, want string) {
 	s.T.Helper()
 	s.Await(func() error {

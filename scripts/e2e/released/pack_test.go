@@ -19,10 +19,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// siteMark stands for the site's directory in the JSON and YAML files of a sample. No other file may name that directory.
+// siteDirPlaceholder replaces the site's directory in the JSON and YAML files of a sample. No other file may contain that path.
 const siteMark = "/SITE"
 
-// pack kills the site's servers, and writes its notes and then its files to an archive.
+// pack kills the site's servers, and writes an archive with the site's notes followed by its files.
 func (s *site) pack(file string) {
 	for name := range s.Running {
 		s.notes.Texts["start "+name] = s.StopServer(name, syscall.SIGKILL)
@@ -70,7 +70,8 @@ func (s *site) pack(file string) {
 	}
 }
 
-// unpack fills the site from an archive. In the settings and the noted texts, free addresses replace those of the sample.
+// unpack extracts an archive into the site. It replaces the sample's addresses with free ones, in the config files and in
+// notes.Texts.
 func (s *site) unpack(file string) {
 	packed, err := os.ReadFile(file)
 	if err != nil {
@@ -112,7 +113,7 @@ func (s *site) unpack(file string) {
 	}
 }
 
-// moveAddresses picks a free address for each one in the notes, and puts them into the noted texts.
+// moveAddresses picks a free address for each address in the notes, updates notes.Texts, and returns the replacer.
 func (s *site) moveAddresses() *strings.Replacer {
 	var pairs []string
 	for _, was := range s.notes.Addresses {

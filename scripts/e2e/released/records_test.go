@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// restart ends the node of OneNode, and starts it with the program in use.
+// restart stops the node that OneNode started, and starts it again with s.Program.
 func (s *site) restart(url string, signal syscall.Signal) {
 	s.T.Helper()
 	s.StopServer("xa/n1", signal)
@@ -16,10 +16,10 @@ func (s *site) restart(url string, signal syscall.Signal) {
 	s.AwaitText(url+"/readyz", "")
 }
 
-// records are the identifiers of one record in each state.
+// records holds the identifiers of the test's records, one in each state.
 type records struct{ vault, shop, alice, deactivated, erased string }
 
-// fill writes every sort of entry into xa. It calls halfway in between.
+// fill writes every kind of entry to registry xa. It calls halfway about midway through.
 func (s *site) fill(halfway func()) (r records) {
 	s.T.Helper()
 	s.NewKeys("safe", "grants", "thief", "bob", "carol")
@@ -57,7 +57,7 @@ func (s *site) fill(halfway func()) (r records) {
 	return r
 }
 
-// answers returns what a node says of the records: the status and the JSON for each path.
+// lookupResponses returns a node's HTTP status and JSON body for each lookup path of the records.
 func (s *site) answers(url string, r records) map[string]any {
 	s.T.Helper()
 	s.AwaitText(url+"/v1/records/"+r.vault+"?consistency=linearizable", "")

@@ -1,8 +1,8 @@
-// Package released gives tests the list of releases, and their source and program, made from the project's git history.
+// Package released lists the project's releases for tests, and builds each release's source tree and binary from the git history.
 //
-// scripts/released/commits lists the releases. Trees and programs are kept in the user's cache directory, under
-// dcann/released, and may be deleted at any time when no test runs. All functions may be called by several
-// goroutines and processes at once, from any directory inside a clone that has the whole history.
+// scripts/released/commits lists the releases. Trees and binaries are cached in the user's cache directory, under dcann/released,
+// and may be deleted whenever no test is running. All functions may be called by several goroutines and processes at once, from
+// any directory inside a clone that has the whole history.
 package released
 
 import (
@@ -46,13 +46,13 @@ func Last() Release {
 	return all[len(all)-1]
 }
 
-// String returns the short hash, by which the documents name a release.
+// String returns the short hash, which the documentation uses to name a release.
 func (r Release) String() string { return string(r[:min(7, len(r))]) }
 
 // Tree returns a directory with the files of the release. Callers share it and must not change it.
 func (r Release) Tree(ctx context.Context) (string, error) {
 	return r.cached("tree", func(dir string) error {
-		// In a subdirectory, git archive would pack that directory alone.
+		// In a subdirectory, git archive would pack only that directory.
 		top, err := run(ctx, "", "git", "rev-parse", "--show-toplevel")
 		if err != nil {
 			return fmt.Errorf("release %s is made from the git history, so run this in a clone: %w", r, err)
@@ -87,8 +87,8 @@ func (r Release) Binary(ctx context.Context) (string, error) {
 	return filepath.Join(dir, "dcann"), nil
 }
 
-// cached returns the path of name in the release's cache, and has create make it if it is missing.
-// create works under another name, so an interrupted run leaves nothing that looks finished.
+// cached returns the path of name in the release's cache, and calls create if it is missing. create writes to a temporary name,
+// so an interrupted run leaves nothing that looks complete.
 func (r Release) cached(name string, create func(path string) error) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -118,7 +118,7 @@ func (r Release) cached(name string, create func(path string) error) (string, er
 	return path, os.Rename(partial, path)
 }
 
-// run returns what a command printed, without the last newline. Its error has the command's own message.
+// run returns a command's output, without the final newline. On failure, the error includes the command's own message.
 func run(ctx context.Context, dir, name string, args ...string) (string, error) {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = dir

@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// This file has the browser wallet's part of the registry sample. Each store script runs with a release's JavaScript, and the
-// matching open script with the current one.
+// This file has the browser wallet's part of the registry sample. Each store script runs with a past release's JavaScript, and
+// the matching open script runs with the current code.
 
-// browser runs a script at the site, with the browser wallet that belongs to the program in use.
+// browser runs a script in the site's directory, with the browser wallet from the same release as s.Program.
 func (s *site) browser(script string, args ...string) {
 	s.T.Helper()
 	tree, err := filepath.Abs("../../..")
@@ -27,7 +27,7 @@ func (s *site) browser(script string, args ...string) {
 	proc.Output(s.T, node)
 }
 
-// browserWallet begins each script. device has the keys of a passkey with a fixed secret.
+// browserWallet is the preamble of every script. Its constant "device" holds the keys derived from a passkey with a fixed secret.
 const browserWallet = `
 import { deepStrictEqual as same } from 'node:assert';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -39,9 +39,9 @@ const device = { decoys: keys.decoys };
 for (const use of ['rotation', 'grant', 'auth']) device[use] = await client.fromCryptoKeys(keys[use]);
 `
 
-// wishes is the start of the two scripts below. Its vault is the site's directory. Only the passport and the vault are
-// stand-ins, so the key, the format and the names of the strand and the file are the wallet's own. The passport has the
-// strand that apps/FORMAT.md names.
+// wishes is the preamble of the two scripts below. It fakes only the passport and the vault, which stores files in the site's
+// directory. The key, the format, and the strand and file names come from the real wallet. The passport has the strand that
+// apps/FORMAT.md names.
 const wishes = `
 const vault = { async send(route, { method, body }) {
   const file = 'vault-' + encodeURIComponent(route);
@@ -59,8 +59,8 @@ const (
 	openWishes  = wishes + `same(await readWishes(session), [{ text: 'a bicycle' }]);`
 )
 
-// storePasskey makes a passport without a sheet, in the steps of apps/FORMAT.md. The holder then has only the passkey's
-// handle and secret.
+// storePasskey creates a passport without a recovery sheet, following the steps in apps/FORMAT.md. The holder then has only the
+// passkey's user handle and secret.
 const storePasskey = `
 const registry = new client.Registry(url);
 const throwAway = await client.generateKey();
@@ -74,7 +74,7 @@ await registry.submit(await client.update(throwAway, passport, draft.record, [])
 writeFileSync('passkey-handle', client.userHandle(created.id));
 `
 
-// openPasskey finds that passport from the passkey, and adds a sheet.
+// openPasskey finds the passport of storePasskey from the passkey alone, and adds a recovery sheet.
 const openPasskey = `
 const registry = new client.Registry(url);
 const { sheetOf } = await import(model + 'passport.js');

@@ -18,7 +18,7 @@ import (
 // This file has the connector's and the accreditation desk's parts of the vault sample. A release runs the store functions once.
 // The open functions check the stored result with the current program.
 
-// storeConnector notes what openConnector needs and compares.
+// storeConnector starts and backs up a connector, and saves the values that openConnector needs in the notes.
 func (s *site) storeConnector() {
 	c := s.StartConnector()
 	s.notes.Shown["webhook"] = c.Webhook
@@ -43,7 +43,7 @@ func (s *site) openConnector() {
 		s.ExpectPreserved("the webhook"+flags, s.notes.Shown["webhook"], webhook())
 		was := without(s.notes.Shown["customers"], "state")
 		is := s.Customers(s.text("api"))
-		if time.Now().Year() > 2027 && !strings.Contains(fmt.Sprint(is), "prm_") { // an ended permission leaves the list
+		if time.Now().Year() > 2027 && !strings.Contains(fmt.Sprint(is), "prm_") { // expired grants are not listed
 			without(was, "permissions")
 		}
 		s.ExpectPreserved("customers"+flags, was, is)
@@ -52,8 +52,8 @@ func (s *site) openConnector() {
 	}
 }
 
-// expectLoginRequirements checks that the stored application begins a login with what its settings require, and with nothing
-// less.
+// expectLoginRequirements checks that the stored application can start a login with the parameters that its settings require
+// (PKCE or a nonce), and is rejected without them.
 func (s *site) expectLoginRequirements() {
 	s.T.Helper()
 	authorize := "http://" + sitetest.Localhost(s.text("connector address")) + "/authorize?" + url.Values{
@@ -66,7 +66,7 @@ func (s *site) expectLoginRequirements() {
 
 	tooLittle := "&nonce=2"
 	enough := "&nonce=2&code_challenge_method=S256&code_challenge=" + oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())
-	if s.releaseAtLeast("c7dd9ab") { // its init writes "require: nonce"
+	if s.releaseAtLeast("c7dd9ab") { // its "connector init" writes "require: nonce"
 		tooLittle = ""
 		enough = "&nonce=2"
 	}
@@ -83,7 +83,8 @@ func (s *site) expectLoginRequirements() {
 	})
 }
 
-// storeDesk has the clerk ask one applicant for papers, and approve another. The decisions are not signed yet.
+// storeDesk acts as the accreditation clerk: it requests documents from one applicant, and approves another. The decisions are
+// left unsigned.
 func (s *site) storeDesk() {
 	s.notes.Texts["desk"] = s.AddressOn("127.0.0.1")
 	s.Start("desk", "org desk --data desk --http %s", s.text("desk"))

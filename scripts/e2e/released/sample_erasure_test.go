@@ -16,20 +16,20 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// Data that a release has erased, but not yet scrubbed from its files, must be scrubbed after an upgrade. a74ec59 is the last
-// release with the hourly scrub.
+// Data that an old release has erased, but not yet scrubbed from its files, must be scrubbed after an upgrade. a74ec59 is the
+// last release with the hourly erasure scrub.
 func TestStoredErasureFinishes(t *testing.T) {
 	releases := append(since("e5887fb"), released.All()[releaseIndex("a74ec59")])
 	sample(t, "erasure", releases, storeErasure, openErasure)
 }
 
-// storeErasure erases a passport, whose key stays in the node's files until the next scrub.
+// storeErasure erases a passport, whose key stays in the node's files until the next erasure scrub.
 func storeErasure(s *site) {
 	url := s.OneNode()
 	s.notes.Texts["key"] = regexp.MustCompile(`z6Mk(\w+)`).FindStringSubmatch(s.Run("key new --out carol.pem"))[1]
 	carol := s.Run("passport create --rotation carol.pem")
 	s.Run("passport deactivate --yes --key carol.pem %s", carol)
-	s.restart(url, syscall.SIGTERM) // flushes the record into a table
+	s.restart(url, syscall.SIGTERM) // flushes the record to an SSTable
 
 	s.Await(func() error {
 		_, err := s.Try("passport erase --yes --key carol.pem %s", carol)
@@ -54,7 +54,7 @@ func openErasure(s *site) {
 	s.Run("cluster check --full --admin unix:xa/n1/data/admin.sock")
 }
 
-// filesWith returns the files below dir that have a piece of the text: plain, or in any of its three alignments in base64.
+// filesWith returns the files under dir that contain a fragment of text, either raw or in base64 at any of the three alignments.
 func (s *site) filesWith(dir, text string) (found []string) {
 	forms := []string{text[3:27]}
 	for shift := range 3 {

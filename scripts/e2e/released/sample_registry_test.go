@@ -15,13 +15,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// Today's program must open the registry that each release since 2bd6f12 has stored in testdata. Releases are named by their
-// commits. storeRegistry wrote those samples, and runs only with the flag -store.
+// The current program must open the registry sample in testdata from each release since commit 2bd6f12. storeRegistry wrote those
+// samples, and runs only with the -store flag.
 func TestStoredRegistryOpens(t *testing.T) {
 	sample(t, "registry", since("2bd6f12"), storeRegistry, openRegistry)
 }
 
-// storeRegistry has a release write a registry, wallets and backups. The restart flushes the first half of the entries into the
+// storeRegistry makes a release write a registry, wallets and backups. The restart flushes the first half of the entries to the
 // state. The second half is only in the Raft log when the node is killed.
 func storeRegistry(s *site) {
 	url := s.OneNode()
@@ -71,7 +71,7 @@ func storeRegistry(s *site) {
 	s.storeChanges(identity.Recipient())
 }
 
-// changeFiles names the passports of storeChanges. Each is only in a change file of its own.
+// changeFiles names the passports that storeChanges creates. Each exists only in its own change file, not in the full backup.
 var changeFiles = []string{"first-change", "second-change"}
 
 // storeChanges writes a directory with an encrypted backup and two change files.
@@ -89,7 +89,7 @@ func (s *site) storeChanges(recipient *age.X25519Recipient) {
 	s.recordOutput("watch --until-now")
 }
 
-// openChanges loses the node's data, and restores the directory of storeChanges.
+// openChanges deletes the node's data, and restores it from the backup and change files that storeChanges wrote.
 func (s *site) openChanges() {
 	s.StopServer("xa/n1", syscall.SIGKILL)
 	s.Must(os.RemoveAll(s.Path("xa/n1/data")))
@@ -101,7 +101,7 @@ func (s *site) openChanges() {
 	}
 }
 
-// openRegistry checks that the current program gives the recorded answers: after a start, an upgrade and a restore.
+// openRegistry checks that the current program returns the recorded responses after a start, an upgrade and a restore.
 func openRegistry(s *site) {
 	r := records{s.text("vault"), s.text("shop"), s.text("alice"), s.text("deactivated"), s.text("erased")}
 	if tables, _ := filepath.Glob(s.Path("xa/n1/data/state/*.sst")); len(tables) == 0 {
@@ -114,7 +114,7 @@ func openRegistry(s *site) {
 	s.ExpectPreserved("after the start:", answers, s.answers(url, r))
 	s.expectRecordedOutput("watch --until-now")
 	s.raiseClusterVersion()
-	if !s.releaseAtLeast("2f6334b") { // it had no log, and histories can be verified only under a checkpoint
+	if !s.releaseAtLeast("2f6334b") { // those releases had no log, and verifying a history needs a checkpoint
 		s.NewKeys("checkpoint")
 		s.Env = append(s.Env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")
 	}
@@ -138,7 +138,7 @@ func openRegistry(s *site) {
 	s.Run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
 	s.ExpectPreserved("after the restore:", answers, s.answers(url, r))
-	s.Env = append(s.Env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen what the backup lacks
+	s.Env = append(s.Env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen writes that the backup lacks
 	s.expectRegistryWorks(r)
 
 	if s.releaseAtLeast("f70fe3c") {
@@ -161,12 +161,12 @@ func (s *site) openWallets() {
 
 	s.expectRecordedOutput("key list")
 	s.Run("passport check %s", s.text("dora"))
-	s.Run("strand remove --yes --key daily --id health %s", s.text("dora")) // only the wallet knows a granted strand by its id
+	s.Run("strand remove --yes --key daily --id health %s", s.text("dora")) // only the wallet can find a private strand by its ID
 	if s.releaseAtLeast("51f2c8b") {
 		s.Run("sign --yes --key sealed.pem --out signed.txt change.json")
 		s.Run("submit signed.txt")
 		frank := s.text("frank")
-		s.ExpectOutput(frank, "watch --trust trust.txt --answers --until-now --state watched.db %s", frank) // a first answer would be no change
+		s.ExpectOutput(frank, "watch --trust trust.txt --answers --until-now --state watched.db %s", frank) // needs the stored state to see a change
 		s.Run("wallet import --wallet imported wallet.age")
 		s.ExpectOutput(s.text("erin"), "passport show --wallet imported")
 		s.Run("passport check --wallet imported")
@@ -174,7 +174,8 @@ func (s *site) openWallets() {
 	if s.releaseAtLeast("ff90e8a") {
 		text, err := os.ReadFile(s.Path("sheet.txt"))
 		s.Must(err)
-		// The browser saves a sheet with other notes: in the holder's language, and with its address.
+		// A recovery sheet from the browser wallet has different comments: they are in the holder's language, and include the
+		// wallet's URL.
 		s.Save("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
 			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))
 		for _, name := range []string{"sheet", "browser"} {

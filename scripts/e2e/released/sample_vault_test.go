@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// Today's program must open the vault that each release since ff90e8a has stored in testdata. Releases are named by their
-// commits. storeVault wrote those samples, and runs only with the flag -store.
+// The current program must open the vault sample in testdata from each release since commit ff90e8a. storeVault wrote those
+// samples, and runs only with the -store flag.
 func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", since("ff90e8a"), storeVault, openVault) }
 
-// storeVault has a release write a gate's data. It revokes a grant after the backup,
-// so a restore must take that revocation from the journal.
+// storeVault makes a release write a gate's data. It revokes a grant after the backup, so a restore must replay that revocation
+// from the revocation journal.
 func storeVault(s *site) {
 	g := s.StartGate()
 	s.notes.Texts["vault"] = g.Vault
@@ -94,7 +94,8 @@ func openVault(s *site) {
 	}
 }
 
-// storePieces adds a backup to a directory, or with --journal only a piece of the journal.
+// backUpGateToDir adds a gate backup to the directory "gate-backups". With --journal, it adds only a change file of the
+// revocation journal.
 func (s *site) storePieces(flags string) {
 
 	s.Must(os.MkdirAll(s.Path("gate-backups"), 0o700))
@@ -103,7 +104,8 @@ func (s *site) storePieces(flags string) {
 
 var journalTime = regexp.MustCompile(`--accept-journal-copy (\S+Z)`)
 
-// withGateFromPieces restores the gate without its journal, so the revocation must come from a piece. It then puts the journal back.
+// withGateFromBackupDir restores the gate from "gate-backups" without its live revocation journal, so the revocation must come
+// from a change file. It calls start and check, and then puts the journal back.
 func (s *site) withGateFromPieces(start, check func()) {
 	s.StopServer("gate", syscall.SIGKILL)
 	s.Must(os.RemoveAll(s.Path("gate")))
@@ -131,7 +133,7 @@ func (s *site) storeBenefits() {
 	club := s.Run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
 		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.Localhost(coalition))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
-	s.Run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
+	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, which also covers the earlier accreditations
 	s.notes.Texts["attestor"] = company
 	s.notes.Texts["attestor address"] = attestor
 	s.notes.Texts["coalition address"] = coalition
@@ -160,7 +162,7 @@ func (s *site) storeBenefits() {
 	s.notes.Shown["table"] = s.AwaitText("http://"+coalition+tablesPath, "")
 }
 
-// openBenefits compares what storeBenefits has recorded, except for the statuses, and starts its servers at new addresses.
+// openBenefits checks the output that storeBenefits recorded, ignoring statuses, and starts the stored servers at new addresses.
 func (s *site) openBenefits() {
 	s.expectRecordedOutput("link list", "status")
 	s.expectRecordedOutput("offer list", "status")
@@ -172,7 +174,7 @@ func (s *site) openBenefits() {
 		s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
 
-	s.Run("wallet init --wallet carol --sheet carol.txt") // it waits for its proof, so the accreditations are proved too
+	s.Run("wallet init --wallet carol --sheet carol.txt") // waits for a proof, which also covers the earlier accreditations
 	for _, name := range []string{"login", "attestor", "coalition"} {
 		s.resume(name)
 	}
@@ -181,15 +183,15 @@ func (s *site) openBenefits() {
 	s.AwaitText("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
 }
 
-// grantRecords returns a grant of the holder's purchases to the shop, as records.
+// grantRecords grants the shop access to the holder's purchases as structured records (--shape), and returns the grant.
 func (s *site) grantRecords() string {
 	link := s.Run("request --key shop-sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --shape purchase "+
 		"--since 2026-01 --action read,append --life P90D --redirect-uri https://shop.example/back %s", s.text("shop"))
 	return s.Run("fetch grant --key shop-sign.pem %s %s", link, s.Run("grant approve --yes %s", link))
 }
 
-// storeRecords gives a grant with a shape, which raises the gate's store to version 2. The shop appends a signed record, and
-// the holder exports a copy of the vault.
+// storeRecords issues a grant for structured records, which raises the gate's store format to version 2. The shop appends a
+// signed record, and the holder exports a copy of the vault.
 func (s *site) storeRecords() {
 	s.Save("records.grant", s.grantRecords())
 	s.Save("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
@@ -202,7 +204,7 @@ func (s *site) storeRecords() {
 const readRecords = "fetch records --key shop-sign.pem records.grant purchase"
 
 func (s *site) openRecords() {
-	s.Save("records.grant", s.grantRecords()) // the stored one expires
+	s.Save("records.grant", s.grantRecords()) // the stored grant may have expired
 	s.expectRecordedOutput(readRecords)
 }
 
@@ -213,7 +215,8 @@ func (s *site) openCopy() {
 	s.ExpectOutput("the file kept", "vault get --wallet another purchases/kept")
 }
 
-// storeCustomers stops the gate in good order, so that its meter is in the store.
+// storeCustomers records the gate's invitations and billing list. It first restarts the gate cleanly, so that the usage meter is
+// saved in the store.
 func (s *site) storeCustomers() {
 	s.Run("gate invite --data gate --label Anna --plan plus --quota 1GiB")
 	alice := sitetest.DIDPattern.FindString(s.Run("passport show"))
@@ -225,7 +228,8 @@ func (s *site) storeCustomers() {
 	s.recordOutput("gate invitation list --data gate")
 }
 
-// openCustomers must come before all traffic, which the meter would add within the sample's month.
+// openCustomers checks the billing list and the invitations. It must run before any traffic, which would change the metered usage
+// if the test runs in the sample's month.
 func (s *site) openCustomers() {
 	s.expectRecordedOutput(s.text("bill"), "deletedBytes", "grants")
 	s.expectRecordedOutput("gate invitation list --data gate", "status")

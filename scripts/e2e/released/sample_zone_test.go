@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Today's program must open the federation that each release since 2f6334b has stored in testdata. storeZone wrote those
-// samples, and runs only with the flag -store. It leaves values in s.notes, which openZone reads.
+// The current program must open the federation sample in testdata from each release since commit 2f6334b. storeZone wrote those
+// samples, and runs only with the -store flag. It saves values in s.notes for openZone.
 func TestStoredZoneOpens(t *testing.T) { sample(t, "zone", since("2f6334b"), storeZone, openZone) }
 
 // cosigners names the witnesses of the countries xa and xb, and the auditor.
@@ -30,11 +30,11 @@ func storeZone(s *site) {
 	for _, name := range cosigners {
 		s.notes.Texts[name+" cosigned"] = s.AwaitText(n.cosigners[name], "cosigned up to size")
 	}
-	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM) // a kill may lose cached answers, by design
+	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM) // a kill may lose cached responses, by design
 }
 
-// openZone renews the stored zone with the new addresses. The cosigners start while the registries are down, so their sizes come
-// from the files of the release.
+// openZone renews the stored zone with the new addresses. The cosigners start while the registries are down, so the log sizes
+// that they report must come from the old release's files.
 func openZone(s *site) {
 	for _, c := range []string{"xa", "xb"} {
 		s.Save(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s",
@@ -56,7 +56,7 @@ func openZone(s *site) {
 		s.expectSizesPreserved(name, s.text(name+" cosigned"), s.AwaitText(s.text(name+" page"), "cosigned up to size"))
 	}
 
-	// With the registries running, the moved passport is as it was, and a new change to it can be proved.
+	// With the registries running, the moved passport is unchanged, and a new change to it can be proved.
 	s.resume("resolver")
 	s.resumeNode("xb")
 	bob := s.text("bob")
@@ -66,8 +66,8 @@ func openZone(s *site) {
 
 	s.raiseClusterVersion()
 	head := s.Run("passport rotate --yes --key bob.pem --rotation next.pem %s", bob)
-	s.AwaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor
+	s.AwaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
 	s.ExpectOutput(head, "resolve %s", bob)
 	s.expectHistoriesVerify("xa")
-	s.AwaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases cached it without
+	s.AwaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases did not cache this
 }

@@ -12,23 +12,23 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// A sample is an archive of the files that a release has written, with the answers that it gave. The current program must open it
-// and give the same answers.
+// A sample is an archive of the files that a release wrote, together with that release's responses. The current program must open
+// the files and return the same responses.
 
 var toStore = flag.Bool("store", false, "have the previous release write its samples to testdata, and open none")
 
-// notes is what a sample says of itself, in its file notes.json.
+// notes is a sample's metadata, stored in its notes.json.
 type notes struct {
-	Addresses []string          // at which its servers listened
-	Texts     map[string]string // identifiers, and the lines that started its servers
-	Shown     map[string]any    // what the release has answered, by the command or the path
+	Addresses []string          // the addresses that the sample's servers listened on
+	Texts     map[string]string // identifiers, and the command lines that started the servers
+	Shown     map[string]any    // the release's responses, keyed by command or path
 }
 
-// sample opens testdata/RELEASE/NAME.tar.zst of each of the releases. Each is a site at which that release has run store, as that
-// function was at the time.
+// sample runs open on testdata/RELEASE/NAME.tar.zst for each of the releases. Each archive is a site in which that release ran
+// the store function, as it was at the time.
 //
 // open must pass on any later date. So it renews certificates and zones as their operators would, and compares nothing that
-// expires. The tests with the previous release's program cover that.
+// expires. The tests that run the previous release's binary cover the values that expire.
 func sample(t *testing.T, name string, releases []released.Release, store, open func(*site)) {
 	fileOf := func(r released.Release) string { return filepath.Join("testdata", r.String(), name+".tar.zst") }
 
@@ -55,7 +55,7 @@ func sample(t *testing.T, name string, releases []released.Release, store, open 
 	}
 }
 
-// since returns the releases from first on, without 6aaaf98, which has the same program as 0c226d3.
+// since returns the release first and all later ones. It omits 6aaaf98, which has the same program as 0c226d3.
 func since(first string) []released.Release {
 	return slices.DeleteFunc(released.All()[releaseIndex(first):], func(r released.Release) bool { return r.String() == "6aaaf98" })
 }
@@ -64,12 +64,12 @@ func releaseIndex(release string) int {
 	return slices.IndexFunc(released.All(), func(r released.Release) bool { return r.String() == release })
 }
 
-// releaseAtLeast reports whether the site's release is first or a later one.
+// releaseAtLeast reports whether the site's release is no older than the release named first.
 func (s *site) releaseAtLeast(first string) bool {
 	return releaseIndex(s.release.String()) >= releaseIndex(first)
 }
 
-// text returns a noted text.
+// text returns notes.Texts[name], and fails the test if it is missing.
 func (s *site) text(name string) string {
 	s.T.Helper()
 	if s.notes.Texts[name] == "" {
@@ -78,13 +78,14 @@ func (s *site) text(name string) string {
 	return s.notes.Texts[name]
 }
 
-// recordOutput keeps the JSON that a command prints.
+// recordOutput runs a command, and saves its JSON output in the notes.
 func (s *site) recordOutput(line string) {
 	s.T.Helper()
 	s.notes.Shown[line] = s.JSONValues(s.Run("%s -o json", line))
 }
 
-// expectRecordedOutput checks that a command prints what was noted, but for the members that depend on the date or on an address.
+// expectRecordedOutput checks that a command prints what recordOutput saved. ignored names JSON members that depend on the date
+// or on an address.
 func (s *site) expectRecordedOutput(line string, ignored ...string) {
 	s.T.Helper()
 	if s.notes.Shown[line] == nil {
@@ -111,13 +112,14 @@ func without(value any, names ...string) any {
 	return value
 }
 
-// resume starts a server of the sample.
+// resume starts one of the sample's servers with its recorded command line.
 func (s *site) resume(name string) {
 	s.T.Helper()
 	s.Start(name, "%s", s.text("start "+name))
 }
 
-// resumeNode starts the only node of a country after a pause of any length. It returns the node's URL.
+// resumeNode starts a country's only node and returns its URL. It renews the certificates and confirms the clock, so the sample
+// may be of any age.
 func (s *site) resumeNode(country string) (url string) {
 	s.T.Helper()
 	s.Run("cluster renew --dir %s --add-authority", country)

@@ -19,8 +19,8 @@ import (
 // shopToken returns a new token from the gate at the provider's endpoint.
 func (s *site) shopToken() string { return s.Run("token --key shop-sign.pem second.grant") }
 
-// checkToken returns an error unless the gate with this /readyz answers a token with a status. It asks for a file outside the
-// grant, so the token gets 403 if the gate knows its secret, and otherwise 401.
+// checkToken sends token to the gate whose /readyz URL is readyz, and returns an error unless the response has the given status.
+// It requests a file outside the grant, so the status is 403 if the gate has the token's secret, and 401 otherwise.
 func (s *site) checkToken(readyz, token string, status int) error {
 	r, err := http.NewRequestWithContext(s.T.Context(), http.MethodGet, strings.Replace(readyz, "dcann/readyz", "s/other/file", 1), nil)
 	s.Must(err)
@@ -40,7 +40,7 @@ const (
 	secretUnknown = http.StatusUnauthorized
 )
 
-// restartGate starts a gate again, with a program.
+// restartGate restarts a gate with the given dcann binary.
 func (s *site) restartGate(name, readyz, program string) {
 	s.Program = program
 	s.Start(name, "%s", s.StopServer(name, syscall.SIGTERM))
@@ -73,7 +73,7 @@ func TestSharedGatesUpgradeOneAtATime(t *testing.T) {
 		}
 	}
 
-	// A secret that the first upgraded gate rotates must end for both.
+	// When the first upgraded gate rotates the secret, both gates must reject the old tokens.
 	s.restartGate("gate", g.Readyz, s.current)
 	s.Run("gate rotate-secret --data gate")
 	s.Must(s.checkToken(g.Readyz, oldToken, secretUnknown))

@@ -15,22 +15,22 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// A site is a directory in which a user types commands, first with a released program and then with today's.
+// A site is a directory in which a test runs commands, first with a released dcann binary and then with the current one.
 type site struct {
 	*sitetest.Site
 	release      released.Release
-	old, current string // the two programs. A stored sample has no old one
+	old, current string // paths of the two binaries; old is empty for a stored sample
 	notes        notes
 }
 
-// newSite makes an empty site, at which today's program is in use.
+// newSite creates an empty site that runs the current binary.
 func newSite(t *testing.T) *site {
 	s := &site{Site: sitetest.New(t), notes: notes{Texts: map[string]string{}, Shown: map[string]any{}}}
 	s.current = s.Program
 	return s
 }
 
-// previousSite marks the test as parallel, and makes an empty site at which the previous release's program is in use.
+// previousSite marks the test as parallel, and creates an empty site that runs the previous release's binary.
 func previousSite(t *testing.T) *site {
 	t.Parallel()
 	s := newSite(t)

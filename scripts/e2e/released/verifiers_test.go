@@ -17,8 +17,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The previous release's resolver, witnesses and auditor must accept what today's nodes store, also for writes that the nodes
-// normalise. The resolver answers only under a checkpoint that the auditor has cosigned.
+// The previous release's resolver, witnesses and auditor must accept what the current nodes store, including writes that the
+// nodes normalise. The resolver responds only if the auditor has cosigned the checkpoint, so its responses show that the auditor
+// agrees.
 func TestReleasedVerifiersAcceptCurrentRegistry(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -39,7 +40,7 @@ func TestReleasedVerifiersAcceptCurrentRegistry(t *testing.T) {
 		t.Errorf("the withheld company is listed: %s", listed)
 	}
 
-	// The command sends the provider's bundle to xb. The later acceptances have a high s, and no bundle.
+	// This command sends the provider's bundle to xb. The later acceptances have high-S signatures and no bundle.
 	first, _ := s.NewCustomer(n.xb, "first", vault)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", first)
 	customers := []string{first}
@@ -60,7 +61,7 @@ func TestReleasedVerifiersAcceptCurrentRegistry(t *testing.T) {
 	s.AwaitText(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"suspended"`)
 }
 
-// newVaultWithHighS is NewVault with ES256 keys, and a signature that has a high s. It also returns the key sign-1.
+// newVaultWithHighS is like NewVault, but uses ES256 keys and a high-S signature. It also returns the signing key sign-1.
 func (s *site) newVaultWithHighS(node string) (id string, sign jws.PrivateKey) {
 	newKey := func(file string) jws.PrivateKey {
 		s.Run("key new --alg ES256 --out %s", file)
@@ -85,7 +86,7 @@ func (s *site) newVaultWithHighS(node string) (id string, sign jws.PrivateKey) {
 	return string(op.ID), sign
 }
 
-// post sends a signed object as it is, and expects the node to store it.
+// post sends a signed object unmodified, and expects the node to store it.
 func (s *site) post(url, mediaType, body string) {
 	s.T.Helper()
 	res, err := (&http.Client{Timeout: sitetest.Timeout}).Post(url, mediaType, strings.NewReader(body))

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// The registry is rolled back to before a key rotation. A new wallet cannot notice that, but the proofs that the release's wallet
-// has stored must reveal it.
+// The registry is rolled back to before a key rotation. A new wallet cannot detect that, but an upgraded wallet must detect it
+// from the proofs that the old release stored.
 func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -28,7 +28,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	s.Save("trust.txt", s.Run("trust"))
 	alice := s.Run("passport create --rotation first.pem")
 
-	// Copy the node's data, and then let the wallet see a second operation proved.
+	// Copy the node's data, and then let the wallet verify a proof of a second operation.
 	s.StopServer("xa/n1", syscall.SIGTERM)
 	s.Must(os.CopyFS(s.Path("earlier"), os.DirFS(s.Path("xa/n1/data"))))
 	s.Serve("xa/n1")
@@ -36,7 +36,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	s.Run("resolve --trust trust.txt %s", alice)
 	s.StopServer("xa/n1", syscall.SIGTERM)
 
-	// Today's node starts on the copy, which has only the first operation.
+	// Start the current node on the copy, which has only the first operation.
 	s.Program = s.current
 	s.Start("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB --data earlier")
 	s.AwaitText(node+"/readyz", "")
@@ -45,7 +45,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	s.ExpectFailure("unverifiable", "resolve --retry 0 --trust trust.txt %s", alice)
 }
 
-// The registry takes a create, and its answer is lost. Today's program must send the same bytes again.
+// The registry accepts a create operation, but the response is lost. After the upgrade, the wallet must resend the same bytes.
 func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)
@@ -77,7 +77,8 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 	}
 }
 
-// Today's program replaces a sheet in both ways. The release must go on with that wallet directory, and accept the new sheet.
+// The current program replaces the recovery sheet twice: once with the old sheet, and once with --lost-sheet. The previous
+// release must still work with that wallet directory, and accept the newest sheet.
 func TestReleasedWalletOpensPassportAfterNewSheet(t *testing.T) {
 	testkit.Long(t)
 	s := previousSite(t)

@@ -22,14 +22,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// signer is a certificate authority that an operator already has. It signs nodes, and authorities below it.
+// signer is an operator's existing CA. It signs node certificates and intermediate CAs.
 type signer struct {
 	t    *testing.T
 	cert *x509.Certificate
 	key  crypto.Signer
 }
 
-// newRoot makes the authority that the nodes are told to trust.
+// newRoot creates the root CA that the nodes trust.
 func newRoot(t *testing.T) *signer {
 	t.Helper()
 	s := &signer{t: t, key: generateKey(t, "ECDSA")}
@@ -37,7 +37,7 @@ func newRoot(t *testing.T) *signer {
 	return s
 }
 
-// newIntermediate makes an authority whose certificate is signed by s.
+// newIntermediate creates an intermediate CA signed by s.
 func (s *signer) newIntermediate(name string) *signer {
 	s.t.Helper()
 	key := generateKey(s.t, "ECDSA")
@@ -74,8 +74,7 @@ func (s *signer) sign(template *x509.Certificate, key crypto.Signer) *x509.Certi
 	return cert
 }
 
-// issueNodeCertificate writes key.pem with a new key. It also writes cert.pem, with the node's certificate first and then
-// the certificate of the authority.
+// issueNodeCertificate writes a new key to key.pem, and the node's certificate followed by the CA's to cert.pem.
 func (s *signer) issueNodeCertificate(dir, name, algorithm string) {
 	s.t.Helper()
 	key := generateKey(s.t, algorithm)
@@ -124,7 +123,7 @@ func generateKey(t *testing.T, algorithm string) (key crypto.Signer) {
 	return key
 }
 
-// write writes a file with mode 0600, as keys need it.
+// write writes a file with mode 0600, which key files require.
 func write(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -135,8 +134,8 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// nodeSettings is the settings of one node, as an operator writes them without dcann cluster init. The values are
-// not quoted, most paths are relative, and settings that have a default are left out.
+// nodeSettings is a node's config file as an operator would write it by hand, without "dcann cluster init". The values are not
+// quoted, most paths are relative, and settings that have a default are left out.
 const nodeSettings = `name: %[1]s
 country: xa
 data: /var/lib/dcann
@@ -148,9 +147,8 @@ node-key: key.pem
 node-ca: root.pem
 `
 
-// TestClusterRunsWithOperatorsOwnCA: an operator who has a certificate authority writes by hand what dcann cluster init would
-// write. The nodes are told only the root. Their certificates come from authorities below it, and their keys
-// are of different kinds.
+// An operator with an existing CA writes by hand the files that "dcann cluster init" would generate. The nodes trust only the
+// root. Their certificates come from intermediate CAs, and their keys use different algorithms.
 func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -182,8 +180,7 @@ func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	}
 
 	w := d.startWriter("n1", "n2", "n3")
-	// The next certificate comes from another authority below the root. The node takes it up without a
-	// restart.
+	// The next certificate comes from another intermediate CA. The node reloads it without a restart.
 	root.newIntermediate("Example issuing 2").issueNodeCertificate(filepath.Join(d.dir, "D", "n1"), "n1", "RSA")
 	d.mustRun("scp D/n1/{cert,key}.pem root@n1.fr.example:/etc/dcann/")
 	d.await("n1 takes up its files", func() bool {

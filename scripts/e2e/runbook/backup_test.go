@@ -45,7 +45,7 @@ func procedureBackup(t *testing.T) {
 	expectText(t, d.mustRun(dcannOn("m1", "cluster check --full")), "equal: hashes and all rows of 3 nodes")
 	d.expectRecords(ids, "m1", "m2", "m3")
 
-	// The log of a restored registry does not reach back to its beginning. So an emptied node is sent the whole state.
+	// A restored registry's Raft log does not start at the first entry, so a wiped node receives a snapshot of the whole state.
 	d.section("Resetting a node").with("n1", "m1", "n2", "m3").all()
 	d.awaitHealthy("m1", 3)
 	d.expectRecords(ids, "m3")
@@ -76,7 +76,8 @@ func (d *workspace) backUpChanges(node string) {
 	d.mustRun(dcannOn(node, "backup --changes"))
 }
 
-// procedureBucket loses the disks of two voters. The third was down before, so the bucket has more, and the registry is restored.
+// procedureBucket loses the disks of two voters. The third voter was already down, so the bucket has newer writes than that
+// voter, and the registry must be restored from the bucket.
 func procedureBucket(t *testing.T) {
 	d := newGrownCluster(t)
 	d.useBucket()
@@ -123,7 +124,8 @@ func procedureBucket(t *testing.T) {
 	g.end()
 }
 
-// procedureNewServers loses all servers, and restores from the bucket onto new ones at other addresses, with nothing but D.
+// procedureNewServers loses all servers, and restores from the bucket onto new servers at other addresses, using only the
+// operator's directory D.
 func procedureNewServers(t *testing.T) {
 	d := newGrownCluster(t)
 	d.useBucket()
@@ -160,7 +162,7 @@ func procedureNewServers(t *testing.T) {
 	d.mustRun(dcannOn("n1", "cluster status --check"))
 }
 
-// useBucket starts MinIO, and names its bucket in the voters' settings and in their copies in D.
+// useBucket starts MinIO, and sets its bucket as the backup target in the voters' config files and in their copies in D.
 func (d *workspace) useBucket() {
 	d.t.Helper()
 	d.mustRun("mkdir -p objects/backups")
@@ -180,8 +182,8 @@ func (d *workspace) useBucket() {
 	}
 }
 
-// expectDamagedBackupsRefused expects that an archive is refused if it is cut off, extended or altered. The refusal must leave
-// nothing behind.
+// expectDamagedBackupsRefused checks that a restore rejects a backup that is truncated, extended or altered, and leaves no files
+// behind.
 func (d *workspace) expectDamagedBackupsRefused(server string) {
 	d.t.Helper()
 	whole, err := os.ReadFile(filepath.Join(d.dir, "xa.backup"))

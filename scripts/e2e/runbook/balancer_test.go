@@ -24,7 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// moreProxies follows the manual's haproxy.cfg. The first forwards TCP, and probes with HAProxy's default method.
+// moreProxies is appended to the manual's haproxy.cfg. Its first proxy forwards TCP, and sends health checks with HAProxy's
+// default HTTP method.
 const moreProxies = `
 listen tcp
   mode tcp
@@ -41,8 +42,8 @@ listen stats
   stats uri /
 `
 
-// TestRollingRestartBehindHAProxy restarts each node under lookups. None may fail, although neither client nor HAProxy
-// retries.
+// TestRollingRestartBehindHAProxy restarts each node while clients send lookups. No lookup may fail, although neither the clients
+// nor HAProxy retry.
 func TestRollingRestartBehindHAProxy(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -83,7 +84,7 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 	t.Logf("%d lookups were answered", answered.Load())
 }
 
-// TestDrainingLeaderHandsOver checks that a leader gives up leading before it closes, and still takes writes.
+// A draining leader transfers leadership before it shuts down, and still accepts writes meanwhile.
 func TestDrainingLeaderHandsOver(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -100,7 +101,7 @@ func TestDrainingLeaderHandsOver(t *testing.T) {
 	d.expectRecords(d.startWriter(leader).end(), leader)
 }
 
-// foundWithDelay starts three nodes with this shutdown-delay. A balancer can reach them directly, at port 7400.
+// foundWithDelay bootstraps three nodes with the given shutdown-delay. A load balancer can reach them directly on port 7400.
 func (d *workspace) foundWithDelay(delay string) {
 	d.t.Helper()
 	d.boot(voters...)
@@ -140,8 +141,8 @@ func (d *workspace) awaitBalanced() {
 	})
 }
 
-// lookUpOnOneConnection requests path until an answer ends the connection, or ctx is done. An http.Client would hide a
-// failure: it repeats a GET if a reused connection closes.
+// lookUpOnOneConnection requests path repeatedly until a response closes the connection, or ctx is done. It avoids http.Client,
+// which would hide a failure by retrying a GET when a reused connection closes.
 func lookUpOnOneConnection(ctx context.Context, address, path string, answered *atomic.Int64) error {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {

@@ -14,12 +14,13 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// registryBuild returns the path of the program without the applications.
+// registryBuild returns the path of the registry-only build of dcann, which lacks the applications.
 func registryBuild(t *testing.T, tags ...string) string {
 	return proc.Binary(t, append(tags, "registry")...)
 }
 
-// bothBuilds returns the path of a script that passes each command to the registry's build, or an application's to the whole one.
+// bothBuilds returns the path of a script that runs the applications' commands with the full build, and all others with the
+// registry-only build.
 func bothBuilds(t *testing.T) string {
 	dir := t.TempDir()
 	for name, program := range map[string]string{"whole": proc.Binary(t), "registry": registryBuild(t)} {
@@ -51,7 +52,7 @@ func TestRegistryBuildNamesWholeProgram(t *testing.T) {
 		"gate": 2, "gate backup --config gate.yaml": 2, "gate --help": 2, "-o json wallet init": 2, "strand move --to x y": 2,
 		"bench members": 2, "help gate": 0, "help gate backup": 0, "help passport close": 0,
 		"config check gate.yaml": 2, "backup show gate.backup": 2,
-		"passport list --wallet .": 0, "passport show --wallet . --registry http://127.0.0.1:1": 2, // these advise dcann wallet
+		"passport list --wallet .": 0, "passport show --wallet . --registry http://127.0.0.1:1": 2, // these suggest "dcann wallet"
 	} {
 		cmd := exec.Command(registryBuild(t), strings.Fields(line)...)
 		cmd.Dir = dir
@@ -61,7 +62,8 @@ func TestRegistryBuildNamesWholeProgram(t *testing.T) {
 	}
 }
 
-// A help names the whole program exactly if it mentions an application. It lists no command that the build lacks.
+// In the registry-only build, a help page points to the full build if and only if it mentions an application. No help page lists
+// a command that the build lacks.
 func TestRegistryBuildHelpSaysWhatItLacks(t *testing.T) {
 	t.Parallel()
 	for topic, lacks := range map[string]bool{

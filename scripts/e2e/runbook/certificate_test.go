@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// connectWithStolenKey copies the key of one node, and connects with it to another. answers reports whether that other node
-// still answers.
+// connectWithStolenKey copies the key of node from, and uses it to connect to node to. The returned function reports whether that
+// node still responds.
 func (d *workspace) connectWithStolenKey(from, to string) (answers func() bool) {
 	d.t.Helper()
 	stolenDir := filepath.Join(d.dir, "loot")
@@ -37,13 +37,13 @@ func (d *workspace) connectWithStolenKey(from, to string) (answers func() bool) 
 		if err != nil {
 			return false
 		}
-		_, _ = io.Copy(io.Discard, res.Body) // otherwise the connection is not used again
+		_, _ = io.Copy(io.Discard, res.Body) // drain the body, so that the connection is reused
 		res.Body.Close()
-		return true // any answer counts
+		return true // any HTTP status counts
 	}
 }
 
-// procedureCertificate renews a certificate and then replaces the authority, under writes and without a restart.
+// procedureCertificate renews a certificate and then replaces the CA, during writes and without a restart.
 func procedureCertificate(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("n1", "n2", "n3")
@@ -71,7 +71,7 @@ func procedureCertificate(t *testing.T) {
 		t.Errorf("after the renewal: got the metric %q, want another expiry than %q", after, before)
 	}
 
-	// A stolen key works until the old authority is dropped.
+	// A stolen key works until the old CA is dropped.
 	answers := d.connectWithStolenKey("n2", "n1")
 	expectStolenKeyWorks := func() {
 		t.Helper()
@@ -83,7 +83,7 @@ func procedureCertificate(t *testing.T) {
 	expectStolenKeyWorks()
 	g = d.section("Replacing the CA")
 
-	// Replace the authority in three steps: trust a new one too, issue certificates from it, and drop the old one.
+	// Replace the CA in three steps: add a new CA, issue certificates from it, and drop the old CA.
 	g.runThrough("dcann cluster renew --dir D --add-authority")
 	g.run("scp")
 	awaitReload(voters...)
@@ -102,8 +102,7 @@ func procedureCertificate(t *testing.T) {
 	}
 	g.end()
 
-	// No node was restarted until here. A restarted node has to find the others with the new certificates
-	// alone.
+	// No node has restarted so far. A restarted node must reconnect to the others using only the new certificates.
 	d.stop("n3")
 	d.start("n3")
 	d.awaitHealthy("n1", 3)

@@ -12,10 +12,9 @@ import (
 	"time"
 )
 
-// procedureClock tries what the runbook says about wrong clocks. All nodes' clocks are set 9 minutes
-// ahead, as by a bad time server. The operator confirms one of them by mistake (dcann cluster confirm-clock),
-// and later restores the time before. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's
-// operations are accepted all the time.
+// procedureClock follows the runbook's sections on wrong clocks. All nodes' clocks jump 9 minutes ahead, as with a bad time
+// server. The operator confirms one of them by mistake (dcann cluster confirm-clock), and later restores to a point before the
+// jump. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's operations are accepted throughout.
 func procedureClock(t *testing.T) {
 	d := newWorkspace(t, "chaos")
 	file := filepath.Join(d.dir, "clock")
@@ -50,7 +49,7 @@ func procedureClock(t *testing.T) {
 	}
 	g.end()
 	misdated := d.startWriter("n1").end()
-	d.awaitHealthy("n1", 3) // the others' clocks agree with the leader's, so they are trusted again
+	d.awaitHealthy("n1", 3) // the followers' clocks match the leader's, so they are trusted again
 	d.backUpChanges("n2")
 
 	// The clocks are corrected, so the registry's time is now ahead of them.
@@ -58,7 +57,7 @@ func procedureClock(t *testing.T) {
 	d.awaitUnready("it was set back, by 9m0s", "n1", "n2", "n3")
 	g = d.section("Registry time that is ahead")
 
-	// No retries: the check cannot be complete before the clocks are confirmed.
+	// Disable retries: the check cannot complete until the clocks are confirmed.
 	r := d.shell(g.next("dcann cluster check") + " --retry 0s")
 	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(misdated) || !strings.Contains(out, "entries of the log are dated later") {
 		t.Errorf("check ended with %d, and does not list %d entries that are dated too late:\n%s", r.Code, len(misdated), out)
@@ -67,7 +66,7 @@ func procedureClock(t *testing.T) {
 	// Restore to the moment before the jump.
 	d.section("Restoring to an earlier time").with("n1", "n2", "2026-07-01T14:30:00Z", until).all()
 	emptying := d.section("Empty the old servers")
-	emptying.next("--rehearse") // that was the test restore
+	emptying.next("--rehearse") // skipped: the section above ran the test restore
 	emptying.all()
 	d.expectRefusal(dcannOn("n2", "restore --identity - < D/backup-key.txt"), "list its present voters in the setting 'node'")
 	d.listVotersOffline()
@@ -82,7 +81,7 @@ func procedureClock(t *testing.T) {
 	d.expectRecords(d.startWriter("n1").end(), "n3")
 }
 
-// awaitUnready waits until the nodes say that they are not ready, for this reason.
+// awaitUnready waits until each node's /readyz returns 503 with why in its body.
 func (d *workspace) awaitUnready(why string, nodes ...string) {
 	d.t.Helper()
 	for _, node := range nodes {

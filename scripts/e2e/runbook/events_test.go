@@ -19,17 +19,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// listener follows the events of a registry, from the first one on.
+// listener follows a registry's event stream from the beginning.
 type listener struct {
 	mu      sync.Mutex
 	events  map[uint64]wire.Event // by position
 	created map[registry.SubjectKey]bool
-	dropped []error // why it had to connect again
+	dropped []error // the errors that caused a reconnect
 	done    chan error
 }
 
-// listen follows the events at the given nodes. It uses the first one as long as that
-// node answers.
+// listen follows the event stream at the given nodes. It stays with the first node until that node fails.
 func (d *workspace) listen(nodes ...string) *listener {
 	d.t.Helper()
 	var urls []string
@@ -73,7 +72,7 @@ func (l *listener) onEvent(e wire.Event) error {
 	return nil
 }
 
-// receivedAll reports whether there were events about all of ids.
+// receivedAll reports whether the listener has received a create event for each of ids.
 func (l *listener) receivedAll(ids []registry.ID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -86,8 +85,7 @@ func (l *listener) all() map[uint64]wire.Event {
 	return maps.Clone(l.events)
 }
 
-// TestEventsAreFollowedOnAnyNode: every node sends the same events, live. If a node is lost, its clients go
-// on at another one.
+// Every node streams the same events, live. If a node is lost, its clients resume at another node.
 func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -115,7 +113,7 @@ func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	}
 	d.await("all events at the client that began at n2", func() bool { return failingOver.receivedAll(ids) })
 
-	// Every listener must have seen the same event at each position as that of n1.
+	// At each position, every listener must have seen the same event as n1's listener.
 	want := listeners["n1"].all()
 	for a, l := range listeners {
 		for position, e := range l.all() {

@@ -10,15 +10,15 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// guide is a section of one of e2e.ProcedurePages. A test types its commands one after the other. It fails if it
-// does not type all of them.
+// guide holds the commands of one section of the pages in e2e.ProcedurePages. A test runs them in order, and fails if it leaves
+// any out.
 type guide struct {
 	*workspace
 	title string
 	left  []string // the commands that were not run yet
 }
 
-// section opens the guide at a section.
+// section returns the commands of the manual's section with the given title.
 func (d *workspace) section(title string) *guide {
 	d.t.Helper()
 	lines := e2e.Procedures(d.t)[title]
@@ -26,12 +26,12 @@ func (d *workspace) section(title string) *guide {
 		d.t.Fatalf("no page has a section %q with commands", title)
 	}
 
-	// The registry is that of a test country, whose records may name servers on localhost.
+	// Use a test country, whose records may name servers on localhost.
 	g := &guide{d, title, lines}
 	return g.with("--country fr", "--country xa", "country: fr", "country: xa", "example/fr", "example/xa")
 }
 
-// with returns the remaining commands with texts replaced: old, new, and so on.
+// with returns a guide whose remaining commands have text replaced. pairs lists old and new strings, as for strings.NewReplacer.
 func (g *guide) with(pairs ...string) *guide {
 	replacer := strings.NewReplacer(pairs...)
 	changed := &guide{workspace: g.workspace, title: g.title}
@@ -41,12 +41,13 @@ func (g *guide) with(pairs ...string) *guide {
 	return changed
 }
 
-// withSetting returns the remaining commands with one more NAME=VALUE for dcann cluster init.
+// withSetting returns a guide that adds "--set NAME=VALUE" to the "dcann cluster init" command.
 func (g *guide) withSetting(setting string) *guide {
 	return g.with("cluster init", "cluster init --set "+setting)
 }
 
-// onEach types the commands up to the one that contains part, once for each of these nodes in place of n1.
+// onEach runs the commands up to and including the one that contains part. It does so once for each node, with that node's name
+// in place of n1.
 func (g *guide) onEach(part string, nodes ...string) {
 	g.t.Helper()
 	left := 0
@@ -58,7 +59,7 @@ func (g *guide) onEach(part string, nodes ...string) {
 	g.left = g.left[len(g.left)-left:]
 }
 
-// all types the remaining commands.
+// all runs the remaining commands.
 func (g *guide) all() {
 	g.t.Helper()
 	for len(g.left) > 0 {
@@ -66,7 +67,7 @@ func (g *guide) all() {
 	}
 }
 
-// end ends a procedure. It fails if commands are left.
+// end fails the test if the section has commands that were not run.
 func (g *guide) end() {
 	g.t.Helper()
 	if len(g.left) > 0 {
@@ -74,7 +75,7 @@ func (g *guide) end() {
 	}
 }
 
-// next takes the next command, which must contain part.
+// next removes and returns the next command without running it. The command must contain part.
 func (g *guide) next(part string) string {
 	g.t.Helper()
 	if len(g.left) == 0 || !strings.Contains(g.left[0], part) {
@@ -85,13 +86,13 @@ func (g *guide) next(part string) string {
 	return line
 }
 
-// run types the next command, which must contain part, and returns its output.
+// run runs the next command, which must contain part, and returns its output.
 func (g *guide) run(part string) string {
 	g.t.Helper()
 	return g.mustRun(g.next(part))
 }
 
-// runThrough types the commands up to the next one that contains part, and this one, too.
+// runThrough runs the commands up to and including the next one that contains part.
 func (g *guide) runThrough(part string) string {
 	g.t.Helper()
 	for len(g.left) > 0 && !strings.Contains(g.left[0], part) {
@@ -100,17 +101,17 @@ func (g *guide) runThrough(part string) string {
 	return g.run(part)
 }
 
-// procedures maps the sections to the tests that run them. nil: the test of another section runs it.
+// procedures maps each section's title to the test that runs it. The value is nil if another section's test runs it.
 var procedures = map[string]func(*testing.T){
 	"Founding a registry":              procedureFounding,
-	"Checking the cluster":             nil, // with the founding
+	"Checking the cluster":             nil, // run by procedureFounding
 	"Adding a read replica":            procedureReplica,
 	"Making a read replica vote":       procedurePromotion,
 	"Spanning data centres":            procedureSites,
 	"Rolling restart":                  procedureRollingRestart,
 	"The usual upgrade":                procedureUpgrade,
 	"Replacing a dead disk":            procedureDeadDisk,
-	"Resetting a node":                 nil, // with the dead disk
+	"Resetting a node":                 nil, // run by procedureDeadDisk
 	"Adding a voter":                   procedureNewName,
 	"Removing a node":                  procedureTakingOut,
 	"Moving a node to another address": procedureMoving,
@@ -118,31 +119,31 @@ var procedures = map[string]func(*testing.T){
 	"Losing a minority":                procedureMinority,
 	"Losing the majority":              procedureMajority,
 	"Restoring from a bucket":          procedureBucket,
-	"Empty the old servers":            nil, // with the bucket
-	"Start the nodes":                  nil, // with the bucket
-	"Choosing a timeline":              nil, // with the bucket
-	"Your zone entry":                  nil, // with the bucket
-	"Cleaning up":                      nil, // with the bucket
+	"Empty the old servers":            nil, // run by procedureBucket
+	"Start the nodes":                  nil, // run by procedureBucket
+	"Choosing a timeline":              nil, // run by procedureBucket
+	"Your zone entry":                  nil, // run by procedureBucket
+	"Cleaning up":                      nil, // run by procedureBucket
 	"Set up new servers":               procedureNewServers,
-	"Before you reopen":                nil, // with the new servers
-	"The new log":                      nil, // with the new servers
-	"Checking the result":              nil, // with the new servers
+	"Before you reopen":                nil, // run by procedureNewServers
+	"The new log":                      nil, // run by procedureNewServers
+	"Checking the result":              nil, // run by procedureNewServers
 	"Backing up before a change":       procedureBackup,
-	"Restoring from directories":       nil, // with the backup
-	"Restoring to a single node":       nil, // with the backup
-	"Restoring with new keys":          nil, // with the backup
+	"Restoring from directories":       nil, // run by procedureBackup
+	"Restoring to a single node":       nil, // run by procedureBackup
+	"Restoring with new keys":          nil, // run by procedureBackup
 	"A wrong clock":                    procedureClock,
-	"Registry time that is ahead":      nil, // with the wrong clock
-	"Restoring to an earlier time":     nil, // with the wrong clock
+	"Registry time that is ahead":      nil, // run by procedureClock
+	"Restoring to an earlier time":     nil, // run by procedureClock
 	"Changing the policy":              procedurePolicy,
-	"Withdrawing an accreditation key": nil, // with the policy
+	"Withdrawing an accreditation key": nil, // run by procedurePolicy
 	"Changing the checkpoint key":      procedureCheckpointKey,
 	"Renewing a node's certificate":    procedureCertificate,
-	"Replacing the CA":                 nil, // with the certificate
+	"Replacing the CA":                 nil, // run by procedureCertificate
 }
 
-// TestProcedures runs every procedure of the manual, command by command, on real nodes. Except for the founding, their
-// registry has grown from one node and has lost it.
+// TestProcedures runs every procedure in the manual, command by command, on real nodes. Except in the bootstrap procedure, the
+// cluster has grown from a single node, which has since been removed.
 func TestProcedures(t *testing.T) {
 	t.Parallel()
 	for title := range e2e.Procedures(t) {

@@ -17,14 +17,15 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// hardwareSite is a workspace with a token of SoftHSM and its own ssh-agent, as docs/guides/hardware.md sets them up.
+// hardwareSite is a workspace with a SoftHSM token and its own ssh-agent, set up as in docs/guides/hardware.md.
 type hardwareSite struct {
 	*workspace
 	agent *proc.Process
 }
 
-// TestHardwareModule moves a running registry's checkpoint key into the module. Its witness, its accreditation, a gate and a
-// connector sign from the module too. Then the agent dies and comes back, and no server is restarted.
+// This test moves a running registry's checkpoint key into a hardware security module (HSM). The witness, the accreditation key,
+// a gate and a connector also sign with the HSM. Then the ssh-agent dies and comes back, and all servers must recover without a
+// restart.
 func TestHardwareModule(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -74,7 +75,7 @@ func (h *hardwareSite) witnessURL() string { return h.url("laptop") + ":7410" }
 const readEmail = `curl -s -H "Authorization: Bearer $(cat connector/app.secret)" ` +
 	`"http://127.0.0.1:7413/v1/customers/$ADA/records/email"`
 
-// newHardwareSite generates keys with these labels and curves in the module, and writes LABEL.pem for each.
+// newHardwareSite generates one key in the HSM for each label in curves, and writes LABEL.pem for each.
 func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	for _, tool := range []string{"softhsm2-util", "pkcs11-tool", "ssh-agent", "ssh-add"} {
 		testkit.Tool(t, tool)
@@ -102,7 +103,7 @@ func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	return h
 }
 
-// block returns the shell block of a page of the manual that contains part.
+// block returns the first shell block on a manual page that contains part.
 func (h *hardwareSite) block(page, part string) string {
 	h.t.Helper()
 	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(e2e.ReadFile(h.t, "docs/"+page), -1) {
@@ -118,7 +119,7 @@ func (h *hardwareSite) export(name, value string) {
 	h.env = append(h.env, name+"="+strings.TrimSpace(value))
 }
 
-// result types a command, and returns only its standard output.
+// result runs a command, and returns only its standard output.
 func (h *hardwareSite) result(line string) string {
 	h.t.Helper()
 	h.mustRun(line + " > result")
@@ -163,8 +164,8 @@ func (h *hardwareSite) startAgent() {
 	h.mustRun(h.block("guides/hardware.md", "ssh-add -s"))
 }
 
-// moveCheckpointKey founds a registry whose key is a file, and follows the runbook. It leaves next.txt, a trust file that
-// accepts only signatures from the module: the log's and the witness's.
+// moveCheckpointKey bootstraps a registry with its checkpoint key in a file, and follows the runbook to switch to a key in the
+// HSM. It writes next.txt, a trust file that accepts only the log's and the witness's HSM keys.
 func (h *hardwareSite) moveCheckpointKey() {
 	h.boot(voters...)
 	h.section("Founding a registry").with("--country xa", "--country xa --accreditation operator.pem").withSetting("shutdown-delay=0s").all()
@@ -172,7 +173,7 @@ func (h *hardwareSite) moveCheckpointKey() {
 	writer := h.startWriter("n1", "n2", "n3")
 
 	g := h.section("Changing the checkpoint key")
-	g.next("dcann key new") // the module has made next-key.pem
+	g.next("dcann key new") // skipped: next-key.pem already refers to an HSM key
 	g.all()
 
 	const witness = "--key witness.pem --name witness.example"
@@ -205,7 +206,8 @@ func (h *hardwareSite) signZone() {
 		dcann zone verify --zone zone --zone-root zone/1.root.json`)
 }
 
-// publicAddress returns a free address, and the same under the name localhost, which a test country allows in a record.
+// publicAddress returns a free loopback address, and the same address with the host name localhost. A test country allows
+// localhost in a record.
 func (h *hardwareSite) publicAddress() (listen, host string) {
 	listen = testkit.AddressOn(h.t, "127.0.0.1")
 	return listen, strings.Replace(listen, "127.0.0.1", "localhost", 1)
@@ -228,7 +230,7 @@ func (h *hardwareSite) startGate() {
 }
 
 func (h *hardwareSite) startConnector() {
-	const callback = "http://localhost:3000/callback" // nothing calls it
+	const callback = "http://localhost:3000/callback" // never requested
 	listen, host := h.publicAddress()
 	h.export("CONNECTOR_ISSUER", "http://"+host)
 	h.export("LOGIN", "http://"+host+"/authorize?client_id=app&response_type=code&scope=openid+email&nonce=1&redirect_uri="+callback)

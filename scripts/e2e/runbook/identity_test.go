@@ -30,7 +30,8 @@ type identityScene struct {
 	customer string
 }
 
-// A provider changes its identity with approvals. Its customer's endpoint must never be missing.
+// A provider changes its name, domain and roles, each time with the operator's approval. Lookups of its customer must return the
+// provider's endpoint throughout.
 func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -40,7 +41,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	s.Run(backup)
 	w := s.watch()
 
-	// A follower takes the approval, and another applies the whole change.
+	// Submit the approval to one follower, and check that another follower applies the whole change.
 	domain := sitetest.Localhost(strings.Split(s.Readyz, "/")[2])
 	s.prepareChange("Renamed", "--role provider,attestor --domain "+domain)
 	s.lead("n1")
@@ -96,7 +97,7 @@ func startIdentityScene(t *testing.T) identityScene {
 	return s
 }
 
-// customerAt returns the URL of a lookup that no cache answers.
+// customerAt returns the URL for a linearizable lookup of the customer, which bypasses caches.
 func (s identityScene) customerAt(server string) string {
 	return server + "/v1/records/" + s.customer + "?consistency=linearizable"
 }
@@ -107,7 +108,8 @@ func (s identityScene) lead(node string) {
 	s.AwaitHealthy(s.nodes)
 }
 
-// prepareChange takes the steps of the provider and the operator for a new name, up to the file NAME.signed.
+// prepareChange runs the provider's and the operator's steps to rename the provider. It leaves the signed approval in
+// NAME.signed, without submitting it.
 func (s identityScene) prepareChange(name, flags string) {
 	s.T.Helper()
 	s.Run("org update --unsigned %s.json --name %[1]s %s %s", name, flags, s.Vault)
@@ -116,7 +118,7 @@ func (s identityScene) prepareChange(name, flags string) {
 	s.Run("sign --yes --key xa/accreditation.pem --out %s.signed %[1]s.decision", name)
 }
 
-// isNamed reports whether the provider has a name. It fails the test if the provider is pending.
+// isNamed reports whether the provider currently has the given name. It fails the test if the provider's status is pending.
 func (s identityScene) isNamed(name string) bool {
 	s.T.Helper()
 	record := s.AwaitText(s.nodes[1]+"/v1/records/"+s.Vault+"?consistency=linearizable", "")
@@ -126,7 +128,7 @@ func (s identityScene) isNamed(name string) bool {
 	return strings.Contains(record, `"name":"`+name+`"`)
 }
 
-// postApproval sends the approval in NAME.signed to n1, once, and returns the status of the answer.
+// postApproval sends the approval in NAME.signed to n1, once, and returns the HTTP status.
 func (s identityScene) postApproval(name string) int {
 	s.T.Helper()
 	text, err := os.ReadFile(s.Path(name + ".signed"))
@@ -142,7 +144,8 @@ func (s identityScene) postApproval(name string) int {
 	return res.StatusCode
 }
 
-// killLeaderAtEachStep kills the leader before an approval arrives, while it is not committed, and after its answer.
+// killLeaderAtEachStep kills the leader at three points: before an approval is sent, before it is committed, and after it is
+// acknowledged.
 func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 	signalFollowers := func(signal syscall.Signal) {
 		for _, node := range []string{"xa/n2", "xa/n3"} {
@@ -154,7 +157,7 @@ func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 		s.prepareChange(step, "")
 		s.lead("n1")
 		switch step {
-		case "Uncommitted": // the outcome is unknown, and the followers may find the entry when they go on
+		case "Uncommitted": // the outcome is unknown: the followers may receive the entry when they resume
 			signalFollowers(syscall.SIGSTOP)
 			s.postApproval(step)
 		case "Answered":
@@ -173,7 +176,8 @@ func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 	}
 }
 
-// submitBeside sends an approval while another command runs. The provider must have the new name just if the approval is taken.
+// submitBeside submits an approval concurrently with the command other. The provider must have the new name if and only if the
+// approval is accepted.
 func (s identityScene) submitBeside(name, other string) {
 	s.T.Helper()
 	var beside sync.WaitGroup
@@ -190,21 +194,23 @@ func (s identityScene) submitBeside(name, other string) {
 	}
 }
 
-// awaitResolver waits until the resolver shows a text in the provider's record, and until the watch has made a further round.
+// awaitResolver waits until the resolver's copy of the provider's record contains text, and then until each of w's loops has
+// succeeded again.
 func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	s.T.Helper()
 	s.AwaitText(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)
 
 	for i := range w.rounds {
-		want := w.rounds[i].Load() + 2 // the first may have begun before
+		want := w.rounds[i].Load() + 2 // the first success may have started before this call
 		s.Await(testkit.Condition("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
 	}
 }
 
-// lookupWatch looks the customer up at the resolver and at n2, and has the company read through the gate, again and again.
+// lookupWatch runs three loops: it looks up the customer at the resolver and at n2, and reads a file through the gate as the
+// company.
 type lookupWatch struct {
-	strict atomic.Bool     // the registry has a leader, so each lookup must get an answer
-	rounds [3]atomic.Int64 // the successes of each
+	strict atomic.Bool     // set while the registry has a leader, so every lookup must succeed
+	rounds [3]atomic.Int64 // the number of successes in each loop
 	stop   func()
 }
 
@@ -241,7 +247,7 @@ func (s identityScene) watch() *lookupWatch {
 					w.rounds[i].Add(1)
 				}
 				select {
-				case <-time.After(50 * time.Millisecond): // leaves processor time to the servers
+				case <-time.After(50 * time.Millisecond): // leaves CPU time for the servers
 				case <-stop:
 					return
 				}

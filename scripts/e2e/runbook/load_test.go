@@ -29,18 +29,18 @@ func newCreateOp() (op *registry.Operation, key jws.PrivateKey, err error) {
 	return op, key, err
 }
 
-// writer makes passports for as long as a procedure lasts, like a client that retries.
+// writer creates passports throughout a procedure, like a client that retries.
 type writer struct {
 	t    *testing.T
-	stop context.CancelFunc // the write under way still ends
+	stop context.CancelFunc // lets the write in flight finish
 	done chan struct{}
 
 	mu  sync.Mutex
-	ids []registry.ID // acknowledged
-	err error         // the first error that retries did not overcome
+	ids []registry.ID // the acknowledged passports
+	err error         // the first error that persisted after retries
 }
 
-// startWriter begins to write at the given nodes. It returns once three writes are acknowledged.
+// startWriter starts writing to the given nodes. It returns once three writes are acknowledged.
 func (d *workspace) startWriter(nodes ...string) *writer {
 	d.t.Helper()
 	var urls []string
@@ -68,7 +68,7 @@ func (d *workspace) startWriter(nodes ...string) *writer {
 			}
 			w.mu.Unlock()
 			select {
-			case <-time.After(20 * time.Millisecond): // the machine has other work, too
+			case <-time.After(20 * time.Millisecond): // leaves CPU time for other work
 			case <-ctx.Done():
 			}
 		}
@@ -124,8 +124,7 @@ func (w *writer) end() []registry.ID {
 	return w.acknowledged()
 }
 
-// expectRecords expects that linearizable reads show all of ids at each of the nodes, and that writes succeed
-// there.
+// expectRecords checks that each node returns all of ids in a linearizable read, and accepts a write.
 func (d *workspace) expectRecords(ids []registry.ID, nodes ...string) {
 	d.t.Helper()
 	for _, node := range nodes {

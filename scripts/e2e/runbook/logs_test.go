@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// warnings matches the lines of a log that need a person.
+// warnings matches the WARN and ERROR lines of a server log.
 var warnings = regexp.MustCompile(`(?m)^.* level=(WARN|ERROR) .*$`)
 
 // awaitLog waits until a line of the server's log matches pattern.
@@ -29,7 +29,7 @@ func awaitLog(s *sitetest.Site, name, pattern string) {
 	})
 }
 
-// Replacing a node needs nobody's attention, but a dead voter does.
+// Replacing a node must log no warning, but a dead voter must cause one.
 func TestJoinAndRemovalLogNoWarning(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()

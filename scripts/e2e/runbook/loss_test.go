@@ -16,13 +16,12 @@ import (
 
 // This file runs the runbook's procedures for lost nodes and disks.
 
-// makeLeader makes a node the leader.
 func (d *workspace) makeLeader(name string) {
 	d.t.Helper()
 	d.transfer(dcannOn("n1", "cluster transfer --to "+name), name)
 }
 
-// transfer types a transfer until n2 sees this node lead. An election may undo a transfer at any time.
+// transfer repeats the transfer command in line until n2 reports to as the leader. An election may undo a transfer at any time.
 func (d *workspace) transfer(line, to string) {
 	d.t.Helper()
 	d.await(to+" leads", func() bool {
@@ -32,8 +31,8 @@ func (d *workspace) transfer(line, to string) {
 	})
 }
 
-// statusWithLeader types dcann cluster status, and returns its first output that is not from within an election.
-// It omits the warnings, whose words could be mistaken for roles.
+// statusWithLeader repeats the status command in line until the cluster has a leader, and returns the output. It strips the
+// warnings, whose words could be mistaken for node roles.
 func (d *workspace) statusWithLeader(line string) (out string) {
 	d.t.Helper()
 	d.await("a status with a leader", func() bool {
@@ -63,13 +62,13 @@ func procedureMinority(t *testing.T) {
 	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
-// leader returns the leader's name, as n1 knows it.
+// leader returns the leader's name according to n1.
 func (d *workspace) leader() string {
 	o, _ := d.overview("n1")
 	return o.Leader
 }
 
-// checkMetric returns nil if a metric of a node has this value.
+// checkMetric returns nil if the node's metric has the given value.
 func (d *workspace) checkMetric(node, name, value string) error {
 	got, err := d.metricValue(node, name)
 	if err == nil && got != value {
@@ -115,13 +114,13 @@ func (d *workspace) sumMetric(name string, nodes ...string) (sum float64) {
 	return sum
 }
 
-// notYet is the error of a metric that is missing, or has another value.
+// notYet is the error for a metric that is missing or does not have the expected value yet.
 type notYet string
 
 func (n notYet) Error() string { return string(n) }
 
-// procedureDeadDisk replaces the disk of n2, and resets n3 right afterwards. The reset must wait until n2 has its vote back,
-// since n1 alone is no majority.
+// procedureDeadDisk replaces n2's disk, and resets n3 right afterwards. The reset must wait until n2 is a voter again, because n1
+// alone is not a quorum.
 func procedureDeadDisk(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("n1", "n2", "n3")
@@ -143,8 +142,8 @@ func procedureDeadDisk(t *testing.T) {
 	d.expectRecords(w.end(), "n2", "n3")
 }
 
-// The sole founder of a registry that has since grown waits to rejoin if it loses its disk while the others are down.
-// If it bootstrapped again, there would be two registries.
+// A node that bootstrapped a registry alone loses its disk while the nodes that joined later are down. It must wait to rejoin: if
+// it bootstrapped again, there would be two registries.
 func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -155,7 +154,7 @@ func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	d.loseDisk("n0")
 
 	g := d.section("Replacing a dead disk").with("n2", "n0")
-	g.next("--without n0") // no node is left to ask
+	g.next("--without n0") // skipped: no node is running that could respond
 	g.all()
 	d.awaitUnready("founds no second registry", "n0")
 	d.start("n1", "n2")
@@ -180,13 +179,14 @@ func procedureNewName(t *testing.T) {
 		}
 	}
 
-	// The new node counts. With it, the registry can lose one of the others.
+	// The new node counts towards the quorum, so the registry survives the loss of another voter.
 	d.kill("n2")
 	w.awaitMore(5)
 	d.expectRecords(w.end(), "n1", "n4")
 }
 
-// procedureTakingOut removes n3. That is refused while n2 is down, and works otherwise, even if n3 leads.
+// procedureTakingOut removes n3 from the cluster. The removal is rejected while n2 is down, and otherwise works even if n3 is the
+// leader.
 func procedureTakingOut(t *testing.T) {
 	d := newGrownCluster(t)
 	g := d.section("Removing a node")
@@ -215,7 +215,7 @@ func procedureTakingOut(t *testing.T) {
 	d.awaitHealthy("n1", 3)
 	d.expectRecords(w.end(), "n1", "n2", "n3")
 
-	// A follower usually misses the entry that removes it, and stands for election until it is stopped.
+	// A removed follower usually never receives the entry that removes it, so it keeps starting elections until it is stopped.
 	d.makeLeader("n1")
 	expectNoWarning = d.watchWarnings()
 	before := len(d.log("n3"))

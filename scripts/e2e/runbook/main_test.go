@@ -1,13 +1,13 @@
 //go:build e2e && linux
 
-// Package runbook runs real nodes as an operator does: the runbook's procedures, an own certificate authority, a stalled disk,
-// and events across the loss of a node. It needs root.
+// Package runbook runs real nodes as an operator does. It tests the runbook's procedures, an operator's own CA, a stalled disk,
+// and the event stream across the loss of a node. It needs root.
 //
-// A workspace is the operator's laptop. Each of its servers is a network and mount namespace with the host name, the user and the
-// paths of production, so the pages' commands run as they stand. The scripts in testdata stand in for ssh, scp, systemctl and
-// apt-get. scripts/release checks the real packages and units. The scenarios that type no page's commands use package sitetest.
+// A workspace is the operator's laptop. Each of its servers is a network and mount namespace with production's host name, user
+// and paths, so the manual's commands run unchanged. The scripts in testdata stand in for ssh, scp, systemctl and apt-get.
+// scripts/release checks the real packages and units. Scenarios that run no commands from the manual use package sitetest.
 //
-// All that the registry does runs on its own build, with the tag registry. Only the applications use the whole program.
+// Registry commands run on the registry-only build (build tag "registry"). Only the applications use the full build.
 package runbook
 
 import (

@@ -19,7 +19,7 @@ const domain = ".fr.example"
 // hostNames are the machines that a workspace can have. The test itself runs on the first.
 var hostNames = []string{"laptop", "n0", "n1", "n2", "n3", "n4", "r1", "m1", "m2", "m3", "spare", "n5"}
 
-// subnets counts the workspaces. Each has a bridge and a subnet of its own, inside the network of proc.Isolate.
+// subnets counts the workspaces. Each has its own bridge and subnet, inside the network namespace of proc.Isolate.
 var subnets atomic.Int32
 
 // ip returns the address of NAME.fr.example.
@@ -27,12 +27,12 @@ func (d *workspace) ip(name string) string {
 	return fmt.Sprintf("10.%d.1.%d", d.subnet, 1+slices.Index(hostNames, name))
 }
 
-// secondIP returns the address of NAME.dc2.fr.example, which leads to the same server.
+// secondIP returns the address of NAME.dc2.fr.example, a second address of the same server.
 func (d *workspace) secondIP(name string) string {
 	return fmt.Sprintf("10.%d.2.%d", d.subnet, 1+slices.Index(hostNames, name))
 }
 
-// url returns a node's public address for the test's own clients, which do not know the workspace's names.
+// url returns a node's public URL by IP address, because the test's own clients cannot resolve the workspace's host names.
 func (d *workspace) url(name string) string { return "http://" + d.ip(name) }
 
 // createNetwork makes the bridge, the host names and their certificate.
@@ -47,7 +47,7 @@ func (d *workspace) createNetwork() {
 	}
 	d.must(os.WriteFile(filepath.Join(d.dir, "hosts"), []byte(hosts.String()), 0o644))
 
-	// Without an address of its own, a bridge may take that of each new port.
+	// Give the bridge a fixed MAC address. Otherwise it may adopt the address of each new port.
 	d.mustRun(fmt.Sprintf(`ip link add br%[1]d address 02:00:00:00:00:%02[1]x up type bridge
 		ip address add %[2]s/16 dev br%[1]d`, d.subnet, d.ip("laptop")))
 	d.issueWebCertificate()
@@ -61,7 +61,8 @@ func (d *workspace) connect(name string, pid int) {
 		d.subnet, name, pid, d.ip(name), d.secondIP(name)))
 }
 
-// issueWebCertificate writes one certificate for all hosts, as HAProxy and MinIO read it. All commands trust its authority.
+// issueWebCertificate writes one wildcard certificate for all hosts, in the layouts that HAProxy and MinIO expect. All commands
+// trust its CA.
 func (d *workspace) issueWebCertificate() {
 	d.t.Helper()
 	root := newRoot(d.t)

@@ -20,7 +20,7 @@ type auditedCountry struct {
 	nodes    []string          // URLs
 	auditors map[string]string // addresses, by server
 	resolver string
-	files    int // numbers the files that the test makes
+	files    int // a counter for unique file names
 }
 
 func newAuditedCountry(s *sitetest.Site) *auditedCountry {
@@ -52,7 +52,8 @@ func (c *auditedCountry) newName() string {
 	return fmt.Sprint("file-", c.files)
 }
 
-// newAuditor gives a server's auditor a new key and no data, and returns the flag that admits it.
+// newAuditor gives a server's auditor a new key and an empty directory. It returns the --auditor flag that adds the auditor to
+// the root zone.
 func (c *auditedCountry) newAuditor(server string) string {
 	c.Must(os.RemoveAll(c.Path(server)))
 	c.Must(os.Mkdir(c.Path(server), 0o700))
@@ -76,7 +77,7 @@ func (c *auditedCountry) writeEntry(flags string) {
 	c.Save("xa.json", c.Run("zone entry --cluster xa --operator Registry --contact ops@xa.example %s", flags))
 }
 
-// decide has the board publish a change, and returns what its member was shown.
+// decide proposes, signs and publishes a change to the root zone. It returns the text that the signing board member saw.
 func (c *auditedCountry) decide(flags ...string) string {
 	name := c.newName()
 	c.Run("zone propose --dir zone --reason test --decision %s --out %[1]s %s", name, strings.Join(flags, " "))
@@ -88,7 +89,7 @@ func (c *auditedCountry) decide(flags ...string) string {
 func (c *auditedCountry) changePolicy(flags string) {
 	name := c.newName()
 	c.Run("policy next --key xa/accreditation.pem --out %s %s", name, flags)
-	c.Await(func() error { // until the node has the board's last decision
+	c.Await(func() error { // retry until the node has fetched the latest root zone
 		_, err := c.Try("policy submit --config xa/n1/node.yaml %s", name)
 		return err
 	})
@@ -125,7 +126,7 @@ func TestVerifiersAcceptRestrictedKey(t *testing.T) {
 	s.Run("passport check %s", customer)
 }
 
-// The steps are those of docs/upgrading.md, and then of "A break-in on a server" in docs/guides/keys.md.
+// This test follows docs/upgrading.md, and then "A break-in on a server" in docs/guides/keys.md.
 func TestAuditorQuorumSurvivesRestartsAndBreakIn(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -156,7 +157,7 @@ func TestAuditorQuorumSurvivesRestartsAndBreakIn(t *testing.T) {
 	s.ExpectOutput(" 0 unverifiable", "cluster check --full --config xa/n1/node.yaml")
 }
 
-// replaceCheckpointKey changes the key of n1 and n2. The board's first decision also gets the flag.
+// replaceCheckpointKey rotates the checkpoint key on n1 and n2. flag is added to the first of the two root zone changes.
 func (c *auditedCountry) replaceCheckpointKey(flag string) {
 	logKey := func(file string) string {
 		_, line, _ := strings.Cut("\n"+c.Run("trust --key %s --origin xa.example/xa", file), "\nlog ")
@@ -183,7 +184,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 	c.decide("--country xa.json")
 }
 
-// The steps are those of "The board's decision" in docs/guides/restoring.md.
+// This test follows "The board's decision" in docs/guides/restoring.md.
 func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()

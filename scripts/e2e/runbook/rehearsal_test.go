@@ -25,8 +25,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// backupTarget is a server of production. command is the word before "backup" or "restore" on the command
-// line, and is empty for a node.
+// backupTarget is a production server to back up. command is the subcommand before "backup" or "restore", and is empty for a
+// node.
 type backupTarget struct{ name, command, settings, data string }
 
 var backupTargets = []backupTarget{
@@ -35,12 +35,12 @@ var backupTargets = []backupTarget{
 	{"xa/n1", "", "xa/n1/node.yaml", "xa/n1/data"},
 }
 
-// production is a registry, a gate on PostgreSQL and MinIO, and a connector on PostgreSQL with a webhook that waits.
+// production is a registry, a gate on PostgreSQL and MinIO, and a connector on PostgreSQL with an undelivered webhook.
 type production struct {
 	*sitetest.Site
 	sitetest.Gate
 	connector sitetest.Connector
-	customers []any // as the connector first listed them
+	customers []any // the connector's initial customer list
 	endpoint  string
 	databases []string
 }
@@ -75,13 +75,14 @@ func startProduction(t *testing.T) *production {
 	return p
 }
 
-// contents returns a digest of each file, database and object. It changes also if the same bytes are written again.
+// contents returns a fingerprint of each file, database and object. A fingerprint changes even if the same bytes are written
+// again.
 func (p *production) contents() map[string]string {
 	ctx := p.T.Context()
 	all := map[string]string{}
 	p.Must(filepath.Walk(p.Dir, func(path string, info fs.FileInfo, err error) error {
 		if err == nil {
-			content, _ := os.ReadFile(path) // a directory or a socket has none
+			content, _ := os.ReadFile(path) // a directory or a socket has no content
 			all[path] = fmt.Sprintf("%x %s %s", sha256.Sum256(content), info.Mode(), info.ModTime())
 		}
 		return err
@@ -107,7 +108,7 @@ func (p *production) contents() map[string]string {
 	return all
 }
 
-// pause stops the servers' own writes, and returns the contents once the last of them has arrived. They keep their locks,
+// pause suspends the servers, waits for their writes in flight to finish, and returns p.contents(). The servers keep their locks,
 // listeners and connections.
 func (p *production) pause() (contents map[string]string) {
 	p.signalAll(syscall.SIGSTOP)
@@ -125,7 +126,7 @@ func (p *production) signalAll(signal syscall.Signal) {
 	}
 }
 
-// traced runs a command that must succeed, and returns its output and the sockets that it has connected or sent to.
+// traced runs a command under strace, and returns its output and its connect and send system calls. The command must succeed.
 func (p *production) traced(format string, args ...any) (out string, calls []string) {
 	log := filepath.Join(p.T.TempDir(), "calls")
 	cmd := p.Command(fmt.Sprintf(format, args...))
@@ -138,8 +139,8 @@ func (p *production) traced(format string, args ...any) (out string, calls []str
 	return out, regexp.MustCompile(`(connect|send\w*)\(.*`).FindAllString(string(text), -1)
 }
 
-// restore --rehearse tries a backup out with the production settings. It must change no file, database or bucket, and must
-// connect to nothing.
+// A test restore (restore --rehearse) runs with the production settings. It must change no file, database or bucket, and must
+// open no connection.
 func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 	testkit.Long(t)
 	p := startProduction(t)
@@ -158,7 +159,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 
 	before := p.pause()
 
-	// Each rehearsal reports what startProduction has made: two holders, the vault, the shop and the connector's company.
+	// Each test restore reports what startProduction created: two holders, the vault, the shop and the connector's company.
 	findings := map[string]string{
 		"connector": "customers: 1; permissions: 1",
 		"gate":      p.Vault,
@@ -184,7 +185,7 @@ func TestRehearsalsLeaveProductionAlone(t *testing.T) {
 		t.Errorf("the rehearsals have created %s", name)
 	}
 
-	// Production goes on with all its data.
+	// Production resumes with all its data.
 	p.signalAll(syscall.SIGCONT)
 	p.AwaitText(p.Readyz, "")
 	p.ExpectOutput("the file later", "vault get purchases/later")

@@ -14,11 +14,12 @@ import (
 
 // This file runs the runbook's procedures for planned work.
 
-// procedureFounding starts three new nodes, which wait for cluster found. They then elect a leader and have equal states.
+// procedureFounding starts three new nodes, which wait for "dcann cluster found". They must then elect a leader and have equal
+// states.
 func procedureFounding(t *testing.T) {
 	d := newWorkspace(t)
 	d.boot(voters...)
-	g := d.section("Founding a registry").withSetting("manual-founding=true") // a real country's default, which the test country lacks
+	g := d.section("Founding a registry").withSetting("manual-founding=true") // the default for real countries, but not for test countries
 	if out := g.run("dcann cluster init"); !strings.Contains(out, "accreditation.pem") {
 		t.Errorf("init does not say which keys to keep away from the nodes:\n%s", out)
 	}
@@ -73,7 +74,7 @@ func procedureReplica(t *testing.T) {
 	}
 }
 
-// procedurePromotion gives the replica r1 a vote. That is refused until r1 has the settings to sign checkpoints.
+// procedurePromotion promotes the replica r1 to a voter. The promotion is rejected until r1 has the settings to sign checkpoints.
 func procedurePromotion(t *testing.T) {
 	d := newGrownCluster(t)
 	d.addReplica()
@@ -84,7 +85,7 @@ func procedurePromotion(t *testing.T) {
 	d.stop("r1")
 	d.start("r1")
 
-	// The section's last command, the join, is typed too early here.
+	// Run the section's last command, the join, too early on purpose.
 	d.expectRefusal(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
 	d.awaitStatus("n1", "r1 gets no vote")
 	g.runThrough("dcann cluster join")
@@ -93,7 +94,7 @@ func procedurePromotion(t *testing.T) {
 	}
 	g.end()
 
-	// The new vote counts. With it, one of the other nodes can be removed, and another one lost.
+	// The new voter counts towards the quorum, so the cluster survives removing one old voter and losing another.
 	d.mustRun(dcannOn("n1", "cluster remove --yes n3"))
 	d.kill("n2")
 	w.awaitMore(5)
@@ -110,7 +111,7 @@ func (d *workspace) expectProof(node, trust string) {
 	d.mustRun(dcann + " prove $(" + dcann + " passport create --rotation holder.pem) | dcann verify --trust " + trust + " -")
 }
 
-// awaitStatus waits until dcann cluster status prints a text.
+// awaitStatus waits until the output of "dcann cluster status" on node contains text.
 func (d *workspace) awaitStatus(node, text string) {
 	d.t.Helper()
 	d.await("status says "+text, func() bool {
@@ -136,12 +137,12 @@ func procedurePolicy(t *testing.T) {
 	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.mustRun(showPolicy), newKey) })
 	g.end()
 
-	// The settings of n3 still name the first policy. It comes back with the next one.
+	// n3's config file still names the first policy, but n3 must restart with the new one.
 	d.stop("n3")
 	d.start("n3")
 	d.awaitHealthy("n1", 3)
 
-	// The first key is stolen, and accredits a false bank.
+	// The first key is stolen, and used to accredit a fake bank.
 	const accredit = "dcann --registry https://n1.fr.example org status --accreditation-key D/accreditation.pem --status active $(cat bank)"
 	d.mustRun("dcann key new --out bank.pem")
 	d.mustRun("dcann --registry https://n1.fr.example org create --rotation bank.pem --name 'False Bank' --role recipient > bank")
@@ -182,7 +183,7 @@ func procedureRollingRestart(t *testing.T) {
 		if r.Code == 0 || d.servers["n1"].process() != before {
 			t.Fatalf("n1 was restarted while n3 was down:\n%s", r.Stdout)
 		}
-		return strings.Contains(r.Stdout, "do not stop n1 now") // during an election, it gives another reason
+		return strings.Contains(r.Stdout, "do not stop n1 now") // during an election, it refuses for a different reason
 	})
 	d.start("n3")
 	d.awaitHealthy("n1", 3)
@@ -221,7 +222,7 @@ func procedureUpgrade(t *testing.T) {
 		}
 	}
 
-	// Both releases know the same level. So there is nothing to raise, which is no error.
+	// Both builds support the same cluster version, so there is nothing to raise. That is not an error.
 	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the cluster version is") || !strings.Contains(out, "all members know no higher one") {
 		t.Errorf("cluster upgrade printed %q, want it to say that there is no higher version", out)
 	}
@@ -232,7 +233,8 @@ func procedureUpgrade(t *testing.T) {
 	d.expectRecords(w.end(), "n1", "n2", "n3")
 }
 
-// procedureMoving changes the address of n3, which all nodes' settings list, and then that of a replica.
+// procedureMoving changes the address of the voter n3, which is listed in every node's config file, and then the address of a
+// replica.
 func procedureMoving(t *testing.T) {
 	d := newGrownCluster(t)
 	listing := d.section("Updating the voter list")
@@ -267,13 +269,14 @@ func procedureMoving(t *testing.T) {
 	d.expectRecords(w.end(), "n1", "n2", "n3", "r1")
 }
 
-// leaveFirstAddress makes a node answer its peers only at NAME.dc2.fr.example, from its next start on.
+// leaveFirstAddress makes a node listen for peers only at NAME.dc2.fr.example, from its next start.
 func (d *workspace) leaveFirstAddress(name string) {
 	d.t.Helper()
 	d.mustRun(on(name, "sed -i /^node-listen/s/:7500/"+d.secondIP(name)+":7500/ /etc/dcann/node.yaml"))
 }
 
-// procedureListing moves all voters at once. They find each other only when the settings list them, as the refusal advises.
+// procedureListing changes the addresses of all voters at once. They reconnect only after their config files list the new
+// addresses, as the error message advises.
 func procedureListing(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter(voters...).end()
@@ -294,7 +297,8 @@ func procedureListing(t *testing.T) {
 	d.expectRecords(ids, voters...)
 }
 
-// listVotersOffline lists the voters on their servers, without a running cluster. pairs replace texts in the command.
+// listVotersOffline updates the voter list in each voter's config file, without a running cluster. pairs are old and new strings
+// to replace in the command.
 func (d *workspace) listVotersOffline(pairs ...string) {
 	d.t.Helper()
 	g := d.section("Updating the voter list").with(pairs...).with("D/*/node.yaml", "/etc/dcann/node.yaml")

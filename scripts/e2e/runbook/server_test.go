@@ -19,16 +19,16 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// server is a machine with the package. It plays systemd for its node.
+// server simulates a machine with the dcann package installed. It acts as systemd for its node.
 type server struct {
 	workspace *workspace
 	name      string
-	dir       string        // etc, lib and backups in it are the server's /etc/dcann, /var/lib and /var/backups
+	dir       string        // holds etc, lib and backups: the server's /etc/dcann, /var/lib and /var/backups
 	notified  chan struct{} // receives when the node tells systemd that it is ready
 
 	mu      sync.Mutex
-	node    *proc.Process   // the latest; nil before the first start
-	started []*proc.Process // all so far
+	node    *proc.Process   // the latest process; nil before the first start
+	started []*proc.Process // every process started so far
 }
 
 // boot adds servers that have neither settings nor data.
@@ -89,7 +89,7 @@ func (s *server) running() bool {
 	}
 }
 
-// serveSystemctl answers testdata/systemctl.sh.
+// serveSystemctl serves the requests of the fake systemctl, testdata/systemctl.sh.
 func (s *server) serveSystemctl() {
 	listener, err := net.Listen("unix", filepath.Join(s.dir, "systemd.sock"))
 	s.workspace.must(err)
@@ -149,13 +149,13 @@ func (s *server) control(ctx context.Context, verb string, block bool) error {
 	return fmt.Errorf("the test cannot %s a node", verb)
 }
 
-// start runs the node as its unit does, unless it runs already. With block, it waits until the node is ready.
+// start runs the node as its systemd unit would, unless it is already running. If block is set, it waits until the node is ready.
 func (s *server) start(ctx context.Context, block bool) error {
 	if s.running() {
 		return nil
 	}
 	if len(s.notified) > 0 {
-		<-s.notified // of the previous process
+		<-s.notified // discard the previous process's notification
 	}
 
 	cmd := s.workspace.command("ssh", "root@"+s.name+domain,

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// procedureSites kills each of three sites in turn, while a client writes. TestFiveVotersSurviveLongOutageOfEachSite in
-// node/cluster has outages of over ten minutes.
+// procedureSites kills each of three data centres in turn, while a client writes. TestFiveVotersSurviveLongOutageOfEachSite in
+// node/cluster covers outages of over ten minutes.
 func procedureSites(t *testing.T) {
 	all := []string{"n1", "n2", "n3", "n4", "n5"}
 	d := newWorkspace(t)

@@ -39,7 +39,7 @@ func contextBeforeDeadline(t *testing.T) context.Context {
 	return ctx
 }
 
-// startFleet starts the founding members, each with a disk of its own.
+// startFleet starts the initial voters, each on its own disk.
 func startFleet(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 	t.Helper()
 	f := fleet.New(sitetest.NewPlain(t, sitetest.Program(t)), fleet.Config{Disks: true, Env: env})
@@ -89,7 +89,7 @@ func createAt(ctx context.Context, nodes ...*fleet.Node) (registry.ID, error) {
 	return op.ID, err
 }
 
-// checkRecords expects that linearizable reads at n show all of ids.
+// checkRecords returns an error unless a linearizable read at n finds each of ids.
 func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 	c, err := client.New(n.URL(), client.Options{Retry: stepTimeout, Consistency: wire.Linearizable})
 	if err != nil {
@@ -104,10 +104,9 @@ func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 	return nil
 }
 
-// TestLeaderWithStalledDiskExitsAndRecovers: the leader's disk takes no more writes, and the node cannot even shut down
-// normally. It must not disturb the others. Another node leads, and the stalled node does not say that it is ready. Its
-// process ends, so that it is started again. When the disk works again, the node comes back with everything that was
-// acknowledged.
+// The leader's disk stops accepting writes, so the node cannot even shut down normally. That must not disturb the other nodes:
+// one of them becomes the leader, and the stalled node reports that it is not ready. Its process exits, so that it is restarted.
+// When the disk works again, the node returns with every acknowledged write.
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	testkit.Long(t)
 	t.Parallel()
@@ -141,11 +140,11 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		}
 	}
 
-	// Freeze the leader's disk. The others must go on, and the leader must end its own process.
+	// Freeze the leader's disk. The other nodes must continue, and the leader must exit on its own.
 	if err := stalled.FreezeDisk(); err != nil {
 		t.Fatal(err)
 	}
-	var asking sync.WaitGroup // a leader without requests writes nothing, and does not notice
+	var asking sync.WaitGroup // an idle leader writes nothing, so it would not notice the stall
 	request, giveUp := context.WithCancel(ctx)
 	asking.Go(func() { _, _ = createAt(request, stalled) })
 	defer asking.Wait()

@@ -16,7 +16,8 @@ import (
 var (
 	warning = regexp.MustCompile(`(?m)^time=\S+ level=(WARN|ERROR) .*$`)
 
-	// excused matches Raft's own lines, a node that has stayed away for long enough to be reported, and the signs of a busy machine.
+	// excused matches the warnings that planned work may cause: Raft's own, an unreachable member, and slow requests on a busy
+	// machine.
 	excused = regexp.MustCompile(`component=raft|msg="(member unreachable|slow request)"`)
 )
 
@@ -46,7 +47,7 @@ func (d *workspace) watchWarnings() (expectNone func()) {
 	}
 }
 
-// probeReadiness probes nodes as a load balancer does, until the result is called.
+// probeReadiness polls the nodes' /readyz like a load balancer, until stop is called.
 func (d *workspace) probeReadiness(names ...string) (stop func()) {
 	ctx, cancel := context.WithCancel(d.t.Context())
 	var probes sync.WaitGroup

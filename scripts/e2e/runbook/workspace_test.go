@@ -28,21 +28,21 @@ const stepTimeout = 3 * time.Minute
 
 const config = " --config /etc/dcann/node.yaml"
 
-// voters are the nodes of the pages' examples.
+// voters are the node names that the manual's examples use.
 var voters = []string{"n1", "n2", "n3"}
 
-// workspace is the laptop on which the commands of the guide are typed, with the servers that they reach.
+// workspace simulates the operator's laptop, on which the manual's commands run, and the servers that they reach.
 type workspace struct {
 	t       *testing.T
-	dir     string // a short path: it holds sockets
-	dcann   string // the program that new machines get
+	dir     string // kept short, because it holds Unix sockets
+	dcann   string // the binary that is installed on new servers
 	subnet  int
-	nodeUID int // of the user dcann on new servers
+	nodeUID int // the UID of the user dcann on new servers
 	servers map[string]*server
-	env     []string // further variables for all processes
+	env     []string // extra environment variables for all processes
 }
 
-// newWorkspace makes a workspace without servers. Its program is the registry's own build, with further tags.
+// newWorkspace creates a workspace without servers. It uses the registry-only build of dcann, with any extra build tags.
 func newWorkspace(t *testing.T, tags ...string) *workspace {
 	t.Helper()
 	testkit.NeedRoot(t)
@@ -73,7 +73,7 @@ func testdata(name string) string {
 	return filepath.Join(e2e.Root(), "scripts/e2e/runbook/testdata", name)
 }
 
-// installPrograms puts dcann and scripts of testdata into a new directory.
+// installPrograms copies dcann and the named scripts from testdata into a new directory.
 func (d *workspace) installPrograms(dir string, scripts ...string) {
 	d.t.Helper()
 	d.must(os.MkdirAll(dir, 0o755))
@@ -82,7 +82,7 @@ func (d *workspace) installPrograms(dir string, scripts ...string) {
 	}
 
 	program := filepath.Join(dir, "dcann")
-	if os.Link(d.dcann, program) != nil { // it is on another file system
+	if os.Link(d.dcann, program) != nil { // a hard link fails across file systems
 		proc.Output(d.t, exec.Command("cp", d.dcann, program))
 	}
 	d.must(os.Chmod(program, 0o755))
@@ -103,12 +103,13 @@ func newGrownCluster(t *testing.T) *workspace {
 	return d
 }
 
-// grow founds a registry on the single node n0, joins n1, n2 and n3, and loses n0 for good. All settings still list only n0.
+// grow bootstraps a registry on the single node n0, joins n1, n2 and n3, and then kills and removes n0. All config files still
+// list only n0.
 func (d *workspace) grow() {
 	d.t.Helper()
 	d.growTo(voters...)
 	d.kill("n0")
-	d.await("n0 is removed", func() bool { // the removal is refused while a voter is too slow to answer
+	d.await("n0 is removed", func() bool { // the removal is rejected while a voter is slow to respond
 		r := d.shell(dcannOn("n1", "cluster remove --yes n0"))
 		return r.Code == 0 || strings.Contains(r.Stdout, "there is no node n0")
 	})
@@ -116,7 +117,7 @@ func (d *workspace) grow() {
 	d.awaitHealthy("n1", 3)
 }
 
-// growTo founds a registry on n0, with the first day's settings for backups, and joins these nodes.
+// growTo bootstraps a registry on n0, with the backup settings of the first-day guide, and joins the named nodes.
 func (d *workspace) growTo(names ...string) {
 	d.t.Helper()
 	//lint:ignore SA1019 X25519 keys are supported
@@ -150,15 +151,15 @@ func (d *workspace) addReplica() {
 	d.section("Adding a read replica").withSetting("shutdown-delay=0s").all()
 }
 
-// on returns the line that runs a command on a server.
+// on returns a command line that runs command on server through ssh.
 func on(server, command string) string { return "ssh root@" + server + domain + " " + command }
 
-// dcannOn returns the line that runs dcann on a server, with the node's user and settings.
+// dcannOn returns a command line that runs dcann on server, with the node's user and config file.
 func dcannOn(server, arguments string) string {
 	return on(server, "runuser -u dcann -- dcann "+arguments+config)
 }
 
-// shell types a line. All that the line prints is in Stdout.
+// shell runs a command line in bash. The result's Stdout includes standard error.
 func (d *workspace) shell(line string) proc.Result {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
@@ -170,8 +171,7 @@ func (d *workspace) shell(line string) proc.Result {
 	return r
 }
 
-// command returns a command that runs in the workspace. If the registry cannot answer now, dcann retries for as long as an
-// operator would.
+// command returns a command that runs in the workspace. While the registry is unavailable, dcann retries for up to stepTimeout.
 func (d *workspace) command(name string, args ...string) *exec.Cmd {
 	const withHostNames = `mount --bind hosts /etc/hosts && exec "$@"`
 	cmd := exec.Command("unshare", append([]string{"--mount", "sh", "-c", withHostNames, "sh", name}, args...)...)
@@ -183,7 +183,7 @@ func (d *workspace) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// mustRun types a line that must succeed, and returns its output.
+// mustRun runs a command line that must succeed, and returns its output.
 func (d *workspace) mustRun(line string) string {
 	d.t.Helper()
 	r := d.shell(line)
@@ -193,7 +193,7 @@ func (d *workspace) mustRun(line string) string {
 	return r.Stdout
 }
 
-// expectRefusal types a line that must fail with the exit code of a refusal or of wrong usage.
+// expectRefusal runs a command line that must print because, and exit with code 1 (rejected) or 2 (usage error).
 func (d *workspace) expectRefusal(line, because string) {
 	d.t.Helper()
 	if r := d.shell(line); r.Code != 1 && r.Code != 2 || !strings.Contains(r.Stdout, because) {
@@ -206,8 +206,8 @@ func (d *workspace) await(what string, ok func() bool) {
 	testkit.Within(d.t, stepTimeout, testkit.Condition(what, ok))
 }
 
-// overview returns what the operator's address of a node says of the registry. It starts no
-// process, because tests call it until something happens, and many run at once.
+// overview fetches the cluster status from a node's admin socket. It avoids starting a process, because many parallel tests poll
+// it.
 func (d *workspace) overview(node string) (o wire.Overview, ok bool) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), stepTimeout)
@@ -216,9 +216,8 @@ func (d *workspace) overview(node string) (o wire.Overview, ok bool) {
 	return o, err == nil
 }
 
-// awaitHealthy waits until the registry has this many members, all are healthy, and all but replicas have
-// their votes. Each member must also say itself that it is ready: what the leader says of a member may be
-// older than the member's last restart.
+// awaitHealthy waits until the registry has the given number of members, all are healthy, and all except replicas are voters.
+// Each member must also report ready itself, because the leader's view of a member may predate that member's last restart.
 func (d *workspace) awaitHealthy(node string, members int) (o wire.Overview) {
 	d.t.Helper()
 	d.await(fmt.Sprintf("%d healthy members, as %s sees them", members, node), func() bool {
@@ -236,7 +235,7 @@ func (d *workspace) awaitHealthy(node string, members int) (o wire.Overview) {
 	return o
 }
 
-// status returns the HTTP status of a GET, or 0 if there is no answer.
+// status returns the HTTP status of a GET, or 0 if there is no response.
 func (d *workspace) status(url string) int {
 	client := http.Client{Timeout: 30 * time.Second}
 	res, err := client.Get(url)

@@ -1,5 +1,5 @@
-// Command typecheck checks the types of packages and of all that they import, for other systems. go vet would
-// compile everything for each system, which takes many times as long.
+// Command typecheck type-checks packages and their dependencies for other platforms. go vet would compile everything for each
+// platform, which takes many times as long.
 //
 //	typecheck [-tests] PATTERN SYSTEM/PROCESSOR...
 package main

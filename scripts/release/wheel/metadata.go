@@ -37,7 +37,7 @@ func pythonVersion(version string) (string, error) {
 	switch {
 	case prerelease == "":
 		return release + snapshot, nil
-	case phase == nil: // PEP 440 has free text only in the local part
+	case phase == nil: // PEP 440 allows free text only in the local version
 		return release + ".dev0+" + strings.Join(words.FindAllString(strings.ToLower(parts[2]), -1), "."), nil
 	case snapshot == "":
 		return release + phases[phase[1]] + phase[2], nil
@@ -45,7 +45,7 @@ func pythonVersion(version string) (string, error) {
 	return release + phases[phase[1]] + phase[2] + ".post0" + snapshot, nil
 }
 
-// coreMetadata returns the file METADATA, from pyproject.toml and the README.
+// coreMetadata returns the wheel's METADATA file, built from pyproject.toml and the README.
 func coreMetadata(checkout fs.FS, version string) ([]byte, error) {
 	project, err := fs.ReadFile(checkout, packageDir+"pyproject.toml")
 	if err != nil {
@@ -76,7 +76,7 @@ func coreMetadata(checkout fs.FS, version string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// setting returns the strings in a line of pyproject.toml.
+// setting returns the string or strings assigned to key in pyproject.toml. The assignment must be on one line.
 func setting(project, key string) ([]string, error) {
 	_, rest, found := strings.Cut(project, "\n"+key+" = ")
 	value, _, _ := strings.Cut(rest, "\n")
