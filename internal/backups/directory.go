@@ -94,13 +94,14 @@ func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 func (d *directory) create(ctx context.Context, kind, _ string, _ int64) (draft, error) {
 	var file *partialFile
 	var removed []string
+	var kept int
 	err := d.disk.do(ctx, func() (err error) {
 		file, err = createPartial(d.dir, kind)
 		if err != nil {
 			return Usagef("cannot write the backup: %w: expected a directory that exists, and that this user can write to", err)
 		}
 
-		removed = file.removeAbandoned()
+		removed, kept = file.removeAbandoned()
 		return nil
 	})
 	if err != nil {
@@ -110,7 +111,7 @@ func (d *directory) create(ctx context.Context, kind, _ string, _ int64) (draft,
 	for _, path := range removed {
 		d.env.Say("removed %s: it was left over from a killed backup", path)
 	}
-	guarded := &spaceGuard{next: file, dir: d.dir, minFree: d.minFree}
+	guarded := &spaceGuard{next: file, dir: d.dir, minFree: d.minFree, hasPartials: kept > 0}
 	return &directoryDraft{Writer: d.disk.writer(ctx, guarded), ctx: ctx, directory: d, file: file}, nil
 }
 

@@ -104,6 +104,18 @@ func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 	}
 }
 
+func TestFullDiskErrorNamesUnfinishedBackups(t *testing.T) {
+	out := Output{Dir: t.TempDir(), MinFree: 1 << 62}
+	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); strings.Contains(text, Partial) {
+		t.Errorf("an empty directory: got %q, want no mention of unfinished files", text)
+	}
+
+	check(t, os.WriteFile(filepath.Join(out.Dir, "registry"+Partial+"1"), nil, 0o600))
+	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); !strings.Contains(text, Partial) {
+		t.Errorf("after a killed backup: got %q, want the pattern of the unfinished files", text)
+	}
+}
+
 func TestFullDiskSaysThatTwoBackupsStayDespiteKeep(t *testing.T) {
 	for keep, want := range map[int]bool{0: false, 1: true, 2: false} {
 		err := save(Output{Dir: t.TempDir(), Keep: keep, MinFree: 1 << 62}, sourceOf([]byte("rows"), Good, nil))

@@ -25,7 +25,7 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 		stored = r.listBeside(ctx)
 	}
 
-	later, continues := r.findLater(given, stored.Of(given.Owner+"-"))
+	later, timeline, continues := r.findLater(given, stored.Of(given.Owner+"-"))
 	if later == "" {
 		return nil
 	}
@@ -34,8 +34,12 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	if r.File != "" && !continues {
 		take = "name " + r.BackupDir + " in place of this backup"
 	}
-	advice := fmt.Sprintf("backup-dir has later changes, such as %s. To restore them too, %s. Every voter needs the same files, "+
-		"so first collect those of all voters, and reset any that you have restored. To lose them, add --ignore-backup-dir", later, take)
+	advice := fmt.Sprintf("backup-dir has later changes, such as %s. ", later)
+	if timeline != given.ID && r.Timeline == "" {
+		advice += fmt.Sprintf("That file is from another timeline: if a test copy wrote it, add --timeline %s to leave it out. ", given.ID)
+	}
+	advice += fmt.Sprintf("To restore them too, %s. Every voter needs the same files, so first collect those of all voters, "+
+		"and reset any that you have restored. To lose them, add --ignore-backup-dir", take)
 
 	if r.PlanOnly || r.Trust.Test {
 		r.Say("WARNING: %s", advice)
@@ -44,9 +48,9 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	return fmt.Errorf("nothing was restored, because %s", advice)
 }
 
-// findLater returns the path of a stored file with writes that the given files lack, or "". continues is true if all such writes
-// are in change files of the given timeline.
-func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (later string, continues bool) {
+// findLater returns the path and timeline of a stored file with writes that the given files lack. The path is "" if there is no
+// such file. continues is true if all such writes are in change files of the given timeline.
+func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (later, timeline string, continues bool) {
 	// Raft indexes cannot be compared for another timeline or a stale backup, so compare those by time.
 	isDatedLater := func(timeline string, made time.Time) bool {
 		isChosen := r.Timeline == "" || r.Timeline == timeline
@@ -58,7 +62,7 @@ func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (lat
 	for _, f := range stored.Changes {
 		switch {
 		case f.Timeline != given.ID && isDatedLater(f.Timeline, f.Time):
-			return f.Path(), false
+			return f.Path(), f.Timeline, false
 		case f.Timeline == given.ID && f.Last > reach:
 			later = f.Path()
 			reach = f.Last
@@ -71,8 +75,8 @@ func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (lat
 			isLater = isDatedLater(b.Timeline, b.Time) && b.Name != path.Base(r.File)
 		}
 		if isLater {
-			return b.Path(), false
+			return b.Path(), b.Timeline, false
 		}
 	}
-	return later, true
+	return later, given.ID, true
 }

@@ -70,6 +70,11 @@ func TestRestoreRefusesToDropLaterWritesOfBackupDir(t *testing.T) {
 			restore(backupDir, named).expect(program.ExitRefused, "name "+backupDir+" in place of this backup")
 		}
 
+		// Another timeline may be a test copy's, so the refusal names the flag that leaves it out.
+		restore(withOtherTimeline, named).expect(program.ExitRefused, "if a test copy wrote it, add --timeline "+timeline)
+		restore(withOtherTimeline, named, "--timeline", timeline).expect(program.ExitOK, "!later changes")
+		restore(withChanges, named).expect(program.ExitRefused, "!test copy")
+
 		bothFull := n.dirWith(full, lastFull)
 		restore(bothFull, filepath.Join(bothFull, filepath.Base(full))).expect(program.ExitRefused, filepath.Base(lastFull))
 		restore(bothFull, filepath.Join(bothFull, filepath.Base(lastFull))).expect(program.ExitOK, "!later changes")
