@@ -64,7 +64,7 @@ func parseStrict(text, typ string, content any) (jws.Message, error) {
 		return m, err
 	}
 	if got := m.Header().Typ; got != typ {
-		return m, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", got, typ)
+		return m, invalid("wrong JWT type in header.typ %.40q: expected %s", got, typ)
 	}
 	if err := jws.DecodeJSON(m.Payload(), content); err != nil {
 		return m, invalid("payload: %v", err)
