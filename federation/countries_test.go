@@ -86,7 +86,7 @@ func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 }
 
 // The quorum for fr is two witnesses and the auditor. Neither fr itself nor the suspended pl counts as a witness.
-func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
+func TestQuorumExcludesOwnAndSuspendedWitnesses(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr", "de", "ee", "it", "pl")
@@ -131,7 +131,7 @@ func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 		changed := bytes.Clone(text)
 		changed[end[0]]++
 		if q, err := board.ParseProposal(changed); err == nil && q.Check(nil, fx.now) == nil {
-			stillSigned := q.Missing(nil) == nil
+			stillSigned := q.MissingSignatures(nil) == nil
 			q.Signatures = nil
 			valid++
 			excerpt := changed[end[0]-30 : end[1]]
@@ -147,7 +147,7 @@ func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 	if valid < 15 {
 		t.Errorf("%d edits gave a valid proposal, want at least 15", valid)
 	}
-	if err := p.Missing(nil); err != nil {
+	if err := p.MissingSignatures(nil); err != nil {
 		t.Errorf("the unedited proposal lacks signatures: %v", err)
 	}
 }

@@ -50,8 +50,8 @@ func newFixture(t testing.TB) *fixture {
 	p.Countries.Test = true
 	c := newCountry(rogue.Country)
 	c.Endpoints = []string{fx.node.URL}
-	c.Logs = []federation.Log{{Key: fx.registry.Key()}}
-	c.Accreditation = fx.registry.Accreditation()
+	c.Logs = []federation.Log{{Key: fx.registry.VerifierKey()}}
+	c.Accreditation = fx.registry.AccreditationKeys()
 	p.SetCountry(c, fx.period(""))
 	fx.must(fx.publish(p, "anna", "ben"))
 
@@ -136,12 +136,12 @@ func (fx *fixture) refresh() error {
 
 // runKeeper runs the keeper once, which renews timestamp and snapshot with the online key.
 func (fx *fixture) runKeeper() error {
-	return board.Keep(fx.Context(), fx.dir, fx.keeper, fx.keys["online"], fx.now)
+	return board.RenewTimestamp(fx.Context(), fx.dir, fx.keeper, fx.keys["online"], fx.now)
 }
 
 // published returns the zone in the board's directory, or nil if there is none.
 func (fx *fixture) published() *federation.Zone {
-	z, _ := board.Published(fx.dir, nil)
+	z, _ := board.OpenPublished(fx.dir, nil)
 	return z
 }
 

@@ -112,7 +112,7 @@ func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 		"the same targets in other bytes": {targets(1, "ben", "cleo"), "1.targets.json has changed"},
 		"a root that is left out": {func(fx *fixture) {
 			p := fx.propose()
-			p.Board = board.Of(fx.published())
+			p.Board = board.FromZone(fx.published())
 			fx.must(fx.publish(p, "anna", "ben"))
 			fx.must(os.Remove(filepath.Join(string(fx.dir), "2.root.json")))
 		}, "a root file is missing"},
@@ -156,7 +156,7 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 
 	// The board replaces ben's key and the online key. Both the old and the new board must reach their threshold.
 	p := fx.propose()
-	p.Board = board.Of(fx.published())
+	p.Board = board.FromZone(fx.published())
 	delete(fx.keys, "online")
 	p.Board.Members["ben"] = fx.publicKey("new")
 	p.Board.Online = fx.publicKey("online")
@@ -167,7 +167,7 @@ func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 
 	// The old keys can no longer sign.
 	fx.wantError(fx.propose().Sign(fx.published(), fx.keys["ben"], fx.now), registry.Forbidden, "no member")
-	fx.wantError(board.Keep(t.Context(), fx.dir, fx.keeper, stolen, fx.now), registry.Forbidden, "online key")
+	fx.wantError(board.RenewTimestamp(t.Context(), fx.dir, fx.keeper, stolen, fx.now), registry.Forbidden, "online key")
 
 	// A follower with the old copy can be pinned to the new root.
 	restoreRotatedFiles := fx.backup()
@@ -231,13 +231,13 @@ func TestBoardRenewsExpiredZone(t *testing.T) {
 
 	p := fx.propose()
 	fx.wantError(fx.publish(p), registry.Invalid, "--renew")
-	p.Board = board.Of(fx.published())
+	p.Board = board.FromZone(fx.published())
 	fx.must(fx.publish(p, "ben", "cleo"))
 	fx.must(fx.runKeeper())
 	fx.must(fx.refresh())
 }
 
-func TestKeeperSurvivesRollbackUnlessDecisionIsLost(t *testing.T) {
+func TestKeeperSignsAfterRestoreUnlessBoardFilesWereLost(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	restore := fx.backup()
@@ -277,7 +277,7 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 		fx := newFixture(t)
 		old := fx.read(federation.TimestampFile)
 		p := fx.propose()
-		p.Board = board.Of(fx.published())
+		p.Board = board.FromZone(fx.published())
 		fx.must(fx.publish(p, "anna", "ben"))
 
 		// Simulate a crash that happened before the new timestamp and the files listed in unwritten reached the disk.
@@ -312,14 +312,14 @@ func TestFollowerFallsBackToRegistryMirror(t *testing.T) {
 	// The root host disappears. The registry's node first redirects, and then serves a copy of the zone.
 	mirror := filepath.Join(t.TempDir(), "zone")
 	fx.must(os.Rename(string(fx.dir), mirror))
-	fx.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound))
+	fx.node.SetHandler(http.RedirectHandler("/elsewhere", http.StatusFound))
 
 	fx.wantError(fx.follower.Refresh(t.Context()), registry.Unavailable, string(fx.dir))
 	if n := fx.node.Requests.Load(); n != 1 {
 		t.Errorf("%d requests, want no redirect to be followed", n)
 	}
 
-	fx.node.Show(http.FileServer(http.Dir(filepath.Dir(mirror))))
+	fx.node.SetHandler(http.FileServer(http.Dir(filepath.Dir(mirror))))
 	fx.must(fx.follower.Refresh(t.Context()))
 	if fx.follower.Zone().Version.Targets.Version != 2 {
 		t.Errorf("after a refresh from the mirror: roles %+v, want targets version 2", fx.follower.Zone().Roles)
@@ -355,7 +355,7 @@ func (a alteredSource) Open(ctx context.Context, name string) (io.ReadCloser, er
 func FuzzVerifyAlteredFile(f *testing.F) {
 	fx := newFixture(f)
 	p := fx.propose()
-	p.Board = board.Of(fx.published())
+	p.Board = board.FromZone(fx.published())
 	fx.must(fx.publish(p, "anna", "ben"))
 	want := fx.published()
 
@@ -377,9 +377,9 @@ func FuzzVerifyAlteredFile(f *testing.F) {
 	})
 }
 
-func TestSystemErrorAdvisesNoDeletion(t *testing.T) {
+func TestLoadErrorFromOSDoesNotAdviseDeletingCopy(t *testing.T) {
 	fx := newFixture(t)
 	fx.must(fx.refresh())
-	testkit.ExpectHarmlessAdvice(t, fx.follower.Load)
+	testkit.ExpectNoDataLossAdvice(t, fx.follower.Load)
 	fx.must(fx.follower.Load())
 }

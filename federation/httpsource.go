@@ -31,7 +31,7 @@ type httpSource struct {
 	transport http.RoundTripper
 }
 
-func (w httpSource) String() string { return outbound.Shown(w.url) }
+func (w httpSource) String() string { return outbound.RedactURL(w.url) }
 
 // Errors for the responses that some hosts send instead of 404 when a file is missing.
 var (
@@ -65,7 +65,7 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 	body := bufio.NewReader(res.Body)
 	if err := checkResponse(res, body); err != nil {
 		if name == TimestampFile || errors.Is(err, errPage) { // this host does not serve the zone
-			outbound.Reject(res)
+			outbound.ReportWrongServer(res)
 		}
 		res.Body.Close()
 		return nil, err
@@ -85,7 +85,7 @@ func checkResponse(res *http.Response, body *bufio.Reader) error {
 	case res.StatusCode == http.StatusForbidden:
 		return errForbidden
 	case res.StatusCode/100 == 3 && to != "":
-		to, _, _ = strings.Cut(outbound.Shown(to), "?") // a query may hold a token
+		to, _, _ = strings.Cut(outbound.RedactURL(to), "?") // a query may hold a token
 		return cause.Redirect.Attach(fmt.Errorf("the server answered with status %d, a redirect to %.200q: "+
 			"redirects are not followed, so use the final address directly", res.StatusCode, to))
 	case res.StatusCode != http.StatusOK:

@@ -60,7 +60,7 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 
 	if err := f.load(); err != nil {
 		f.copyErr.Store(&err)
-		if errors.Is(err, errLaterSpec) || cause.MayPass(err) {
+		if errors.Is(err, errLaterSpec) || cause.IsLocalOSError(err) {
 			return invalid("cannot use the copy of the root zone in %s: %v", f.config.Dir, err)
 		}
 		return &registry.Error{

@@ -32,7 +32,7 @@ func (fx *fixture) publishCountryChange(edit func(*federation.Country)) {
 // rotateLog gives the registry a new checkpoint key, and publishes that key in the zone.
 func (fx *fixture) rotateLog() {
 	fx.registry.LogKey = testkit.Key()
-	fx.publishCountryChange(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: fx.registry.Key()}) })
+	fx.publishCountryChange(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: fx.registry.VerifierKey()}) })
 }
 
 // wantAnswer fails the test unless a lookup succeeded and its stale flag equals want.
@@ -87,7 +87,7 @@ func TestSuccessfulZoneRefreshIsNotRateLimited(t *testing.T) {
 		fx.now = fx.now.Add(time.Second)
 		fx.registry.Skew += time.Second
 		fx.rotateLog()
-		fx.node.Show(fx.registry.Seal())
+		fx.node.SetHandler(fx.registry.Seal())
 		result, err := r.Find(t.Context(), string(fx.registry.Alice), resolver.Query{Fresh: true})
 		fx.wantAnswer(false, result, err)
 	}
@@ -101,7 +101,7 @@ func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
 
 	// Overwrite the end of the checkpoint's signature.
 	view.Note = view.Text() + view.Note[len(view.Text()):len(view.Note)-8] + "AAAAAA=\n"
-	fx.node.Show(view)
+	fx.node.SetHandler(view)
 
 	r := fx.newResolver(fx.follower)
 	defer r.Close()
@@ -118,7 +118,7 @@ func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 
 	publishKeys(newCountry(rogue.Country).Accreditation)
 	fx.must(fx.follower.Refresh(t.Context()))
-	publishKeys(fx.registry.Accreditation())
+	publishKeys(fx.registry.AccreditationKeys())
 
 	resolve := fx.newResolveFunc(fx.follower)
 	fx.must(errorOf(resolve(0)))
@@ -137,7 +137,7 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	view := fx.registry.Seal()
 	files := http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
 
-	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	fx.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, wire.PathZone) {
 			files.ServeHTTP(out, r)
 			return
@@ -150,19 +150,19 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 }
 
-func TestLookupWaitsForZoneThatRegistryHasLogged(t *testing.T) {
+func TestLookupRefreshesZoneWhenRegistryLogsNewerVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
 
 	fx.setStatus(federation.Leaving)
-	fx.registry.Follow(fx.published().Version)
+	fx.registry.FollowZone(fx.published().Version)
 	r, err := resolve(0)
 	fx.wantAnswer(false, r, err)
 }
 
 // The only witness rotates its key. With the resolver's outdated zone, the registry's checkpoints then lack a quorum.
-func TestLookupWaitsForZoneWithNewWitnessKey(t *testing.T) {
+func TestLookupRefreshesZoneAfterWitnessKeyRotation(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	page := rogue.NewNode()
@@ -180,7 +180,7 @@ func TestLookupWaitsForZoneWithNewWitnessKey(t *testing.T) {
 
 		view := fx.registry.Seal()
 		view.Note += rogue.Must(cosigner.Cosign(view.Note, view.Time))
-		fx.node.Show(view)
+		fx.node.SetHandler(view)
 	}
 	replaceKey()
 	fx.must(fx.follower.Refresh(t.Context()))
@@ -196,7 +196,7 @@ func TestLookupWaitsForZoneWithNewWitnessKey(t *testing.T) {
 	}
 }
 
-func TestLookupWaitsForZoneWithRestoredLog(t *testing.T) {
+func TestLookupRefreshesZoneAfterRegistryRestore(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	r := fx.newResolver(fx.follower)
@@ -204,9 +204,9 @@ func TestLookupWaitsForZoneWithRestoredLog(t *testing.T) {
 
 	restored := fx.registry.Fork()
 	restored.Origin += "/2"
-	restored.Epoch = 2
-	fx.publishCountryChange(func(c *federation.Country) { c.Logs = []federation.Log{{Key: restored.Key()}} })
-	fx.node.Show(restored.Seal())
+	restored.TimelineNumber = 2
+	fx.publishCountryChange(func(c *federation.Country) { c.Logs = []federation.Log{{Key: restored.VerifierKey()}} })
+	fx.node.SetHandler(restored.Seal())
 
 	result, err := r.Resolve(t.Context(), string(restored.Alice))
 	fx.wantAnswer(false, result, err)

@@ -14,7 +14,7 @@ import (
 )
 
 // The base zone has three countries and one auditor. Its quorum is two witnesses and one auditor, so it has no spare cosigner.
-func TestMembersAreWarnedOfAQuorumThatCannotBeMet(t *testing.T) {
+func TestProposalWarnsOfRiskyQuorumAndKeyChanges(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.dir = federation.Dir(t.TempDir())

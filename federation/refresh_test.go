@@ -96,7 +96,7 @@ func (s hookedSource) Open(ctx context.Context, name string) (io.ReadCloser, err
 	return s.Source.Open(ctx, name)
 }
 
-func TestSlowRefreshNeitherBlocksNorRollsBackAnother(t *testing.T) {
+func TestSlowRefreshDoesNotBlockOrUndoConcurrentRefresh(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	old := federation.Dir(t.TempDir())
@@ -134,7 +134,7 @@ func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
 		obstacle := filepath.Join(string(fx.follower.Dir()), name)
 		fx.must(errors.Join(os.RemoveAll(obstacle), os.MkdirAll(filepath.Join(obstacle, "x"), 0o700)))
 		p := fx.propose()
-		p.Board = board.Of(fx.published())
+		p.Board = board.FromZone(fx.published())
 		fx.must(fx.publish(p, "anna", "ben"))
 
 		f := fx.newFollower(string(fx.follower.Dir()))
@@ -167,7 +167,7 @@ func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 }
 
 // TUF 5.3.10: once the root has expired, after a year, the follower must request only the next root.
-func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
+func TestExpiredRootStopsRefreshBeforeTimestampFetch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.now = fx.now.AddDate(0, 0, 366)
@@ -193,7 +193,7 @@ func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 		fx.keys["new"] = testkit.Key()
 		fx.keys["first"] = first
 		p := fx.propose()
-		p.Board = board.Of(fx.published())
+		p.Board = board.FromZone(fx.published())
 		fx.keys["online"] = fx.keys[key]
 		p.Board.Online = fx.publicKey(key)
 		fx.must(fx.publish(p, "anna", "ben"))
@@ -202,7 +202,7 @@ func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 }
 
 // TUF 5.4.3.1
-func TestAnotherTimestampOfTheSameVersionIsDiscarded(t *testing.T) {
+func TestChangedTimestampWithSameVersionIsDiscarded(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	want := fx.follower.Zone().Roles
@@ -223,7 +223,7 @@ func TestTargetLongerThanSignedLengthIsRefused(t *testing.T) {
 }
 
 // TUF 5.3.3: reaching the limit on new roots stops the fetch without an error.
-func TestRootChainResumesAfterLimit(t *testing.T) {
+func TestRootChainFetchResumesAfterPerRefreshLimit(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for version := int64(2); version <= 4; version++ {

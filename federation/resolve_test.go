@@ -31,7 +31,7 @@ func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*re
 	return func(later time.Duration) (*resolver.Result, error) {
 		fx.now = fx.now.Add(later)
 		fx.registry.Skew += later
-		fx.node.Show(fx.registry.Seal())
+		fx.node.SetHandler(fx.registry.Seal())
 		return r.Resolve(fx.Context(), string(fx.registry.Alice))
 	}
 }
@@ -60,7 +60,7 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	// The registry has logged a newer zone version than the resolver can fetch. Results are marked stale at first, and then
 	// lookups fail.
 	fx.setStatus(federation.Active)
-	fx.registry.Follow(fx.published().Version)
+	fx.registry.FollowZone(fx.published().Version)
 	away := string(fx.dir) + ".away"
 	fx.must(os.Rename(string(fx.dir), away))
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
@@ -88,7 +88,7 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	fx := newFixture(t)
 	restore := fx.backup()
 	fx.setStatus(federation.Suspended)
-	fx.registry.Follow(fx.published().Version)
+	fx.registry.FollowZone(fx.published().Version)
 	restore()
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.refresh())
@@ -130,7 +130,7 @@ func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 }
 
 // A country uses a key as soon as the board has published it in the zone, but a resolver may refresh its zone a minute later.
-func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
+func TestLookupWithKeyFromNewerZoneFailsAsStaleUntilRefresh(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	publishKeys := func(keys []jws.Multikey) {
@@ -149,9 +149,9 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 	uncached := fx.newResolver(fx.follower)
 	defer uncached.Close()
 
-	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	fx.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, fmt.Sprintf("%x", merkle.ZoneKey())) {
-			rogue.Refuse(out, registry.Unavailable)
+			rogue.WriteProblem(out, registry.Unavailable)
 			return
 		}
 		view.ServeHTTP(out, r)
@@ -161,14 +161,14 @@ func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 
 	// The board adds the registry's key to the zone. The registry has the new zone, but the resolver does not.
 	publishKeys(own)
-	fx.registry.Follow(fx.published().Version)
+	fx.registry.FollowZone(fx.published().Version)
 	fx.wantError(errorOf(resolve(0)), resolver.Stale, "this resolver has only")
 
 	fx.must(fx.follower.Refresh(t.Context()))
 	fx.must(errorOf(resolve(0)))
 }
 
-func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
+func TestResolverAcceptsKeyAddedToZoneDuringLookup(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	publishLogs := func(logs []federation.Log) {
@@ -184,7 +184,7 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 	// request from refreshing again.
 	refresh := sync.OnceValue(func() error { return fx.follower.Refresh(t.Context()) })
 	view := fx.registry.Seal()
-	fx.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	fx.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if err := refresh(); err != nil {
 			t.Errorf("refresh during the lookup: %v", err)
 		}
@@ -196,7 +196,7 @@ func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 }
 
-func TestOwnTrustFileAddsToZoneRequirements(t *testing.T) {
+func TestCustomTrustFileAddsToZoneRequirements(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 
@@ -209,10 +209,10 @@ func TestOwnTrustFileAddsToZoneRequirements(t *testing.T) {
 	}
 
 	// The file's witness has not cosigned the registry's log.
-	fx.wantError(resolveWithTrustFile(fx.registry.Key()), resolver.Unreachable, `quorum "own"`)
+	fx.wantError(resolveWithTrustFile(fx.registry.VerifierKey()), resolver.Unreachable, `quorum "own"`)
 
 	// The file names a log key for this country that the zone does not list.
-	fx.wantError(resolveWithTrustFile(rogue.New().Key()), resolver.Untrusted, "root zone lacks")
+	fx.wantError(resolveWithTrustFile(rogue.New().VerifierKey()), resolver.Untrusted, "root zone lacks")
 
 	// A file about another country does not affect the lookup.
 	fx.must(resolveWithTrustFile(newCountry("xa").Logs[0].Key))
@@ -222,26 +222,26 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
-	fx.registry.Follow(fx.published().Version)
+	fx.registry.FollowZone(fx.published().Version)
 	backup := fx.registry.Fork()
 
 	for _, status := range []federation.Status{federation.Leaving, federation.Active} {
 		fx.setStatus(status)
 		fx.must(fx.follower.Refresh(t.Context()))
-		fx.registry.Follow(fx.published().Version)
+		fx.registry.FollowZone(fx.published().Version)
 		fx.must(errorOf(resolve(time.Minute)))
 	}
 
 	// The registry is restored from a backup that predates both zone changes, and starts a new log.
 	backup.Origin += "/2"
-	backup.Epoch = 2
+	backup.TimelineNumber = 2
 	backup.Skew = fx.registry.Skew
 	fx.registry = backup
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
 		t.Error("the zone lacks the new log: Proof.Stale = false, want true")
 	}
 
-	fx.publishAndRefresh(func(c *federation.Country) { c.Logs = []federation.Log{{Key: backup.Key()}} })
+	fx.publishAndRefresh(func(c *federation.Country) { c.Logs = []federation.Log{{Key: backup.VerifierKey()}} })
 	if p := rogue.Must(resolve(time.Minute)).Proof; p.Stale || p.Origin != backup.Origin {
 		t.Errorf("after the board has listed the new log: got %+v, want a fresh proof from %s", p, backup.Origin)
 	}
@@ -269,7 +269,7 @@ func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 	for name, c := range cases {
 		fx := newFixture(t)
 		r := fx.newResolver(fx.follower)
-		fx.node.Show(fx.registry.Seal())
+		fx.node.SetHandler(fx.registry.Seal())
 		fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 
 		fx.publishAndRefresh(c.edit)

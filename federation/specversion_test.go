@@ -69,7 +69,7 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 
 				// Every reader of the zone must come to the same result.
 				_, verifyErr := federation.Verify(t.Context(), fx.root, fx.dir, fx.now)
-				_, publishedErr := board.Published(fx.dir, nil)
+				_, publishedErr := board.OpenPublished(fx.dir, nil)
 				for _, err := range []error{verifyErr, publishedErr, fx.refresh(), fx.runKeeper()} {
 					if wantText == "" {
 						fx.must(err)

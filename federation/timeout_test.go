@@ -72,7 +72,7 @@ func TestRunPausesOnlyTheRateLimitedSource(t *testing.T) {
 	}
 }
 
-func TestRateLimitedSourceIsPausedWithoutAZone(t *testing.T) {
+func TestRunBacksOffAfter429EvenBeforeFirstZone(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	synctest.Test(t, func(t *testing.T) {

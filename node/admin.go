@@ -68,7 +68,7 @@ func (n *Node) adminServer() *http.Server {
 	mux.Handle("GET "+wire.PathBackup, n.adminStream(n.backup))
 	mux.Handle("POST "+wire.PathBackup+lastbackup.ReportPath, reportHandler(n.lastBackup))
 	mux.Handle("GET "+wire.PathHistories, n.adminCall(verifyHistories))
-	mux.Handle("GET "+wire.PathLimits, n.adminCall(func(s *session, _ *http.Request) (any, error) { return s.api.Limited(), nil }))
+	mux.Handle("GET "+wire.PathLimits, n.adminCall(func(s *session, _ *http.Request) (any, error) { return s.api.LimitReport(), nil }))
 	mux.Handle("GET /metrics", n.adminHandler(func(s *session) http.Handler {
 		return promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{})
 	}))
@@ -158,11 +158,11 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		return nil, s.cluster.TransferLeadership(ctx, q.To)
 	}))
 	mux.Handle("POST "+wire.PathCheck, adminJSON(n, func(ctx context.Context, s *session, q wire.Check) (any, error) {
-		return s.cluster.Check(ctx, q.Full)
+		return s.cluster.CompareStates(ctx, q.Full)
 	}))
 
 	mux.Handle("GET "+wire.PathClock, n.adminCall(func(s *session, _ *http.Request) (any, error) {
-		return s.clockReport(s.cluster.Clock())
+		return s.clockReport(s.cluster.ClockReport())
 	}))
 	mux.Handle("POST "+wire.PathClock, n.adminCall(func(s *session, _ *http.Request) (any, error) {
 		beforeConfirming, err := s.cluster.ConfirmClock()
@@ -233,11 +233,11 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) error 
 		return err
 	}
 
-	timeline, err := s.cluster.BackupHistory()
+	timeline, err := s.cluster.BackupTimeline()
 	if err != nil {
 		n.log.Warn("the backup will displace no older one", "error", err)
 	}
-	timeline.Announce(w.Header())
+	timeline.SetHeader(w.Header())
 
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(snapshot.Size(), 10))

@@ -37,16 +37,16 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		overTCP := n.adminToken != "" // a unix socket has no token
 
-		// NoteStranger records in the call's log line that the caller is not the operator.
+		// NoteUnauthorised records in the call's log line that the caller is not the operator.
 		switch {
-		case limit.FromPage(r), overTCP && !limit.NamesLoopback(r.Host):
-			httpservice.NoteStranger(r)
-			adminrpc.Refuse(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
+		case limit.FromWebPage(r), overTCP && !limit.IsLoopbackHost(r.Host):
+			httpservice.NoteUnauthorised(r)
+			adminrpc.WriteError(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))
 		case overTCP && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
-			httpservice.NoteStranger(r)
+			httpservice.NoteUnauthorised(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			adminrpc.Refuse(w, r, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
+			adminrpc.WriteError(w, r, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
 				"send the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; with dcann, "+
 				"pass the node's settings file as --config", AdminTokenFile))
 		default:

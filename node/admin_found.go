@@ -24,7 +24,7 @@ func (n *Node) found(ctx context.Context) error {
 	if !n.isFounder() {
 		return invalid("node %s is not in its setting 'node': run this on a founding member, and join this node later", n.config.Name)
 	}
-	if markers := n.signsOfFounding(); len(markers) > 0 {
+	if markers := n.existingMarkerFiles(); len(markers) > 0 {
 		return invalid("this registry was founded before: %s", markerAdvice(markers))
 	}
 

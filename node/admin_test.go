@@ -23,7 +23,7 @@ import (
 
 // POST /level raises the cluster version. The test's node already has the highest one, so every request must be
 // refused with its reason, and must leave the cluster version unchanged.
-func TestAdminClusterVersion(t *testing.T) {
+func TestAdminRejectsInvalidClusterVersion(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	admin := n.adminServer().Handler
@@ -62,7 +62,7 @@ func TestAdminClusterVersion(t *testing.T) {
 
 // The admin API on TCP requires the token, and rejects browsers and foreign Host headers. Otherwise any user of the
 // machine could download a backup, and so could a web page that points its own name at 127.0.0.1 (DNS rebinding).
-func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
+func TestAdminOverTCPRequiresTokenAndRejectsBrowsers(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.Admin = "127.0.0.1:0" })
 	path := filepath.Join(n.config.Data, AdminTokenFile)
@@ -96,7 +96,7 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 			{"Host", "localhost:80", 0},
 			{"Authorization", token, 0},
 		} {
-			r, err := http.NewRequestWithContext(t.Context(), call.method, "http://"+n.Admin()+call.path, strings.NewReader("{}"))
+			r, err := http.NewRequestWithContext(t.Context(), call.method, "http://"+n.AdminAddress()+call.path, strings.NewReader("{}"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -126,10 +126,10 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 
 // The unix socket's file mode keeps other users out, so it needs no token. The Host header may have any value, because curl
 // --unix-socket sends whatever host the URL has.
-func TestAdminSocketNeedsNoToken(t *testing.T) {
+func TestAdminOverUnixSocketNeedsNoToken(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.Admin = "" })
-	path, _ := strings.CutPrefix(n.Admin(), "unix:")
+	path, _ := strings.CutPrefix(n.AdminAddress(), "unix:")
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the socket: got %v, %v, want mode 0600", info, err)
 	}
@@ -178,7 +178,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 }
 
 // dcann cluster found --retry repeats its call until all founding members are running, so a failed call is logged at INFO.
-func TestWaitingForFoundersIsNoError(t *testing.T) {
+func TestBootstrapCallWaitingForPeersIsLoggedAtInfo(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder
 	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret", config: Config{Data: t.TempDir()}}
@@ -197,7 +197,7 @@ func TestWaitingForFoundersIsNoError(t *testing.T) {
 // rest of its request.
 func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		n, s := new(Node), new(session)
 		s.ended, s.end = context.WithCancel(t.Context())
 		n.current.Store(s)
@@ -242,13 +242,13 @@ func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 				t.Fatal("a handler still waits for its stalled client a minute after the session ended")
 			}
 		}
-		s.handlers.End()
+		s.handlers.Shutdown()
 	})
 }
 
 func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ended := make(chan error, 1)
 		n, s := new(Node), &session{ended: t.Context()}
 		n.current.Store(s)

@@ -29,7 +29,7 @@ func setValues(c *Config) {
 
 // Each setting must be passed on to the package that uses it. One that is dropped, or shadowed by a field of the same name, would
 // be accepted and documented, but ignored.
-func TestSettingsReachTheirPackage(t *testing.T) {
+func TestSettingsArePassedToAPIAndCluster(t *testing.T) {
 	t.Parallel()
 	n := &Node{version: "test"}
 	setValues(&n.config)

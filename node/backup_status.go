@@ -18,7 +18,7 @@ const maxBackupHours = 30
 
 // addBackups adds the newest backups that the members' profiles report to o, with a warning or note if a backup is overdue or
 // missing.
-func addBackups(o *wire.Overview, profiles map[string]peerrpc.Profile, now time.Time) {
+func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now time.Time) {
 	var silent []string
 	for _, member := range o.Nodes {
 		times := profiles[member.Name].Backups

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestStatusJudgesNewestBackup(t *testing.T) {
+func TestClusterStatusReportsOverdueOrMissingBackup(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1_800_000_000, 0)
 	aged := func(age time.Duration) *peerrpc.BackupTimes { return &peerrpc.BackupTimes{Full: now.Add(-age).Unix()} }
@@ -30,7 +30,7 @@ func TestStatusJudgesNewestBackup(t *testing.T) {
 		"old in a test":    {country: "xa", n1: none, n2: aged(31 * time.Hour), last: "n2"},
 	} {
 		o := wire.Overview{Country: tt.country, Nodes: []wire.NodeStatus{{Name: "n1"}, {Name: "n2"}}}
-		addBackups(&o, map[string]peerrpc.Profile{"n1": {Backups: tt.n1}, "n2": {Backups: tt.n2}}, now)
+		addBackups(&o, map[string]peerrpc.NodeProfile{"n1": {Backups: tt.n1}, "n2": {Backups: tt.n2}}, now)
 
 		last := ""
 		if o.LastBackup != nil {

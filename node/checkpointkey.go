@@ -24,7 +24,7 @@ const (
 	TrialLogHost = "localhost"
 
 	// guardFile is the name of the file, beside the Raft log, that records the last checkpoint this node signed (see
-	// logsigner.Signer.Guard).
+	// logsigner.Signer.GuardPath).
 	guardFile = "last-signed"
 )
 
@@ -60,7 +60,7 @@ func (c Config) validateLog() error {
 // openLogSigner loads the checkpoint key and returns a signer for it. Under Config.Dev it creates a
 // missing key. The error's kind is Invalid.
 func openLogSigner(c Config) (*logsigner.Signer, error) {
-	n := &logsigner.Signer{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
+	n := &logsigner.Signer{Host: c.logHost(), Key: c.CheckpointSigner, GuardPath: filepath.Join(c.Data, raftDir, guardFile)}
 	var err error
 	switch {
 	case n.Key != nil: // Parts.CheckpointSigner replaces the key file
@@ -101,10 +101,10 @@ func createKey(path string) (jws.PrivateKey, error) {
 // nextCheckpointKey returns the verifier key of a new timeline's log that has not yet published a checkpoint. Otherwise it
 // returns "".
 func (n *Node) nextCheckpointKey(log state.Log) string {
-	if n.logSigner == nil || log.Published() != nil || len(log.Former()) == 0 {
+	if n.logSigner == nil || log.Published() != nil || len(log.FormerCheckpoints()) == 0 {
 		return ""
 	}
-	first, due := log.Unpublished(n.logSigner.Host)
+	first, due := log.UnpublishedCheckpoint(n.logSigner.Host)
 	if !due {
 		return ""
 	}

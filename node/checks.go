@@ -42,11 +42,11 @@ func (n *Node) probeChecks(s *session) readiness.List {
 func (n *Node) conditions(s *session) readiness.List {
 	var noPolicy error
 	if s.store.Policy() == nil {
-		noPolicy = cmp.Or(s.cluster.Space(), api.ErrNoPolicy)
+		noPolicy = cmp.Or(s.cluster.CheckDiskSpace(), api.ErrNoPolicy)
 	}
 	return readiness.List{
 		readiness.Fail.Check("serving", n.drain.Err()),
-		readiness.Fail.Check("reads", s.cluster.Unready()...),
+		readiness.Fail.Check("reads", s.cluster.NotReadyReasons()...),
 		readiness.Fail.Check("policy", noPolicy),
 	}
 }

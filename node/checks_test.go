@@ -42,7 +42,7 @@ func brokenWitness(t *testing.T, status int) (witnesses, host string) {
 
 // A failing member check appears on the home page, in /readyz and in the metrics, and exactly once in cluster status. Only
 // cluster status reveals a witness's address.
-func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
+func TestMemberWarningAppearsInReadyzMetricsAndStatus(t *testing.T) {
 	t.Parallel()
 	witnesses, host := brokenWitness(t, http.StatusNotFound)
 	policy, _ := signedPolicy(t, "xa")
@@ -51,7 +51,7 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 		c.Policy = policy
 		c.LogHost = "registry.example"
 		c.CheckpointSigner = testkit.Key()
-		c.MarkDir = filepath.Join(t.TempDir(), "missing")
+		c.MarkerDir = filepath.Join(t.TempDir(), "missing")
 		c.Witnesses = witnesses
 	})
 
@@ -71,10 +71,10 @@ func TestCheckFeedsProbeMetricAndStatus(t *testing.T) {
 	}
 
 	for path, want := range map[string]string{
-		"/":                                    markerWarning,
-		wire.PathReady:                         "ok, but " + markerWarning,
-		wire.PathReady + "?" + readiness.Query: `{"name":"founding-marker","level":"warn","text":"` + markerWarning,
-		wire.PathMetrics:                       `dcann_check{level="warn",name="founding-marker"} 1`,
+		"/":            markerWarning,
+		wire.PathReady: "ok, but " + markerWarning,
+		wire.PathReady + "?" + readiness.JSONQuery: `{"name":"founding-marker","level":"warn","text":"` + markerWarning,
+		wire.PathMetrics: `dcann_check{level="warn",name="founding-marker"} 1`,
 	} {
 		if got := string(get(n.publicHandler(), path)); !strings.Contains(got, want) || strings.Contains(got, host) {
 			t.Errorf("%s: got %s, want %q, and no address of a witness", path, got, want)
@@ -109,7 +109,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 }
 
 // dcann cluster status --check tolerates the "no witness" warning, so the overview must identify that warning.
-func TestStatusNamesTheWarningOfNoWitness(t *testing.T) {
+func TestClusterStatusIdentifiesNoWitnessWarning(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(*Config) {})
 	w := httptest.NewRecorder()

@@ -21,7 +21,7 @@ func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	}
 
 	latestPlausible := registry.MillisOf(r.Time.Add(cluster.MaxClockOffset))
-	entries, count, err := s.store.JournalAfter(latestPlausible, maxAhead)
+	entries, count, err := s.store.LogEntriesAfter(latestPlausible, maxAhead)
 	if err != nil {
 		return r, err
 	}

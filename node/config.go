@@ -182,7 +182,7 @@ type Parts struct {
 
 	// MarkerDir is a directory outside Config.Data. The node writes its founding marker file there if the directory of its key is
 	// read-only. It may be empty. dcann serve uses systemd's STATE_DIRECTORY.
-	MarkDir string
+	MarkerDir string
 
 	// MemoryLimit is the Go runtime's memory limit in bytes, or 0 if there is none. The node shrinks its caches and budgets to
 	// fit. It does not set the limit: dcann serve takes it from GOMEMLIMIT, or derives it from the limit of its cgroup.
@@ -206,7 +206,7 @@ type Parts struct {
 	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
 	// ConfigureCluster can modify the cluster configuration before the node uses it. It may be nil.
-	Wire func(*cluster.Config)
+	ConfigureCluster func(*cluster.Config)
 }
 
 // maxElectionTimeout limits ElectionTimeout. A read with consistency=bounded must return data at most 5 s old, which limits the
@@ -251,7 +251,7 @@ func (c Config) Validate() error {
 	if c.Data == "" {
 		return invalid("the setting 'data' is empty: expected the directory to keep the registry in")
 	}
-	if !peerrpc.IsName(c.Name) {
+	if !peerrpc.IsValidName(c.Name) {
 		return invalid("invalid node name %q: expected 1 to 63 of a-z, 0-9, . and -, starting and ending with a letter or digit",
 			c.Name)
 	}

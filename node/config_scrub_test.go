@@ -9,7 +9,7 @@ import (
 
 // The settings scrub-every and erase-within (0 if unset) determine the cluster's three erasure scrub durations. The deadline,
 // EraseWithin, must be at least three times each of the other two.
-func TestScrubSettings(t *testing.T) {
+func TestErasureScrubIntervalsAreDerivedFromSettings(t *testing.T) {
 	const hour, day = time.Hour, 24 * time.Hour
 	for _, tt := range []struct {
 		every, within time.Duration

@@ -101,7 +101,7 @@ func TestConfigValidate(t *testing.T) {
 	}
 }
 
-func TestConfigNeedsData(t *testing.T) {
+func TestConfigRequiresDataDirectory(t *testing.T) {
 	t.Parallel()
 	if err := (Config{}).Validate(); !errors.Is(err, registry.Invalid) {
 		t.Errorf("got %v, want kind invalid", err)

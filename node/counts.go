@@ -11,7 +11,7 @@ import (
 
 // countMetrics reports the numbers of passports, organisations and applications. Each metric is omitted until the node has
 // finished counting, because a partial count would look like a loss of records.
-func countMetrics(out metric.Scrape, counts state.Counts) {
+func countMetrics(out metric.Scrape, counts state.RecordCounts) {
 	for status, n := range counts.Passports {
 		out.Gauge("dcann_passports", "Passports by status: active, deactivated, erased, or moved to another country.",
 			float64(n), "status", string(status))
@@ -54,7 +54,7 @@ func (n *Node) updateCounts(ctx context.Context) {
 
 // countStep does one step of counting, and returns how long to pause.
 func (n *Node) countStep(s *session) time.Duration {
-	if s.store.DiskError() != nil || s.store.Damage() != nil { // both are reported elsewhere, and counting could block
+	if s.store.DiskError() != nil || s.store.CorruptionError() != nil { // both are reported elsewhere, and counting could block
 		return countEvery
 	}
 

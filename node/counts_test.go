@@ -12,16 +12,16 @@ import (
 )
 
 // The count metrics appear only after the first count has finished. The clock is frozen under synctest, so the age is exact.
-func TestCountMetrics(t *testing.T) {
+func TestRecordCountMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		samples := func(counts state.Counts) map[string]float64 {
+		samples := func(counts state.RecordCounts) map[string]float64 {
 			return samplesOf(t, func(out metric.Scrape) { countMetrics(out, counts) })
 		}
-		if got := samples(state.Counts{}); len(got) > 0 {
+		if got := samples(state.RecordCounts{}); len(got) > 0 {
 			t.Errorf("before anything is counted, there are samples: %v", got)
 		}
 
-		got := samples(state.Counts{
+		got := samples(state.RecordCounts{
 			Passports: map[registry.Status]int64{registry.Active: 7}, Organisations: map[string]int64{"pending": 2},
 			Applications: 3, OldestApplication: registry.Millis(time.Now().Add(-time.Hour).UnixMilli()),
 		})

@@ -38,7 +38,7 @@ func checkData(data string) (exists bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	switch hasState, err := stateDir.Holds(); {
+	switch hasState, err := stateDir.HasState(); {
 	case err != nil:
 		return false, err
 	case hasState:

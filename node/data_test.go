@@ -99,7 +99,7 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, n.current.Load().cluster.Bounded)
+	testkit.Until(t, n.current.Load().cluster.CheckBoundedRead)
 
 	status := func() int {
 		w := httptest.NewRecorder()
@@ -119,7 +119,7 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 
 // If the Raft log or the accreditation key is missing, the error says so. The node must not create a new key or policy, or ask
 // for one.
-func TestRaftLogIsMissing(t *testing.T) {
+func TestStartFailsIfRaftLogIsMissing(t *testing.T) {
 	t.Parallel()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}
 	n, err := openNode(t, c)
@@ -133,7 +133,7 @@ func TestRaftLogIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	key := filepath.Join(c.Data, AccreditationFile)
+	key := filepath.Join(c.Data, AccreditationKeyFile)
 	for _, path := range []string{key, filepath.Join(c.Data, raftDir)} {
 		if err := os.RemoveAll(path); err != nil {
 			t.Fatal(err)
@@ -163,7 +163,7 @@ func TestWorldReadableAccreditationKeyIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	path := filepath.Join(dir, AccreditationFile)
+	path := filepath.Join(dir, AccreditationKeyFile)
 	if err := os.Chmod(path, 0o660); err != nil { // as Kubernetes sets it on a volume with fsGroup
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 type descriptors int
 
 // public returns the budget for connections to the public listener: at most half of the descriptors.
-func (d descriptors) public() int { return httpservice.Places(int(d)) }
+func (d descriptors) public() int { return httpservice.ConnectionLimit(int(d)) }
 
 // state returns the budget for the files of the state database.
 func (d descriptors) state() int { return min(state.DefaultOpenFiles, int(d/4)) }

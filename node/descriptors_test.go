@@ -20,7 +20,7 @@ func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 			t.Errorf("limit %d: handshakes get %d descriptors, want at least 64", d, got)
 		}
 	}
-	if d, err := httpservice.CountDescriptors(); err != nil || d < httpservice.MinDescriptors-1 {
-		t.Errorf("CountDescriptors = %d, %v, want at least %d", d, err, httpservice.MinDescriptors-1)
+	if d, err := httpservice.OpenFileLimit(); err != nil || d < httpservice.MinDescriptors-1 {
+		t.Errorf("OpenFileLimit = %d, %v, want at least %d", d, err, httpservice.MinDescriptors-1)
 	}
 }

@@ -14,7 +14,7 @@ const startFree = 8 << 20
 // checkSpace returns an error if less than min bytes are free under dir. Opening the files could then fail
 // halfway. The error's kind is Unavailable.
 func checkSpace(dir string, min uint64) error {
-	free, err := vfsutil.Free(dir)
+	free, err := vfsutil.FreeSpace(dir)
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (h *heldAnnouncement) Handle(ctx context.Context, r slog.Record) error {
 
 // A load balancer relies on /readyz, which passes before the node has written its marker file and announced itself. The shutdown
 // delay must already apply then.
-func TestNodeDrainsOnceItsProbeHasPassed(t *testing.T) {
+func TestShutdownDelayAppliesAsSoonAsReadyzPasses(t *testing.T) {
 	t.Parallel()
 	log := &heldAnnouncement{Handler: slog.NewTextHandler(t.Output(), nil), stopping: make(chan struct{})}
 	config := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20,

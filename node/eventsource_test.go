@@ -91,7 +91,7 @@ func (s *eventSource) read(res *http.Response) {
 func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
-	address := testkit.Address(t) // reserved, so the port stays free during the restart
+	address := testkit.FreeAddress(t) // reserved, so the port stays free during the restart
 	n := runNode(t, func(c *Config) { c.Data, c.HTTP = data, address })
 	source := &eventSource{url: n.URL() + wire.PathEvents, reconnection: 3 * time.Second, events: make(chan string)}
 	ctx, stop := context.WithCancel(t.Context())
@@ -113,7 +113,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 		case err := <-ended:
 			ended <- nil
 			t.Fatal(err)
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatalf("no event after %v", got)
 		}
 	}

@@ -32,9 +32,9 @@ func (n *Node) serveExplorer(s *session) {
 		Zone:        func() *federation.Zone { return nil },
 		Countries:   func() []registry.Country { return []registry.Country{n.Country()} },
 		OnlyCountry: n.Country,
-		Outdated:    func(id registry.ID, r *resolver.Result) bool { return isOutdated(s.store, id, r) },
+		IsOutdated:  func(id registry.ID, r *resolver.Result) bool { return isOutdated(s.store, id, r) },
 		Clients:     &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
-		Basis:       "this node itself, which offers no protection against its operator",
+		TrustSource: "this node itself, which offers no protection against its operator",
 	}
 	if n.zone != nil {
 		c.Trust = n.zone.Follower
@@ -48,7 +48,7 @@ func (n *Node) serveExplorer(s *session) {
 	apireference.Mount(s.api, apireference.Node)
 }
 
-// isOutdated implements explorer.Config.Outdated.
+// isOutdated implements explorer.Config.IsOutdated.
 func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 	published := store.Log().Published()
 	if published == nil {
@@ -60,7 +60,7 @@ func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 	}
 
 	if proved.Origin == published.Origin {
-		needed, err := store.Log().SizeFor(id, proof.Query{})
+		needed, err := store.Log().RequiredSize(id, proof.Query{})
 		return err != nil || needed > uint64(proved.Size)
 	}
 

@@ -39,7 +39,7 @@ func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 	}
 }
 
-func TestVoterWithExpiredCertificateIsNoSpare(t *testing.T) {
+func TestFaultToleranceExcludesVoterWithExpiredCertificate(t *testing.T) {
 	t.Parallel()
 	o := wire.Overview{Certificates: map[string]wire.NodeCertificate{"n3": {Expires: time.Now().Add(-time.Minute).Format(time.RFC3339)}}}
 	for i := 1; i <= 3; i++ {

@@ -25,7 +25,7 @@ const markerText = "This node's registry was founded. " +
 //
 // The file name contains a hash that identifies the registry, so that a marker file does not block bootstrapping a different
 // registry. The hash covers the log's origin and public key or, if the node signs no log, the policy file.
-func (n *Node) foundingMarkers() (markers durable.Marker) {
+func (n *Node) foundingMarkers() (markers durable.MarkerFile) {
 	c := n.config
 	policyFile, policy, err := readPolicy(c.Policy)
 	keyless := n.logSigner == nil && !c.clustered()
@@ -42,8 +42,8 @@ func (n *Node) foundingMarkers() (markers durable.Marker) {
 	if key := cmp.Or(c.CheckpointKey, c.NodeKey); key != "" {
 		markers = append(markers, filepath.Join(filepath.Dir(key), name))
 	}
-	if c.MarkDir != "" {
-		markers = append(markers, filepath.Join(c.MarkDir, name))
+	if c.MarkerDir != "" {
+		markers = append(markers, filepath.Join(c.MarkerDir, name))
 	}
 	return markers
 }
@@ -53,7 +53,7 @@ const resetMarkerFile = "founded"
 
 // existingMarkerFiles returns the paths of the founding marker files that exist, including Reset's. Any of them forbids
 // bootstrapping a registry.
-func (n *Node) signsOfFounding() []string {
+func (n *Node) existingMarkerFiles() []string {
 	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).Existing()
 }
 
@@ -75,10 +75,10 @@ func (c Config) WaitsForFounding() bool {
 // foundingIsRefused reports whether Parts.CheckFounding vetoes bootstrapping. It calls that hook only if nothing else prevents
 // bootstrapping. The hook protects a rebuilt server, which has lost its marker file along with its data.
 func (n *Node) foundingIsRefused(ctx context.Context, hasData bool) bool {
-	if n.config.CheckFounding == nil || !n.isFounder() || len(n.signsOfFounding()) > 0 {
+	if n.config.CheckFounding == nil || !n.isFounder() || len(n.existingMarkerFiles()) > 0 {
 		return false
 	}
-	if hasData && !cluster.OnlyWaited(n.config.cluster(nil), n.config.Data) {
+	if hasData && !cluster.NeverJoined(n.config.cluster(nil), n.config.Data) {
 		return false
 	}
 

@@ -20,7 +20,7 @@ func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
 		c.Policy = policy
 		c.LogHost = "registry.example"
 		c.CheckpointSigner = testkit.Key() // so there is no key file, and no marker file beside it
-		c.MarkDir = markerDir
+		c.MarkerDir = markerDir
 	})
 	warnings := func() []string { return n.checks(n.current.Load()).Warnings() }
 

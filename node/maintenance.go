@@ -18,7 +18,7 @@ const memoryEvery = time.Hour
 // maintain runs the node's periodic tasks until ctx is done: it watches the free disk space and the memory, and reloads its certificate.
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.Tick(diskEvery)
-	certificates := time.Tick(httpservice.CertificateEvery)
+	certificates := time.Tick(httpservice.CertificateCheckInterval)
 	memory := time.Tick(memoryEvery)
 
 	watch := diskLog{min: n.config.MinFree}
@@ -29,14 +29,14 @@ func (n *Node) maintain(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-disk:
-			n.withSession(func(s *session) { watch.check(s.cluster.Status().Free, n.log) })
+			n.withSession(func(s *session) { watch.check(s.cluster.Status().FreeDiskBytes, n.log) })
 			n.retryMarker()
 		case <-certificates:
-			n.followCertificate(&reloads)
+			n.reloadPeerCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
 			reloads = httpservice.ReloadLog{} // log a persistent error again after an explicit reload
-			n.followCertificate(&reloads)
+			n.reloadPeerCertificate(&reloads)
 		case <-memory:
 			n.withSession(n.checkMemory)
 		}
@@ -62,7 +62,7 @@ func (n *Node) withSession(do func(*session)) {
 }
 
 // reloadPeerCertificate reloads the certificate for peer connections if its files have changed.
-func (n *Node) followCertificate(reloads *httpservice.ReloadLog) {
+func (n *Node) reloadPeerCertificate(reloads *httpservice.ReloadLog) {
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
 		reloads.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
@@ -77,7 +77,7 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 	}
 
 	var current []string
-	report := event.Logger(n.log)
+	report := event.NewReporter(n.log)
 	add := func(kind event.Kind, warning string) {
 		if warning == "" {
 			return

@@ -39,7 +39,7 @@ func TestMemoryBudgets(t *testing.T) {
 
 // A node that warns of too little memory names the limit that it needs. That limit must be enough, and 128 MiB less must
 // not. The expected limits are those of the table in docs/reference/sizing.md.
-func TestNeededMemoryEndsTheWarning(t *testing.T) {
+func TestRecommendedMemoryLimitClearsLowMemoryWarning(t *testing.T) {
 	for passports, wantMiB := range map[int64]int64{100_000: 384, 1_000_000: 448, 10_000_000: 768, 100_000_000: 3520} {
 		mapBytes := 7 * passports // the Merkle map's size in memory
 		gotMiB := memory.CgroupLimitFor(limitedTo(64).neededMemory(mapBytes)) >> 20
@@ -53,12 +53,12 @@ func TestNeededMemoryEndsTheWarning(t *testing.T) {
 }
 
 // Even under a tiny memory limit, the budget for requests lets one body grow to more than twice wire.MaxAttached.
-func TestLargestRequestFitsTheSmallestBudget(t *testing.T) {
+func TestLargestRequestFitsSmallestMemoryBudget(t *testing.T) {
 	const step = 64 << 10
 	total := limitedTo(16).memoryBudgets().requests
-	budget := &limit.Budget{Total: total, Share: total, Short: step, Refuse: func(kind registry.Kind) error { return kind }}
+	budget := &limit.Budget{Total: total, Share: total, MaxSmall: step, Refuse: func(kind registry.Kind) error { return kind }}
 
-	body := limit.Reservation{Of: budget}
+	body := limit.Reservation{Budget: budget}
 	for size := step; size <= 2*wire.MaxAttached+step; size += step {
 		if err := body.Resize(size); err != nil {
 			t.Fatalf("a client cannot hold %d bytes of %d: %v", size, total, err)

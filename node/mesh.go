@@ -51,8 +51,8 @@ func (c Config) cluster(links peerrpc.Network) cluster.Config {
 		}
 	}
 
-	if c.Wire != nil {
-		c.Wire(&k)
+	if c.ConfigureCluster != nil {
+		c.ConfigureCluster(&k)
 	}
 	return k
 }
@@ -80,7 +80,7 @@ type mesh struct {
 func openMesh(n *Node) (*peer.Mesh, error) {
 	m, err := peer.Open(n.peerConfig())
 	if err != nil {
-		return nil, httpservice.Unopened("node-listen "+n.config.NodeListen, err)
+		return nil, httpservice.OpenError("node-listen "+n.config.NodeListen, err)
 	}
 	return m, nil
 }
@@ -95,7 +95,7 @@ func (n *Node) peerConfig() peer.Config {
 		MaxHandshakes: n.descriptors.handshakes(),
 		Admit: func(name string) bool {
 			if s := n.current.Load(); s != nil {
-				return s.cluster.Knows(name)
+				return s.cluster.IsKnown(name)
 			}
 			return true
 		},
@@ -123,7 +123,7 @@ type meshLinks struct {
 type peerName struct{}
 
 // Connect implements peerrpc.Network.
-func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	mux := http.NewServeMux()
 	l := &meshLinks{
 		mesh: m, address: address, served: make(chan struct{}),
@@ -140,13 +140,13 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Answe
 	}
 
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
-		served := l.runningCalls.Run(func() { answerCall(w, r, answer) })
+		served := l.runningCalls.Run(func() { serveCall(w, r, answer) })
 		if !served {
-			httpservice.Refuse(w, http.StatusServiceUnavailable, "this node is shutting down", cause.Stopping)
+			httpservice.WriteError(w, http.StatusServiceUnavailable, "this node is shutting down", cause.Stopping)
 		}
 	})
 
-	calls := m.peer.Calls()
+	calls := m.peer.RPCListener()
 	go func() {
 		defer close(l.served)
 		if err := httpservice.Serve(l.server, calls); err != nil {
@@ -156,11 +156,11 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Answe
 	return l, nil
 }
 
-// answerCall serves one call from another node.
-func answerCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Answer) {
+// serveCall serves one call from another node.
+func serveCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Handler) {
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(callTimeout))
-	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, peerrpc.MaxCall))
+	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, peerrpc.MaxMessageSize))
 	_ = control.SetReadDeadline(time.Time{}) // otherwise the deadline would cut off a slow response
 	if err != nil {
 		http.Error(w, "the request could not be read", http.StatusBadRequest)
@@ -170,7 +170,7 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Answer) {
 	from, _ := r.Context().Value(peerName{}).(string)
 	reply, err := answer(r.Context(), from, r.PathValue("method"), request)
 	if err != nil {
-		httpservice.Refuse(w, http.StatusBadRequest, err.Error(), cause.Of(err))
+		httpservice.WriteError(w, http.StatusBadRequest, err.Error(), cause.Of(err))
 		return
 	}
 
@@ -196,7 +196,7 @@ func (l *meshLinks) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 	if !ok {
 		return "", fmt.Errorf("the address of node %s is not known", id)
 	}
-	return raft.ServerAddress(peer.Target(string(id), address)), nil
+	return raft.ServerAddress(peer.RaftAddress(string(id), address)), nil
 }
 
 // Call implements peerrpc.Links.
@@ -230,12 +230,12 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	}
 
 	defer response.Body.Close()
-	reply, err := io.ReadAll(io.LimitReader(response.Body, peerrpc.MaxCall+1))
+	reply, err := io.ReadAll(io.LimitReader(response.Body, peerrpc.MaxMessageSize+1))
 	switch {
 	case err != nil:
 		return nil, err
-	case len(reply) > peerrpc.MaxCall:
-		return nil, fmt.Errorf("the reply has more than %d bytes", peerrpc.MaxCall)
+	case len(reply) > peerrpc.MaxMessageSize:
+		return nil, fmt.Errorf("the reply has more than %d bytes", peerrpc.MaxMessageSize)
 	case response.StatusCode != http.StatusOK || !wire.IsMediaType(response.Header.Get("Content-Type"), "application/cbor"):
 		refusal := cause.Status(response.StatusCode).Errorf("status %d: %.200s", response.StatusCode, reply)
 		return nil, cause.AttachRemote(response.Header.Get(cause.Header), refusal)
@@ -320,7 +320,7 @@ func (l *raftLayer) interrupt() {
 func (l *meshLinks) Close() error {
 	err := l.server.Close()
 	<-l.served
-	l.runningCalls.End()
+	l.runningCalls.Shutdown()
 	l.control.CloseIdleConnections()
 	l.writes.CloseIdleConnections()
 	if errors.Is(err, net.ErrClosed) {

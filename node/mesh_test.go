@@ -66,7 +66,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 	t.Helper()
 	h := newTestAuthority(t)
 	open := func(name string) *peer.Mesh {
-		c := peer.Config{Name: name, Listen: "127.0.0.1:0", HandshakeTimeout: patience, DialTimeout: patience}
+		c := peer.Config{Name: name, Listen: "127.0.0.1:0", HandshakeTimeout: waitTimeout, DialTimeout: waitTimeout}
 		c.Cert, c.Key, c.CA = h.issue(name)
 		m, err := peer.Open(c)
 		if err != nil {
@@ -79,7 +79,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 }
 
 // connect links two nodes, so that a can call b. The function answer handles b's calls.
-func connect(t *testing.T, answer peerrpc.Answer) (a, b peerrpc.Links) {
+func connect(t *testing.T, answer peerrpc.Handler) (a, b peerrpc.Links) {
 	t.Helper()
 	pa, pb := openPeers(t)
 	address := func(name string) (string, bool) { return pb.Addr(), name == "b" }
@@ -125,7 +125,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 
 	for range 3 {
 		for _, method := range []string{"follow", "read-index", "confirm", "membership"} {
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 			reply, err := a.Call(ctx, "b", method, nil)
 			cancel()
 			if err != nil || string(reply) != method {
@@ -191,7 +191,7 @@ func TestRaftSendsOneMessageAtATime(t *testing.T) {
 }
 
 // The Raft guard receives the name from the sender's certificate, and is also consulted on connections that are already open.
-func TestRaftStreamEndsWhenItsSenderIsRefused(t *testing.T) {
+func TestRaftConnectionFromRemovedMemberIsClosed(t *testing.T) {
 	t.Parallel()
 	a, b := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
 	var removed atomic.Bool
@@ -223,7 +223,7 @@ func TestRaftStreamEndsWhenItsSenderIsRefused(t *testing.T) {
 
 // A certificate that does not match its key must fail as Unavailable, not Invalid: systemd restarts the node only in the first
 // case.
-func TestStartIsUnavailableIfRenewalStaysHalfDone(t *testing.T) {
+func TestMismatchedCertificateAndKeyFailStartAsUnavailable(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)
 	_, c.NodeKey, _ = newTestAuthority(t).issue(c.Name)

@@ -40,7 +40,7 @@ func (n *Node) collect(out metric.Scrape, s *session) {
 		out.Gauge("dcann_policy_version", "Version of the policy in force. Absent before the first policy.", float64(p.Version))
 	}
 	if status.Role == "leader" {
-		memberMetrics(out, s.cluster.Known().Nodes)
+		memberMetrics(out, s.cluster.LocalOverview().Nodes)
 	}
 }
 
@@ -54,7 +54,7 @@ func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Statu
 	out.Counter("dcann_raft_states_installed_total", "Whole states taken from other nodes.", n.installed.Load())
 
 	out.Counter("dcann_fitness_handovers_total",
-		"Terms in which this node gave up leading, or tried to, because it was unhealthy.", status.FitnessHandovers)
+		"Terms in which this node gave up leading, or tried to, because it was unhealthy.", status.UnhealthyStepDowns)
 	out.Counter("dcann_pauses_total", "Times that the process stood still while it led, longer than half a lease.", status.Pauses)
 	for ability, grade := range abilityGrades(status.HealthFaults) {
 		out.Gauge("dcann_node_sick",
@@ -63,7 +63,7 @@ func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Statu
 	}
 
 	out.Gauge("dcann_clock_doubted", "1 if this node writes nothing because its clock may be wrong.",
-		metric.OneIf(s.cluster.Clock().Doubt != ""))
+		metric.OneIf(s.cluster.ClockReport().Doubt != ""))
 	out.Gauge("dcann_registry_time_ahead_seconds",
 		"How far registry time is ahead of this node's clock, 0 if no more than clocks may differ.",
 		s.cluster.TimeAhead().Seconds())
@@ -125,7 +125,7 @@ func (n *Node) connectionMetrics(out metric.Scrape) {
 	}
 	if n.mesh != nil {
 		expiries["node"] = n.mesh.Expires()
-		waiting, closed := n.mesh.Strangers()
+		waiting, closed := n.mesh.UnauthenticatedConns()
 		out.Gauge("dcann_node_strangers",
 			"Connections to the port for other nodes that have not yet shown that they are a member's.", float64(waiting))
 		out.Counter("dcann_node_strangers_closed_total", "Such connections that were closed because there were too many.", closed)
@@ -157,7 +157,7 @@ func raftMetrics(out metric.Scrape, status cluster.Status) {
 		float64(len(status.Members))-voters)
 
 	staleness := math.Inf(1)
-	if status.Fresh {
+	if status.StalenessKnown {
 		staleness = status.Staleness.Seconds()
 	}
 	out.Gauge("dcann_staleness_seconds", "How old this node's data may be; +Inf before it has caught up.", staleness)
@@ -177,7 +177,7 @@ func raftMetrics(out metric.Scrape, status cluster.Status) {
 	out.Gauge("dcann_raft_queued_commands", "Commands that wait for a batch.", float64(status.Queued))
 	out.Counter("dcann_raft_batches_total", "Batches proposed.", status.Batches)
 	out.Counter("dcann_raft_commands_total", "Commands proposed in them.", status.Commands)
-	out.Counter("dcann_raft_states_sent_total", "Snapshots made for nodes that are too far behind the Raft log.", status.StatesSent)
+	out.Counter("dcann_raft_states_sent_total", "Snapshots made for nodes that are too far behind the Raft log.", status.SnapshotsSent)
 	out.Counter("dcann_forwards_total", "Writes that this node sent to the leader.", status.Forwarded)
 	out.Counter("dcann_forward_errors_total", "Forwarded writes that failed, or got no answer.", status.ForwardErrors)
 }
@@ -203,9 +203,9 @@ func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status
 // diskMetrics reports on disk space, backups, the state and the registry's log. dcann_journal_entries and the dcann_log metrics
 // describe that log, not the Raft log.
 func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status) {
-	out.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(status.Free))
+	out.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(status.FreeDiskBytes))
 	out.Gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.",
-		metric.OneIf(status.Free < n.config.MinFree))
+		metric.OneIf(status.FreeDiskBytes < n.config.MinFree))
 	out.Gauge(lastbackup.Metric, lastbackup.Help, n.lastBackup.Seconds())
 	out.Gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, n.lastChanges.Seconds())
 

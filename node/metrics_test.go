@@ -159,7 +159,7 @@ var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 // TestDocumentedLimitsMatchCode compares the table of budgets in limits.md with the constants of this package. Packages api and
 // serve have tests for the other rows. It also checks that each budget's metric exists from startup, so that an operator can set
 // up an alert on it at once.
-func TestBudgetsTable(t *testing.T) {
+func TestDocumentedLimitsMatchCode(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../docs/reference/limits.md")
 	if err != nil {
@@ -189,10 +189,10 @@ func TestBudgetsTable(t *testing.T) {
 	for i, want := range []string{
 		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", httpservice.MinDescriptors),
 		fmt.Sprintf("connections to the public address | %d, or half of the descriptors if that is less | %d; an IPv6 /64 counts as one address, and a /48 may have %d;",
-			httpservice.MaxConnections, httpservice.MaxConnectionsAddress, httpservice.MaxConnectionsAddress*wire.SiteShares),
-		fmt.Sprintf("concurrent requests per HTTP/2 connection | %d | –", httpservice.MaxStreamsConnection),
+			httpservice.MaxConnections, httpservice.MaxConnectionsPerAddress, httpservice.MaxConnectionsPerAddress*wire.SiteShares),
+		fmt.Sprintf("concurrent requests per HTTP/2 connection | %d | –", httpservice.MaxStreamsPerConnection),
 		fmt.Sprintf("read buffer per HTTP/2 connection | one frame of %d KiB | –", httpservice.MaxFrame>>10),
-		fmt.Sprintf("unsent response data in the kernel | %d KiB, on Linux | –", httpservice.MostUnsent>>10),
+		fmt.Sprintf("unsent response data in the kernel | %d KiB, on Linux | –", httpservice.MaxUnsentBytes>>10),
 		fmt.Sprintf("unauthenticated connections to the node port | %d, each for %.0f s; half of them are reserved for members' addresses |",
 			peer.DefaultMaxHandshakes, peer.DefaultHandshakeTimeout.Seconds()),
 	} {
@@ -329,14 +329,14 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 		wire.PathReady: ahead,
 		"the metric":   time.Duration(metric * float64(time.Second)),
 	} {
-		if ahead > time.Hour || ahead < time.Hour-patience {
+		if ahead > time.Hour || ahead < time.Hour-waitTimeout {
 			t.Errorf("%s says that registry time is %s ahead, want nearly an hour (%q, %v)", where, ahead, ready, err)
 		}
 	}
 }
 
 // Metrics count the writes that a node has forwarded to the leader, and the forwards that failed.
-func TestForwardMetrics(t *testing.T) {
+func TestForwardedWriteMetrics(t *testing.T) {
 	t.Parallel()
 	got := samplesOf(t, func(out metric.Scrape) { raftMetrics(out, cluster.Status{Forwarded: 7, ForwardErrors: 2}) })
 	maps.DeleteFunc(got, func(name string, _ float64) bool { return !strings.HasPrefix(name, "dcann_forward") })

@@ -153,7 +153,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 
 	// A marker file shows that this registry has run before. A single node without data would bootstrap it a second time, so
 	// refuse to start. A node of a cluster waits for the other members instead.
-	if markers := n.signsOfFounding(); len(markers) > 0 && !hasData && !n.config.clustered() {
+	if markers := n.existingMarkerFiles(); len(markers) > 0 && !hasData && !n.config.clustered() {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markerAdvice(markers))
 	}
 
@@ -200,7 +200,7 @@ func (n *Node) isFounder() bool {
 func (n *Node) URL() string { return n.public.URL() }
 
 // AdminAddress returns the address of the admin socket: "unix:<path>", host:port, or "off" if there is none.
-func (n *Node) Admin() string {
+func (n *Node) AdminAddress() string {
 	if n.admin == nil {
 		return AdminOff
 	}
@@ -212,7 +212,7 @@ func (n *Node) Admin() string {
 
 // Addresses returns the content of the node's ready file.
 func (n *Node) Addresses() server.Addresses {
-	return server.Addresses{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}
+	return server.Addresses{HTTP: n.URL(), Admin: n.AdminAddress(), Country: n.Country()}
 }
 
 // Ready returns a channel that is closed once the node serves requests and has a policy. If Run fails before that, the channel
@@ -225,13 +225,13 @@ func (n *Node) Ready() <-chan struct{} { return n.ready }
 func (n *Node) Broken() <-chan struct{} { return n.broken }
 
 // Alive is the liveness check for a watchdog. It returns nil once all essential loops of the node have responded
-// (see cluster.Cluster.Alive), and waits for them until ctx is done.
+// (see cluster.Cluster.CheckAlive), and waits for them until ctx is done.
 //
 // Without a session, the node counts as alive while it waits for other nodes, and for up to reopenTime while it
 // reopens its data. While it opens its data for the first time, Alive returns an error that says so.
 func (n *Node) Alive(ctx context.Context) error {
 	if s := n.current.Load(); s != nil {
-		return s.cluster.Alive(ctx)
+		return s.cluster.CheckAlive(ctx)
 	}
 	if n.waiting.Load() != nil || n.reopening() {
 		return nil

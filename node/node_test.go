@@ -30,7 +30,7 @@ import (
 )
 
 // waitTimeout limits how long a test waits for an expected event.
-const patience = testkit.Patience
+const waitTimeout = testkit.WaitTimeout
 
 // running is a node that a test has started, with the means to stop it.
 type running struct {
@@ -61,7 +61,7 @@ func runNodes(t *testing.T, change func(*Config), prepare func(*Node)) (nodes []
 	policy, _ := signedPolicy(t, DefaultDevCountry)
 	var members []peerrpc.Peer
 	for i := range 3 {
-		members = append(members, peerrpc.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.Address(t)})
+		members = append(members, peerrpc.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.FreeAddress(t)})
 	}
 
 	for _, m := range members {
@@ -129,7 +129,7 @@ func (r *running) wait(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("the node does not stop")
 	}
 }
@@ -163,7 +163,7 @@ func newPassport(t *testing.T) *registry.Operation {
 }
 
 // The Go client works against a real node: batches, live events, lookups and a repeated write.
-func TestClientAndNode(t *testing.T) {
+func TestGoClientWorksAgainstRealNode(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	c := n.client(t)
@@ -223,7 +223,7 @@ func TestClientAndNode(t *testing.T) {
 				t.Fatalf("event %d: got %+v, want a new subject of the batch and no ID", i, e)
 			}
 			delete(subjects, e.Subject)
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatalf("event %d does not come", i)
 		}
 	}
@@ -263,7 +263,7 @@ func TestClientAndNode(t *testing.T) {
 // A stopping node ends its event streams. Otherwise it would have to wait up to wire.StreamLife for them.
 func TestStopDoesNotWaitForStreams(t *testing.T) {
 	t.Parallel()
-	n := runNode(t, func(c *Config) { c.ShutdownGrace = 10 * patience })
+	n := runNode(t, func(c *Config) { c.ShutdownGrace = 10 * waitTimeout })
 	res, err := http.Get(n.URL() + wire.PathEvents)
 	if err != nil {
 		t.Fatal(err)
@@ -279,7 +279,7 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 // A stopping node still completes an operation that a client is in the middle of sending.
 func TestStopFinishesRequestsInFlight(t *testing.T) {
 	t.Parallel()
-	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = patience, testkit.Address(t) }) // no other test takes the port
+	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = waitTimeout, testkit.FreeAddress(t) }) // no other test takes the port
 	conn, err := net.Dial("tcp", n.public.Connections().Addr().String())
 	if err != nil {
 		t.Fatal(err)
@@ -317,7 +317,7 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 	n.wait(t)
 }
 
-func TestSecondNodeOnTheSameData(t *testing.T) {
+func TestSecondNodeCannotOpenLockedDataDirectory(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	second := n.config
@@ -332,7 +332,7 @@ func TestSecondNodeOnTheSameData(t *testing.T) {
 	}
 }
 
-func TestAddressInUse(t *testing.T) {
+func TestOpenFailsIfAddressIsInUse(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	c := Config{Data: t.TempDir(), HTTP: n.public.Connections().Addr().String(), Admin: AdminOff, Dev: true}
@@ -421,7 +421,7 @@ func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
 }
 
 // Free space is logged only when it crosses the minimum of 10: here at the reading 5, and at the first reading of 30.
-func TestDiskLog(t *testing.T) {
+func TestLowDiskSpaceIsLoggedOnlyOnChange(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
@@ -435,7 +435,7 @@ func TestDiskLog(t *testing.T) {
 	}
 }
 
-func TestStartNeedsSpace(t *testing.T) {
+func TestStartRequiresFreeDiskSpace(t *testing.T) {
 	t.Parallel()
 	if err := checkSpace(t.TempDir(), 1<<62); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "make space") {
 		t.Errorf("got %v, want unavailable, and what to do", err)

@@ -24,13 +24,13 @@ func TestRecoverChangesNothingIfCheckRefuses(t *testing.T) {
 	if _, err := Recover(t.Context(), n.config, RecoverOptions{Force: true, Check: refuse}); !errors.Is(err, refusal) {
 		t.Fatalf("got %v, want the error of the check", err)
 	}
-	if seen.Index < status.LogLast || seen.Term != status.Term || seen.Country != DefaultDevCountry || len(seen.Timelines) != 1 {
+	if seen.Index < status.LastLogIndex || seen.Term != status.Term || seen.Country != DefaultDevCountry || len(seen.Timelines) != 1 {
 		t.Errorf("the check got %+v, want at least index %d, term %d, the country and one timeline",
-			seen, status.LogLast, status.Term)
+			seen, status.LastLogIndex, status.Term)
 	}
 
 	done, err := Recover(t.Context(), n.config, RecoverOptions{})
-	if err != nil || done.Last != seen.Index {
-		t.Errorf("after the refusal, the log ends at %d (%v), want %d", done.Last, err, seen.Index)
+	if err != nil || done.LastIndex != seen.Index {
+		t.Errorf("after the refusal, the log ends at %d (%v), want %d", done.LastIndex, err, seen.Index)
 	}
 }

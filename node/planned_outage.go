@@ -19,7 +19,7 @@ func (n *Node) markPlannedOutages(next http.Handler) http.Handler {
 	isPlanned := func() bool { return n.drain.Begun() || n.isStarting(started) || n.isRemoved() }
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		requestlog.SetPlanned(w, isPlanned)
+		requestlog.SetPlannedOutage(w, isPlanned)
 		next.ServeHTTP(w, r)
 	})
 }

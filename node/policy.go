@@ -23,8 +23,8 @@ import (
 // start the node checks its own settings against the stored policy. A policy is signed with an accreditation key, which the
 // operator also uses to approve organisations.
 
-// AccreditationFile is the name of the key file that Config.Dev creates under Config.Data.
-const AccreditationFile = "accreditation.pem"
+// AccreditationKeyFile is the name of the key file that Config.Dev creates under Config.Data.
+const AccreditationKeyFile = "accreditation.pem"
 
 // readPolicy reads the signed first policy from a file.
 func readPolicy(path string) (raw []byte, p *registry.Policy, err error) {
@@ -61,7 +61,7 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 // devKey returns the accreditation key under dir. If there is neither a key nor a registry, it creates the key. The key is
 // on disk before the first policy is proposed, so a crash cannot leave a policy whose key is lost.
 func devKey(dir string) (jws.PrivateKey, error) {
-	path := filepath.Join(dir, AccreditationFile)
+	path := filepath.Join(dir, AccreditationKeyFile)
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o007 != 0 {
 		return jws.PrivateKey{}, invalid(
 			"the accreditation key %s has mode %04o, so everybody can read it: expected 0600 or 0640 (chmod 600 %s)",
@@ -161,7 +161,7 @@ func checkDevKey(c Config, p *registry.Policy) error {
 			c.Data, p.Country)
 	}
 
-	path := filepath.Join(c.Data, AccreditationFile)
+	path := filepath.Join(c.Data, AccreditationKeyFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -139,7 +139,7 @@ func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 		t.Errorf("got %v, %v, want %v again", again, err, first)
 	}
 
-	info, err := os.Stat(filepath.Join(dir, AccreditationFile))
+	info, err := os.Stat(filepath.Join(dir, AccreditationKeyFile))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("got %v, %v, want mode 0600", info.Mode(), err)
 	}

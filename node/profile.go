@@ -1,6 +1,6 @@
 package node
 
-// This file compares the members' settings for dcann cluster status. Each member describes itself in a peerrpc.Profile.
+// This file compares the members' settings for dcann cluster status. Each member describes itself in a peerrpc.NodeProfile.
 
 import (
 	"cmp"
@@ -22,14 +22,14 @@ import (
 var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zone-root"}
 
 // profile implements cluster.Config.Profile.
-func (n *Node) profile() peerrpc.Profile {
-	p := peerrpc.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Release: n.config.Release}
+func (n *Node) profile() peerrpc.NodeProfile {
+	p := peerrpc.NodeProfile{ConfiguredPeers: n.config.Nodes, Settings: n.sharedSettings(), Release: n.config.Release}
 	if n.mesh != nil {
 		p.Certificate = new(n.mesh.Certificate())
 	}
 	var settingsErr error
 	if n.config.ListedNodes != nil {
-		p.Listed, settingsErr = n.config.ListedNodes()
+		p.ConfiguredPeers, settingsErr = n.config.ListedNodes()
 	}
 
 	n.withSession(func(s *session) {
@@ -46,7 +46,7 @@ func (n *Node) profile() peerrpc.Profile {
 // equally good. No value is secret.
 func (n *Node) sharedSettings() map[string]string {
 	c := n.config
-	settings := settingtag.Shared(c)
+	settings := settingtag.SharedValues(c)
 
 	// These values are computed, or need special formatting.
 	scrubEvery, _, eraseWithin := c.scrubTimes()
@@ -75,7 +75,7 @@ func (n *Node) sharedSettings() map[string]string {
 }
 
 // addProfiles adds the releases, certificates, warnings and setting mismatches from the members' profiles to o.
-func addProfiles(o *wire.Overview, profiles map[string]peerrpc.Profile) {
+func addProfiles(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	o.Certificates = map[string]wire.NodeCertificate{}
 	for i, member := range o.Nodes {
 		p, known := profiles[member.Name]
@@ -102,7 +102,7 @@ func addProfiles(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 
 // addUnevenWithholding warns if the withhold setting differs between members. That includes replicas, since they also serve
 // searches.
-func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.Profile) {
+func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	var others []string
 	for _, member := range o.Nodes {
 		p, known := profiles[member.Name]
@@ -119,7 +119,7 @@ func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.Profile)
 
 // addStaleLists warns about each member whose 'node' setting does not match the current voters. Members with the same mistakes
 // share a warning.
-func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.Profile) {
+func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	if o.Node != o.Leader {
 		return // only the leader is sure to know the voters
 	}
@@ -127,7 +127,7 @@ func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.Profile) {
 	byMistakes := map[string][]string{}
 	listsNonVoter := map[string]bool{}
 	for _, member := range o.Nodes {
-		if mistakes, nonVoter := listMistakes(profiles[member.Name].Listed, o.Nodes); mistakes != "" {
+		if mistakes, nonVoter := listMistakes(profiles[member.Name].ConfiguredPeers, o.Nodes); mistakes != "" {
 			byMistakes[mistakes] = append(byMistakes[mistakes], member.Name)
 			listsNonVoter[mistakes] = nonVoter
 		}
@@ -183,7 +183,7 @@ func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string
 }
 
 // addDifferences reports each setting in which the voters differ, with their values.
-func addDifferences(o *wire.Overview, profiles map[string]peerrpc.Profile) {
+func addDifferences(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	voters := map[string]map[string][]string{} // voters' names, by setting and value
 	for _, member := range o.Nodes {
 		if !member.Voter {

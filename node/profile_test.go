@@ -14,7 +14,7 @@ import (
 
 // A node's configured node list must contain every voter with its correct address. It may contain a node that is still joining,
 // but no replica or unknown node. An empty want means no mistake.
-func TestProfileListMistakes(t *testing.T) {
+func TestOutdatedVoterListIsDetected(t *testing.T) {
 	t.Parallel()
 	members := []wire.NodeStatus{
 		{Name: "n1", Address: "a:1", Voter: true},
@@ -44,14 +44,14 @@ func TestProfileListMistakes(t *testing.T) {
 
 // A profile holds the settings that a node reports. Differences between voters cause a warning (log-host) or a note
 // (election-timeout, by default 500 ms). Replicas are not compared, and the voter "old" reports no profile.
-func TestProfileDifferences(t *testing.T) {
+func TestSettingDifferencesBetweenVotersAreReported(t *testing.T) {
 	t.Parallel()
 	o := wire.Overview{Nodes: []wire.NodeStatus{
 		{Name: "n1", Voter: true}, {Name: "n2", Voter: true}, {Name: "old", Voter: true, Healthy: true}, {Name: "r1", Replica: true},
 	}}
 
-	profileOf := func(c Config) peerrpc.Profile { return (&Node{config: c.withDefaults()}).profile() }
-	addProfiles(&o, map[string]peerrpc.Profile{
+	profileOf := func(c Config) peerrpc.NodeProfile { return (&Node{config: c.withDefaults()}).profile() }
+	addProfiles(&o, map[string]peerrpc.NodeProfile{
 		"n1": profileOf(Config{LogHost: "a.example", RequestsPerSecond: 1000}), // the default, spelled out
 		"n2": profileOf(Config{ElectionTimeout: time.Second}),
 		"r1": profileOf(Config{RequestsPerSecond: -1}),
@@ -69,7 +69,7 @@ func TestProfileDifferences(t *testing.T) {
 
 // Voters compare their shared settings as strings, so a format change would show as a difference during a rolling upgrade. These
 // are the strings of release 0.20.0. Settings added later need no entry.
-func TestSharedSettingsKeepTheirText(t *testing.T) {
+func TestSharedSettingsFormatIsStableAcrossReleases(t *testing.T) {
 	t.Parallel()
 	defaults := map[string]string{
 		"checkpoint-key": "", "log-host": "", "witnesses": "", "zone-root": "", "zone": "", "manual-founding": "false",

@@ -65,7 +65,7 @@ func Reset(config Config) (oldData string, err error) {
 func resetLocked(config Config) (oldData string, err error) {
 	data := config.Data
 	resumed := checkResetFinished(data) != nil
-	onlyWaited := !resumed && cluster.OnlyWaited(config.cluster(nil), data)
+	onlyWaited := !resumed && cluster.NeverJoined(config.cluster(nil), data)
 
 	names, err := namesIn(data, movesAtReset)
 	if err != nil {
@@ -76,7 +76,7 @@ func resetLocked(config Config) (oldData string, err error) {
 	}
 
 	if !onlyWaited {
-		marker := durable.Marker{filepath.Join(data, resetMarkerFile)}
+		marker := durable.MarkerFile{filepath.Join(data, resetMarkerFile)}
 		if err := marker.Write(markerText); err != nil {
 			return "", fmt.Errorf("cannot write the founding marker, so nothing was moved: %w", err)
 		}
@@ -98,7 +98,7 @@ func movesAtReset(name string) bool {
 	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.RunsFile:
 		return true
 	}
-	return fsm.Owns(name)
+	return fsm.IsManagedName(name)
 }
 
 // moveAside durably moves the named entries of data into a new subdirectory, and returns its path.

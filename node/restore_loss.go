@@ -17,7 +17,7 @@ import (
 
 // restoreLoss queries the witnesses about the previous timeline's log. It returns nil if there is no such log.
 func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.RestoreLoss {
-	former := store.Log().Former()
+	former := store.Log().FormerCheckpoints()
 	if len(former) == 0 {
 		return nil
 	}
@@ -38,10 +38,10 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 
 	loss.Witness = witness
 	loss.Lost = new(int64(0))
-	if store.Log().Holds(seen.Size, seen.Root) != nil {
+	if store.Log().CheckRoot(seen.Size, seen.Root) != nil {
 		timelines := store.Timelines()
 		_, timelineNumber := proof.SplitOrigin(last.Origin) // 0 for the first timeline's log
-		shared, _, _ := timelines.Shared(cmp.Or(timelineNumber, timelines[0].Epoch))
+		shared, _, _ := timelines.SharedPrefix(cmp.Or(timelineNumber, timelines[0].Number))
 		*loss.Lost = max(0, seen.Size-max(int64(shared), last.Size))
 	}
 	return loss

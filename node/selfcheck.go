@@ -160,7 +160,7 @@ const outsideRetry = 10 * time.Second
 func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	checks := n.registryChecks(s)
 	o.Warnings = append(o.Warnings, checks.ForOperator(readiness.Warn)...)
-	o.NoWitness = readiness.TextOf(checks.Findings(), wire.CheckNoWitness)
+	o.NoWitness = readiness.FindingText(checks.Findings(), wire.CheckNoWitness)
 
 	switch {
 	case s.store.Log().Published() != nil:
@@ -196,5 +196,5 @@ func clusterVersionWarning(s *session) string {
 	if s.store.ClusterVersion() >= state.MaxClusterVersion || s.store.Policy() == nil {
 		return ""
 	}
-	return lowClusterVersion(s.cluster.Known())
+	return lowClusterVersion(s.cluster.LocalOverview())
 }

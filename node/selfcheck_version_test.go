@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestLowClusterVersionIsReportedOnceAllMembersSupportMore(t *testing.T) {
+func TestClusterUpgradeIsSuggestedOnceAllMembersSupportIt(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		version, other uint32

@@ -158,7 +158,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	// A marker file shows that this registry has run before. A node without data then waits for another member instead of
 	// bootstrapping a second registry, and logs what to do if no member is left. That advice does not apply to a node with data,
 	// such as a restored one that waits for the others.
-	markers := n.signsOfFounding()
+	markers := n.existingMarkerFiles()
 	c.Founded = len(markers) > 0
 	log := n.log
 	if c.Founded && empty {
@@ -186,7 +186,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 	return api.Config{
 		Settings: n.config.APISettings, Version: n.version, CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
-		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending, Unprovable: s.cluster.BehindBackups,
+		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending, CheckProvable: s.cluster.CheckBackupHold,
 		Witnesses: func(country registry.Country) *proof.Trust {
 			inZone, _ := n.zone.witnesses(country)
 			return cmp.Or(n.witnesses, inZone) // prefer the operator's witnesses file to the root zone's list
@@ -221,7 +221,7 @@ func (s *session) close() error {
 		errs = append(errs, s.cluster.Close())
 	}
 
-	s.handlers.End()
+	s.handlers.Shutdown()
 	if s.explored != nil {
 		s.explored.Close()
 	}
@@ -272,7 +272,7 @@ func (n *Node) announceReady() {
 		n.log.Warn(markerWarning, "error", err)
 	}
 
-	n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())
+	n.log.Info("ready", "http", n.URL(), "admin", n.AdminAddress(), "country", n.Country())
 	close(n.ready)
 }
 
@@ -283,7 +283,7 @@ func (n *Node) endSession(s *session) error {
 	case errors.Is(err, fsm.ErrReplaced): // a snapshot was installed
 		n.installed.Add(1)
 		n.log.Info("this node has installed a copy of another node's state, and is opening it")
-	case errors.Is(err, cluster.ErrForgot): // the node's data turned out to be an older copy
+	case errors.Is(err, cluster.ErrRolledBack): // the node's data turned out to be an older copy
 		n.log.Info("reopening this node's data, so that it can ask the leader to rejoin the cluster")
 	default:
 		close(n.broken)
@@ -294,7 +294,7 @@ func (n *Node) endSession(s *session) error {
 	n.sessionEnded.Store(&ended)
 	n.current.Store(nil)
 
-	cut := time.AfterFunc(sessionEndGrace, n.public.Connections().Cut) // a stalled client must not block the node
+	cut := time.AfterFunc(sessionEndGrace, n.public.Connections().CloseActive) // a stalled client must not block the node
 	defer cut.Stop()
 	return s.close()
 }
@@ -320,14 +320,14 @@ func (n *Node) publicHandler() http.Handler {
 		// All public responses have this header. Without it, a browser would hide the reason from the page.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
-		if r.URL.Path == wire.PathReady && readiness.Requested(r) {
+		if r.URL.Path == wire.PathReady && readiness.WantsJSON(r) {
 			checks := readiness.List{readiness.Fail.Check("serving", why)}
 			checks.Report(readiness.Server{Version: n.version}).Write(w, r, readiness.Public)
 			return
 		}
 
 		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
-		if retryStream := api.ComeAgain(r, wire.ProblemOf(why)); retryStream != nil {
+		if retryStream := api.EventSourceRetryBody(r, wire.ProblemOf(why)); retryStream != nil {
 			w.Header().Set("Content-Type", wire.TypeEventStream)
 			_, _ = w.Write(retryStream)
 			return

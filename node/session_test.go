@@ -16,7 +16,7 @@ import (
 // While a node has no session (its data is not open), a request waits for up to openingWait. Probes do not wait, and no request
 // waits while the node itself is waiting for other nodes. The stub handlers respond 200 in a session and 503 without one; status
 // 0 means that neither ran.
-func TestRequestsWaitForASession(t *testing.T) {
+func TestRequestsWaitWhileNodeOpensItsData(t *testing.T) {
 	t.Parallel()
 	others := errors.New("the other nodes")
 	for _, tt := range []struct {
@@ -97,7 +97,7 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 
 // A generic DID client looks for errors only in the metadata, so it would mistake a bare problem document for a DID document
 // without keys.
-func TestResolutionWithoutSessionHasErrorInItsMetadata(t *testing.T) {
+func TestDIDResolutionOnStartingNodeReportsErrorInMetadata(t *testing.T) {
 	t.Parallel()
 	n := new(Node)
 	n.waiting.Store(new(errors.New("the other nodes")))

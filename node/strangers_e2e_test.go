@@ -58,7 +58,7 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 
 	for _, n := range others {
 		testkit.Eventually(t, "an idle connection is evicted", func() bool {
-			_, evicted := n.mesh.Strangers()
+			_, evicted := n.mesh.UnauthenticatedConns()
 			return evicted > 0
 		})
 	}
@@ -67,7 +67,7 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	// A write succeeds only if the followers elect a new leader.
 	c := others[0].client(t)
 	op := newPassport(t).Bytes()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 
 	for {

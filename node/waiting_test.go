@@ -21,7 +21,7 @@ func newcomerConfig(t *testing.T) Config {
 	t.Helper()
 	c := Config{
 		Data: filepath.Join(t.TempDir(), "data"), HTTP: "127.0.0.1:0", Admin: AdminOff, MinFree: 1 << 20,
-		Name: "n4", NodeListen: "127.0.0.1:0", Nodes: []peerrpc.Peer{{Name: "n1", Address: testkit.Address(t)}},
+		Name: "n4", NodeListen: "127.0.0.1:0", Nodes: []peerrpc.Peer{{Name: "n1", Address: testkit.FreeAddress(t)}},
 	}
 	c.NodeCert, c.NodeKey, c.NodeCA = newTestAuthority(t).issue("n4")
 	return c
@@ -33,7 +33,7 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)
 	for range 2 {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		n, err := Open(ctx, c, "test", slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)

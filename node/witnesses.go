@@ -128,7 +128,7 @@ func (n *Node) witnessMetrics(out metric.Scrape, s *session, status cluster.Stat
 	out.Gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
 		float64(len(s.cluster.Objections())))
 	out.Counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses.",
-		status.Unwitnessed)
+		status.UnwitnessedCheckpoints)
 	if n.checksItself() {
 		out.Gauge("dcann_node_resolvable",
 			"1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses.",

@@ -88,7 +88,7 @@ func checkEndpointURL(s string) error {
 		plain, err := url.PathUnescape(seg)
 		dots := plain == "." || plain == ".."
 		isName := err == nil && seg != "" && !dots
-		if !isName || strings.ContainsFunc(plain, separates) {
+		if !isName || strings.ContainsFunc(plain, forbiddenInSegment) {
 			return invalid("path segment %d: must not be empty or a dot segment, or contain an encoded separator", i+1)
 		}
 	}
@@ -104,7 +104,7 @@ func hasWebOrigin(u *url.URL) bool {
 }
 
 // forbiddenInSegment reports whether c is forbidden in a decoded path segment.
-func separates(c rune) bool {
+func forbiddenInSegment(c rune) bool {
 	control := c < ' ' || c == 0x7f
 	return control || strings.ContainsRune(`/\%`, c)
 }

@@ -55,7 +55,7 @@ func formatKeys(t *testing.T, text string) map[string]testKey {
 }
 
 // This test rebuilds every example in FORMAT.md by following the document's instructions, and submits the results to a registry.
-func TestFormatExamples(t *testing.T) {
+func TestFormatDocExamplesAreReproducible(t *testing.T) {
 	t.Parallel()
 	text, examples := formatFile(t)
 	keys := formatKeys(t, text)
@@ -158,7 +158,7 @@ func section(text, heading string) string {
 }
 
 // The tables of fields in FORMAT.md must match the JSON tags of the types that the code decodes into.
-func TestFormatMembers(t *testing.T) {
+func TestFormatDocListsEveryJSONField(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
 	row := regexp.MustCompile("(?m)^\\| `([a-zA-Z]+)` \\|")
@@ -199,7 +199,7 @@ func TestFormatMembers(t *testing.T) {
 }
 
 // FORMAT.md must state every limit, in the section where an implementer needs it.
-func TestFormatLimits(t *testing.T) {
+func TestFormatDocStatesEveryLimit(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
 	cases := []struct {

@@ -250,7 +250,7 @@ func FuzzEndpointURL(f *testing.F) {
 	})
 }
 
-func TestEndpointURL(t *testing.T) {
+func TestCheckEndpointURL(t *testing.T) {
 	t.Parallel()
 	for _, s := range badEndpoints {
 		if checkEndpointURL(s) == nil {

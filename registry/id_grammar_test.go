@@ -37,7 +37,7 @@ func patternOf(t *testing.T, rules map[string]string, name string) string {
 
 // The ABNF grammar in did-method.md and ParseID must agree on the page's example, and on every string that differs from the
 // example in one character.
-func TestMethodGrammarAgreesWithParser(t *testing.T) {
+func TestDIDMethodGrammarAgreesWithParseID(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../docs/reference/did-method.md")
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 // UserAssigned is true for the country codes that ISO 3166 leaves to users: aa, qm to qz, xa to xz and zz. The exception
 // is xk, which is in use for Kosovo.
-func TestUserAssigned(t *testing.T) {
+func TestUserAssignedCountryCodes(t *testing.T) {
 	t.Parallel()
 	cases := map[Country]bool{
 		"aa": true,
@@ -34,7 +34,7 @@ func TestUserAssigned(t *testing.T) {
 }
 
 // The methods of a malformed ID must not panic.
-func TestUnparsedID(t *testing.T) {
+func TestMalformedIDHasNoCountryAndDoesNotPanic(t *testing.T) {
 	t.Parallel()
 	for _, id := range []ID{"", "did:dcann:fr:b", "x"} {
 		if id.Country() != "" || id.Create() != "" {
@@ -52,7 +52,7 @@ func TestUnparsedID(t *testing.T) {
 }
 
 // Millis truncates a time to whole milliseconds. It never rounds up, not even 1 ns before the next second.
-func TestMillis(t *testing.T) {
+func TestMillisTruncatesToMilliseconds(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2026, 11, 21, 12, 0, 0, 999_999_999, time.UTC)
 	m := MillisOf(at)

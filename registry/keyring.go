@@ -123,13 +123,13 @@ func (r *Replay) Keyring() Keyring {
 func (ring Keyring) At(t time.Time) Keyring {
 	at := MillisOf(t)
 	return slices.DeleteFunc(slices.Clone(ring), func(s KeySpan) bool {
-		return at.Add(retirementLag) < s.From || !s.counts(at, at.Add(-retirementLag))
+		return at.Add(retirementLag) < s.From || !s.validBetween(at, at.Add(-retirementLag))
 	})
 }
 
 // validBetween reports whether a signature made at some time between earliest and latest is valid. If the key's end falls within
 // that range, the signature is valid for a retired key, and invalid for a stolen key.
-func (s KeySpan) counts(latest, earliest Millis) bool {
+func (s KeySpan) validBetween(latest, earliest Millis) bool {
 	if s.Stolen {
 		return latest < s.Until
 	}
@@ -162,6 +162,6 @@ func (ring Keyring) Counts(a *Acceptance, logged Logged) bool {
 		earliest = earliest.Add(-retirementLag)
 	}
 	return slices.ContainsFunc(ring, func(s KeySpan) bool {
-		return s.ID == a.KeyID && s.counts(latest, earliest) && a.Verify(&Record{Keys: []Key{{ID: s.ID, Key: s.Key}}}) == nil
+		return s.ID == a.KeyID && s.validBetween(latest, earliest) && a.Verify(&Record{Keys: []Key{{ID: s.ID, Key: s.Key}}}) == nil
 	})
 }

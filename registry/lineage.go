@@ -112,7 +112,7 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 		return l.checkCreate(op, env)
 	}
 
-	if err := l.checkPlace(op); err != nil {
+	if err := l.checkContinuation(op); err != nil {
 		return Verified{}, err
 	}
 	v, base, err := l.extend(op, env)
@@ -175,7 +175,7 @@ func (l *Lineage) checkCreate(op *Operation, env Env) (Verified, error) {
 }
 
 // checkContinuation checks that op may follow the record's latest operation (HTTP statuses 404, 410, 409 and 400).
-func (l *Lineage) checkPlace(op *Operation) error {
+func (l *Lineage) checkContinuation(op *Operation) error {
 	switch {
 	case l == nil:
 		return Errorf(NotFound, "%s is not known here: this registry has no such record", op.ID)
@@ -222,7 +222,7 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 	pushed := EffectiveOperation{Op: op.Name, Act: op.Act, Seq: op.Seq, Time: env.Now, Signer: op.Signer, Base: l.RecordSeq}
 	base = env.InForce
 	if op.Act == Recover {
-		next.Stack, v.undone, base, err = takeOff(next.Stack, op, env)
+		next.Stack, v.undone, base, err = splitAtUndo(next.Stack, op, env)
 		if err != nil {
 			return Verified{}, nil, err
 		}
@@ -264,7 +264,7 @@ func (l *Lineage) undoable(env Env) []EffectiveOperation {
 
 // splitAtUndo splits the stack into the operations before op.Undo and those that op undoes. It checks that op's signer outranks
 // the signer of every undone operation, using the rotation keys of the record before op.Undo.
-func takeOff(stack []EffectiveOperation, op *Operation, env Env) (rest, undone []EffectiveOperation, base *Record, err error) {
+func splitAtUndo(stack []EffectiveOperation, op *Operation, env Env) (rest, undone []EffectiveOperation, base *Record, err error) {
 	at := slices.IndexFunc(stack, func(s EffectiveOperation) bool { return s.Op == op.Undo })
 	if at < 0 {
 		return nil, nil, nil, Errorf(Forbidden, "cannot undo %s: an operation can be undone only if it still stands (was not "+

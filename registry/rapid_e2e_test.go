@@ -10,6 +10,6 @@ import (
 
 // This runs TestRulesMatchModel with more random histories than a plain go test does.
 func TestRulesMatchModelLargeSample(t *testing.T) {
-	testkit.LargeSample(t, 200)
+	testkit.SetRapidChecks(t, 200)
 	t.Run("RulesMatchModel", TestRulesMatchModel)
 }

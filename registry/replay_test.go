@@ -51,7 +51,7 @@ func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 }
 
 // Applying a recover to a clone does not change the original.
-func TestReplayClone(t *testing.T) {
+func TestReplayCloneIsIndependent(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	s.mustApply("a", s.draft(Create, passport(t, "a b")))
@@ -71,7 +71,7 @@ func TestReplayClone(t *testing.T) {
 }
 
 // Replay.Parse gives the same results as ParseOperation, also for keys that it has seen in earlier operations.
-func TestReplayParse(t *testing.T) {
+func TestReplayParseMatchesParseOperation(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	create := s.mustApply("a", s.draft(Create, passport(t, "a b")))

@@ -55,7 +55,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	cacheable := c.mayUseCache(q)
 	if cacheable {
 		a := c.unexpired(c.store.forCountry(country, q.Stamp), id, reg, ttl, q.byHash)
-		if a != nil && c.fetcher.followers.suits(q.After, a) {
+		if a != nil && c.fetcher.followers.canServe(q.After, a) {
 			return c.fetcher.followers.withWatch(q.After, a.withZoneStatus(reg), reg), nil
 		}
 	}
@@ -63,7 +63,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	// This is a cache miss. Only cached results get a valid Stamp (a kind of ETag).
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
-	silent, probing := t.ProbeSilence(reg.Signers, reg.Nodes)
+	silent, probing := t.ProbeIdleTime(reg.Signers, reg.Nodes)
 	if cacheable && t.Breaker.IsDown(reg.Signers) {
 		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, reg); fallback != nil {
 			if !probing {
@@ -110,11 +110,11 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 func (q Query) limitWait(ctx context.Context, t *transport.Country, reg Registry) (_ context.Context, stop func()) {
 	switch {
 	case q.Silence > 0:
-		return t.UntilSilence(ctx, q.Silence, reg.Nodes...)
+		return t.WithIdleTimeout(ctx, q.Silence, reg.Nodes...)
 	case q.Batch != nil || q.forBatch:
 		return ctx, func() {}
 	}
-	return t.UntilSilentProbe(ctx, reg.Signers, reg.Nodes)
+	return t.WithProbeTimeout(ctx, reg.Signers, reg.Nodes)
 }
 
 // isSuperseded reports whether a later change to an answer's record, strands or providers has been proved.
@@ -166,7 +166,7 @@ func (c *answerCache) hasUnexpired(country registry.Country, id registry.ID) boo
 	raw, _ := s.Get(Answers, key)
 	if raw == nil {
 		raw, _ = c.store.absent.Get(Answers, key)
-		ttl = min(ttl, absenceLife)
+		ttl = min(ttl, absenceTTL)
 	}
 	return len(raw) > fingerprintSize && c.options.Now().Sub(fetchedOf(raw)) < ttl
 }

@@ -18,7 +18,7 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	// arrived.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
-		if next := c.fresh.Next(c.fetchName(country, id, reg, q)); next != nil {
+		if next := c.fresh.Queued(c.fetchName(country, id, reg, q)); next != nil {
 			return next, nil
 		}
 	}
@@ -141,7 +141,7 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		}
 	}
 
-	reg.waits = q.Fresh || q.Linearizable
+	reg.linearizable = q.Fresh || q.Linearizable
 	saveAnswer := c.answerSaver(id, reg, c.store.generations.generation(id))
 	found, failure := c.fetcher.askGuarded(ctx, country, id, reg, func(ctx context.Context, l *lookup) (err error) {
 		l.saveAnswer = saveAnswer

@@ -94,7 +94,7 @@ func (c *answerCache) extend(a *answer, changes logChanges) {
 		return
 	}
 
-	if changes.own == follow.Unread {
+	if changes.own == follow.NeedsEarlierLeaves {
 		changes.follower.want(a.Proof.Size)
 	}
 	providersKnown := changes.providers == follow.Unchanged || changes.providers == follow.Changed

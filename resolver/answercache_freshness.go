@@ -16,9 +16,9 @@ import (
 
 // This file gathers the facts about a cached answer, and acts on the verdict of freshness.Decide.
 
-// absenceLife is the TTL of a proof that a record does not exist. It is short because a slightly lagging node also
+// absenceTTL is the TTL of a proof that a record does not exist. It is short because a slightly lagging node also
 // proves the absence of a newly created passport, whose holder is waiting.
-const absenceLife = 2 * time.Second
+const absenceTTL = 2 * time.Second
 
 // unexpired returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
 func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, ttl time.Duration, search bool) *answer {
@@ -30,13 +30,13 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 	// If the resolver follows this country's log, new log entries can invalidate the answer early, and their absence
 	// extends its TTL.
 	changes := c.fetcher.logChangesOf(a, s.stamp)
-	if changes.state != nil && !changes.state.doubt && changes.state.reg.trustVersion() == reg.trustVersion() {
+	if changes.state != nil && !changes.state.unverifiedLeaves && changes.state.reg.trustVersion() == reg.trustVersion() {
 		c.extend(a, changes)
 	}
 
 	// A search queries every country for one passport, and nearly all of them prove an absence. Search requests are rate-limited,
 	// so those absences are cached for longer.
-	limits := freshness.Limits{TTL: ttl, AbsenceTTL: absenceLife, MaxAge: c.options.MaxAge}
+	limits := freshness.Limits{TTL: ttl, AbsenceTTL: absenceTTL, MaxAge: c.options.MaxAge}
 	if search {
 		limits.AbsenceTTL = DefaultRefresh
 	}
@@ -78,7 +78,7 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry
 		return nil
 	}
 
-	a.rejoin = facts.ProviderChanged && facts.CanRejoin && facts.Log == freshness.CurrentLog
+	a.rejoin = facts.ProviderChanged && facts.CanRecomputeEndpoints && facts.Log == freshness.CurrentLog
 	for i := range a.Strands {
 		if facts.ProviderChanged && a.Strands[i].Provider.Country() == s.country {
 			withhold(&a.Strands[i], registry.CountryUnreachable)
@@ -99,16 +99,16 @@ func (c *answerCache) servesInOutage(facts freshness.Facts) bool {
 func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) freshness.Facts {
 	status := cmp.Or(a.Organisation, new(wire.AccreditationStatus)).Status
 	return freshness.Facts{
-		Now:        c.options.Now(),
-		Fetched:    a.fetched,
-		Sealed:     a.Proof.AsOf.Millis().Time(),
-		Absent:     a.Status == "",
-		Sanctioned: status == registry.OrgSuspended || status == registry.OrgRevoked,
-		Incomplete: a.outdated(),
-		Trust:      a.trustUnder(reg),
-		Log:        a.logUnder(log),
-		Zone:       c.zoneOf(a.country, reg),
-		CanRejoin:  a.Extensible != nil,
+		Now:                   c.options.Now(),
+		Fetched:               a.fetched,
+		Sealed:                a.Proof.AsOf.Millis().Time(),
+		Absent:                a.Status == "",
+		SuspendedOrRevoked:    status == registry.OrgSuspended || status == registry.OrgRevoked,
+		Incomplete:            a.outdated(),
+		Trust:                 a.trustUnder(reg),
+		Log:                   a.logUnder(log),
+		Zone:                  c.zoneOf(a.country, reg),
+		CanRecomputeEndpoints: a.Extensible != nil,
 	}
 }
 
@@ -124,7 +124,7 @@ func (a *answer) trustUnder(reg Registry) freshness.Trust {
 	if reg.overridesZone || a.Keys == nil || slices.ContainsFunc(a.Keys, withdrawn) {
 		return freshness.KeysWithdrawn
 	}
-	return freshness.KeysKept
+	return freshness.KeysStillTrusted
 }
 
 func (a *answer) logUnder(log rollback.CurrentLog) freshness.Log {
@@ -140,9 +140,9 @@ func (a *answer) logUnder(log rollback.CurrentLog) freshness.Log {
 func (c *answerCache) zoneOf(country registry.Country, reg Registry) freshness.Zone {
 	switch err := c.fetcher.countries.compareZones(country, reg.Zone); {
 	case err == nil:
-		return freshness.KnownZone
+		return freshness.SameOrOlderZone
 	case errors.Is(err, Unverifiable):
-		return freshness.SplitZone
+		return freshness.ConflictingZone
 	}
 	return freshness.NewerZone
 }

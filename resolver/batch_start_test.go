@@ -48,7 +48,7 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 
 // A batch's goroutines can start in any order. In reverse order, no prefetch covers them, so each lookup sends its own request.
 // Those requests, and the shared request for their provider, must reuse the existing connection.
-func TestFirstLookupsOfBatchOpenNoConnection(t *testing.T) {
+func TestFirstBatchLookupsReuseExistingConnection(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(16)
 		dials := d.useHTTP2()

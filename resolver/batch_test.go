@@ -96,7 +96,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 	}{
 		"nothing": {func(f *fixture, _ *rogue.Registry) { f.publish() }, endpoint},
 		"a withdrawal": {func(f *fixture, _ *rogue.Registry) {
-			f.Accept(false)
+			f.SetAcceptance(false)
 			f.publish()
 		}, `"withheld"`},
 		"a new endpoint": {func(f *fixture, _ *rogue.Registry) {
@@ -104,26 +104,26 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 			f.publish()
 		}, "new.example"},
 		"an erasure": {func(f *fixture, _ *rogue.Registry) {
-			f.Deactivate()
-			f.Erase()
+			f.DeactivateAlice()
+			f.EraseAlice()
 			f.publish()
 		}, "is erased"},
 		"an outage":   {func(f *fixture, _ *rogue.Registry) { f.node.Fail(registry.Unavailable) }, `"stale":true`},
 		"an old seal": {func(f *fixture, _ *rogue.Registry) { f.advance(proof.MaxAge) }, `"stale":true`},
 		"a rollback": {func(f *fixture, backup *rogue.Registry) {
-			f.TakeMap(backup)
+			f.ReplaceMap(backup)
 			f.publish()
 		}, "hides a change"},
 		"a fork": {func(f *fixture, backup *rogue.Registry) {
 			backup.Grow(9)
-			f.node.Show(backup.Seal())
+			f.node.SetHandler(backup.Seal())
 		}, "lie=true"},
 		"a replayed consent": {func(f *fixture, _ *rogue.Registry) {
 			f.RepeatAcceptance()
 			f.publish()
 		}, "logged an outdated statement again"},
 		"a revoked provider": {func(f *fixture, _ *rogue.Registry) {
-			f.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
+			f.SetVaultStatus(merkle.TypeRevoked, registry.OrgRevoked)
 			f.publish()
 		}, `"withheld"`},
 	} {
@@ -132,8 +132,8 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 			dids := f.createBatch()
 			backup := f.Fork()
 			f.advance(time.Minute)
-			f.Update()
-			f.Accept(true)
+			f.UpdateAlice()
+			f.SetAcceptance(true)
 			f.publish()
 
 			// Two resolvers with separate caches: one for single lookups, and one for batches.
@@ -164,7 +164,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 
 // A batch response has a header line and then one line for each identifier, so l[1] is Alice's. A line that is not for
 // the expected identifier is fetched again alone. A line with a false proof fails that lookup only.
-func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
+func TestBadLineInBatchResponseAffectsOnlyItsLookup(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
 	dids := f.createBatch()
@@ -206,7 +206,7 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 		},
 	} {
 		var alone atomic.Int64
-		f.node.Show(editBatchLines(v, &alone, func(lines [][]byte) [][]byte {
+		f.node.SetHandler(editBatchLines(v, &alone, func(lines [][]byte) [][]byte {
 			if bytes.Contains(lines[1], []byte(f.Alice)) {
 				return c.edit(lines)
 			}
@@ -235,7 +235,7 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 
 	// A node of an earlier release has no batch route. The resolver falls back to single requests.
 	var refusals atomic.Int64
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == wire.PathBundles {
 			refusals.Add(1)
 			http.NotFound(out, r)
@@ -257,7 +257,7 @@ func TestBadBatchLineAffectsOnlyItsLookup(t *testing.T) {
 func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 	t.Parallel()
 	withdraw := func(f *fixture) {
-		f.Accept(false)
+		f.SetAcceptance(false)
 		f.publish()
 	}
 
@@ -280,9 +280,9 @@ func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 		"a fork": {func(f *fixture, fork *rogue.Registry) {
 			v := f.publish()
 			fork.Grow(9)
-			f.node.Show(fork.Seal())
+			f.node.SetHandler(fork.Seal())
 			f.wantError(f.Vault, Unverifiable, "")
-			f.node.Show(v)
+			f.node.SetHandler(v)
 		}, "lie=true"},
 	} {
 		f := newFixture(t, nil)
@@ -323,7 +323,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 		q.Batch.prefetch.running.Wait()
 
 		// Alice's bundle is prefetched. Now the provider withdraws its acceptance of her strand.
-		f.Accept(false)
+		f.SetAcceptance(false)
 		f.publish()
 		f.advance(time.Second)
 		if s := rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), q)).Strands[0]; s.Withheld == "" {
@@ -334,7 +334,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 
 // The cached number of a record's log entries is what reveals a later rollback, so it must be stored before Find
 // returns.
-func TestBatchCachesEntryCountsBeforeAnswering(t *testing.T) {
+func TestBatchLookupStoresEntryCountBeforeReturning(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	dids := f.createBatch()[:11] // the passports that exist
@@ -357,12 +357,12 @@ func TestBatchCachesEntryCountsBeforeAnswering(t *testing.T) {
 
 // Query.Miss is the caller's rate limit on cache misses. Each miss that it allows pays for creditPerMiss prefetched
 // bundles.
-func TestBatchPrefetchIsLimitedByAllowedMisses(t *testing.T) {
+func TestBatchPrefetchRespectsCallersRateLimit(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
 	dids := f.createBatch()
 	var ahead atomic.Int64
-	f.node.Show(editBatchLines(f.publish(), new(atomic.Int64), func(lines [][]byte) [][]byte {
+	f.node.SetHandler(editBatchLines(f.publish(), new(atomic.Int64), func(lines [][]byte) [][]byte {
 		ahead.Add(int64(len(lines) - 1))
 		return lines
 	}))

@@ -107,7 +107,7 @@ func BenchmarkResolve(b *testing.B) {
 	// Create the passports, each with a strand that the provider accepts.
 	var ids []registry.ID
 	for range b.N {
-		op, d := resolver.UsualPassport(vault)
+		op, d := resolver.NewTypicalPassport(vault)
 		ids = append(ids, submit(string(op.Bytes())))
 		submit(rogue.Must(registry.AcceptanceContent{
 			Iss:      vault,
@@ -162,7 +162,7 @@ func BenchmarkPublish(b *testing.B) {
 	for i := range took {
 		<-time.After(mathrand.N(20 * time.Millisecond))
 		work.Go(func() {
-			op, _ := resolver.UsualPassport(provider)
+			op, _ := resolver.NewTypicalPassport(provider)
 			began := time.Now()
 			rogue.Must(c.Submit(b.Context(), op.Bytes()))
 			bundle, _, err := c.Bundle(b.Context(), op.ID, proof.Query{}, true)

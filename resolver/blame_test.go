@@ -20,7 +20,7 @@ import (
 
 // Each of the three nodes may stall for 2 s, so a caller with a short deadline gives up before the fetch fails. Its error must
 // still name the cause.
-func TestErrorNamesTheFailedPartyAndNoPassword(t *testing.T) {
+func TestConnectionErrorNamesCauseAndHidesPassword(t *testing.T) {
 	refuses := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
 	failsOnward := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
 	hangs := func(_ http.ResponseWriter, r *http.Request) { timeutil.Sleep(r.Context(), time.Minute) }

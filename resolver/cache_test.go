@@ -14,7 +14,7 @@ import (
 )
 
 // Concurrent updates of one cache key must not overwrite each other.
-func TestUpdatesAreAtomic(t *testing.T) {
+func TestCacheUpdatesAreAtomic(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		var work sync.WaitGroup
 		for range 20 {
@@ -33,7 +33,7 @@ func TestUpdatesAreAtomic(t *testing.T) {
 
 // The memory cache evicts answers by number, and the disk cache by age. Neither may evict entry counts, which detect a rollback
 // of the registry.
-func TestCacheEvictsAnswersButNotCounts(t *testing.T) {
+func TestCacheEvictsAnswersButKeepsEntryCounts(t *testing.T) {
 	t.Parallel()
 	memory := NewMemory(1)
 	dir := Dir(t.TempDir())
@@ -57,7 +57,7 @@ func TestCacheEvictsAnswersButNotCounts(t *testing.T) {
 	}
 }
 
-func TestTruncatedCountOrCheckpointFailsLookup(t *testing.T) {
+func TestTruncatedCountOrCheckpointFileFailsLookup(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
 	f := newFixture(t, dir)

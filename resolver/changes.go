@@ -31,7 +31,7 @@ func (r *Resolver) Changes(ctx context.Context, after Cursor) (wire.Changes, Cur
 func (r *Resolver) AwaitChanges(ctx context.Context, after Cursor) {
 	for ctx.Err() == nil {
 		published := r.fetcher.followers.nextState() // subscribe before checking, so that no update is missed
-		if r.hasNews(after) {
+		if r.hasChanges(after) {
 			return
 		}
 
@@ -43,11 +43,11 @@ func (r *Resolver) AwaitChanges(ctx context.Context, after Cursor) {
 }
 
 // hasChanges reports whether changesAfter would advance the cursor.
-func (r *Resolver) hasNews(after Cursor) bool {
+func (r *Resolver) hasChanges(after Cursor) bool {
 	for country, w := range r.fetcher.followers.all() {
 		state := w.state.Load()
-		pos := after.marks[country]
-		if covered := w.placeOf(pos, state); covered == lostTrack || covered == inTable && pos.Size < state.mark.Size {
+		pos := after.positions[country]
+		if covered := w.coverageOf(pos, state); covered == lostTrack || covered == inTable && pos.Size < state.position.Size {
 			return true
 		}
 	}
@@ -56,18 +56,18 @@ func (r *Resolver) hasNews(after Cursor) bool {
 
 func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	changes := wire.Changes{AsOf: map[registry.Country]wire.Time{}}
-	next := Cursor{map[registry.Country]logMark{}}
-	maps.Copy(next.marks, after.marks) // another resolver may follow countries that this one does not
+	next := Cursor{map[registry.Country]logPosition{}}
+	maps.Copy(next.positions, after.positions) // another resolver may follow countries that this one does not
 
 	// Map iteration order is random, so a country with a backlog does not always fill the whole page.
 	for country, w := range r.fetcher.followers.all() {
 		state := w.state.Load()
-		pos := after.marks[country]
-		end := state.mark
+		pos := after.positions[country]
+		end := state.position
 		room := int64(wire.MaxChanged - len(changes.Changed))
 
 		var keys []follow.ShortKey
-		switch w.placeOf(pos, state) {
+		switch w.coverageOf(pos, state) {
 		case notYetKnown:
 			continue
 		case lostTrack:
@@ -90,7 +90,7 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 		} else {
 			changes.More = true
 		}
-		next.marks[country] = pos
+		next.positions[country] = pos
 	}
 
 	slices.Sort(changes.Changed)
@@ -101,13 +101,13 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 
 // changesSince returns the subjects of at most limit leaves after pos, and the position that follows those leaves. kept is false
 // if the table has just dropped the leaves.
-func (f *followed) changesSince(pos logMark, limit int64) (_ []follow.ShortKey, next logMark, kept bool) {
-	next = logMark{Log: pos.Log, Size: min(f.mark.Size, pos.Size+limit)}
+func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortKey, next logPosition, kept bool) {
+	next = logPosition{Log: pos.Log, Size: min(f.position.Size, pos.Size+limit)}
 	if next.Content, kept = f.table.Fingerprint(next.Size); !kept {
 		return nil, pos, false
 	}
 
-	keys, kept := f.table.Changed(pos.Size, next.Size)
+	keys, kept := f.table.ChangedSubjects(pos.Size, next.Size)
 	return keys, next, kept
 }
 
@@ -119,30 +119,30 @@ func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 		return nil
 	}
 
-	keys, _ := f.table.Changed(from, f.proof.Size)
+	keys, _ := f.table.ChangedSubjects(from, f.proof.Size)
 	return keys
 }
 
 // coverage says whether a follower can list the leaves after a caller's log position.
-type place int
+type coverage int
 
 const (
-	notYetKnown place = iota // the follower must first read newer or older leaves
-	lostTrack                // the changes cannot be listed, so any answer may have changed
+	notYetKnown coverage = iota // the follower must first read newer or older leaves
+	lostTrack                   // the changes cannot be listed, so any answer may have changed
 	inTable
 )
 
 // coverageOf reports whether the follower can list the leaves after pos. If that needs older leaves, as after a restart, it
 // requests them.
-func (w *follower) placeOf(pos logMark, state *followed) place {
+func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 	if state.table == nil {
 		return notYetKnown
 	}
 
-	end := state.mark
+	end := state.position
 	facts := state.table.Facts() // read first, so that contradicts sees every leaf that these facts cover
 	if pos.Log != end.Log || state.contradicts(pos) {
-		if pos.Content.Second() > end.Content.Second() { // another resolver has already seen a restore, a rollback or new keys
+		if pos.Content.UnixSeconds() > end.Content.UnixSeconds() { // another resolver has already seen a restore, a rollback or new keys
 			return notYetKnown
 		}
 		return lostTrack
@@ -159,7 +159,7 @@ func (w *follower) placeOf(pos logMark, state *followed) place {
 		return lostTrack
 	case last >= facts.From:
 		return inTable
-	case last > state.table.Oldest():
+	case last > state.table.OldestKept():
 		w.want(last)
 		return notYetKnown
 	}
@@ -167,12 +167,12 @@ func (w *follower) placeOf(pos logMark, state *followed) place {
 }
 
 // contradicts reports whether pos is known to be on another branch of the followed log, as after a rollback of the registry.
-func (f *followed) contradicts(pos logMark) bool {
-	if pos.Log != f.mark.Log {
+func (f *followed) contradicts(pos logPosition) bool {
+	if pos.Log != f.position.Log {
 		return false
 	}
-	if pos.Size > f.mark.Size { // within one log, time never goes back
-		return pos.Content.Second() < f.mark.Content.Second()
+	if pos.Size > f.position.Size { // within one log, time never goes back
+		return pos.Content.UnixSeconds() < f.position.Content.UnixSeconds()
 	}
 
 	known, kept := f.table.Fingerprint(pos.Size)
@@ -184,25 +184,25 @@ func tokenOf(country registry.Country, key follow.ShortKey) string {
 }
 
 // isAheadOf reports whether the cursor is past the answer's checkpoint. Changes would then omit the changes between the two.
-func (c *Cursor) precedes(a *answer) bool { return a.Proof.Size < c.marks[a.country].Size }
+func (c *Cursor) isAheadOf(a *answer) bool { return a.Proof.Size < c.positions[a.country].Size }
 
 // canServe reports whether a cached answer can serve a lookup with cursor c, which may be nil. It cannot if the answer is older
 // than the cursor, or was fetched before its country was followed and so has no Watch tokens.
-func (f *followers) suits(c *Cursor, a *answer) bool {
+func (f *followers) canServe(c *Cursor, a *answer) bool {
 	if c == nil {
 		return true
 	}
 	lacksTokens := a.Extensible == nil && a.canBeExtended() && f.of(a.country) != nil
-	return !c.precedes(a) && !lacksTokens
+	return !c.isAheadOf(a) && !lacksTokens
 }
 
 // withWatch sets a.Watch, provided that Changes will report every change to the answer from cursor c onwards. It returns a. c may
 // be nil.
 func (f *followers) withWatch(c *Cursor, a *answer, reg Registry) *answer {
-	if c == nil || c.precedes(a) || a.Extensible == nil || a.partial || a.past || !a.isVerifiedUnder(reg) {
+	if c == nil || c.isAheadOf(a) || a.Extensible == nil || a.partial || a.past || !a.isVerifiedUnder(reg) {
 		return a
 	}
-	pos := c.marks[a.country]
+	pos := c.positions[a.country]
 	if pos.Log != identityOf(a.Proof.Origin, reg) {
 		return a
 	}

@@ -38,7 +38,7 @@ func tokenOfRecord(id registry.ID) string {
 	return tokenOf(rogue.Country, follow.Shorten(merkle.RecordKey(string(id))))
 }
 
-func TestChangesWaitForNewsAndNameWhatResultsWatch(t *testing.T) {
+func TestChangeFeedLongPollsAndReportsWatchedTokens(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		first, cursor := d.changes(Cursor{})
 		watch := d.watchOfAlice(cursor)
@@ -52,7 +52,7 @@ func TestChangesWaitForNewsAndNameWhatResultsWatch(t *testing.T) {
 		}
 
 		for name, change := range map[string]func(){
-			"the record": d.Update, "its strand": func() { d.Accept(false) }, "its provider": func() { d.MoveVault("https://new.example/") },
+			"the record": d.UpdateAlice, "its strand": func() { d.SetAcceptance(false) }, "its provider": func() { d.MoveVault("https://new.example/") },
 		} {
 			change()
 			v := d.publish()
@@ -66,11 +66,11 @@ func TestChangesWaitForNewsAndNameWhatResultsWatch(t *testing.T) {
 	})
 }
 
-func TestChangesAfterRestartComeInPagesWithoutRecheck(t *testing.T) {
+func TestChangeFeedResumesInPagesAfterRestart(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		d.resolver.Close()
-		d.Update()
+		d.UpdateAlice()
 		d.Grow(wire.MaxChanged)
 		d.publish()
 		d.restart()
@@ -87,12 +87,12 @@ func TestChangesAfterRestartComeInPagesWithoutRecheck(t *testing.T) {
 
 // A response that demands a recheck still lists the known changes. Otherwise the caller would notice a key that was removed at
 // the same moment only after rechecking all its results.
-func TestRecheckStillNamesKnownChanges(t *testing.T) {
+func TestChangeFeedListsKnownChangesAlongsideRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}
-		d.Update()
-		d.Follow(registry.ZoneVersion{Root: first, Targets: first})
+		d.UpdateAlice()
+		d.FollowZone(registry.ZoneVersion{Root: first, Targets: first})
 		d.publish()
 
 		if got, _ := d.changes(cursor); len(got.Recheck) != 1 || !slices.Equal(got.Changed, []string{tokenOfRecord(d.Alice)}) {
@@ -101,10 +101,10 @@ func TestRecheckStillNamesKnownChanges(t *testing.T) {
 	})
 }
 
-func TestLaggingResolverWaitsForCursor(t *testing.T) {
+func TestLaggingResolverReturnsNewerCursorUnchanged(t *testing.T) {
 	for name, change := range map[string]func(*distant){
-		"an update": func(d *distant) { d.Update() },
-		"new keys":  func(d *distant) { d.trustFile += "log " + rogue.NewIn("xa").Key() + "\n" },
+		"an update": func(d *distant) { d.UpdateAlice() },
+		"new keys":  func(d *distant) { d.trustFile += "log " + rogue.NewIn("xa").VerifierKey() + "\n" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			whileFollowing(t, func(d *distant) {
@@ -132,10 +132,10 @@ func TestLaggingResolverWaitsForCursor(t *testing.T) {
 }
 
 // The resolvers behind one load balancer may have their own copies of a trust file, each with its nearest node.
-func TestCursorDependsOnlyOnKeysOfTrustFile(t *testing.T) {
+func TestCursorIgnoresTrustFileCommentsAndURLs(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
-		d.trustFile = "# the second site\nquorum  none\n\nlog " + d.Key() + " http://node\n"
+		d.trustFile = "# the second site\nquorum  none\n\nlog " + d.VerifierKey() + " http://node\n"
 		d.restart()
 		d.skip(time.Second)
 		if got, _ := d.changes(cursor); got.Recheck != nil || len(got.AsOf) != 1 || d.watchOfAlice(cursor) == nil {
@@ -143,7 +143,7 @@ func TestCursorDependsOnlyOnKeysOfTrustFile(t *testing.T) {
 		}
 
 		same := d.trustFile
-		for _, line := range []string{"log " + rogue.NewIn("xa").Key(), proof.SuccessorLine(d.Origin+"/2", d.Accreditation()[0])} {
+		for _, line := range []string{"log " + rogue.NewIn("xa").VerifierKey(), proof.SuccessorLine(d.Origin+"/2", d.AccreditationKeys()[0])} {
 			d.trustFile = same + line
 			d.restart()
 			if got, _ := d.changes(cursor); len(got.Recheck) != 1 {
@@ -153,10 +153,10 @@ func TestCursorDependsOnlyOnKeysOfTrustFile(t *testing.T) {
 	})
 }
 
-func TestOmittedLeafNeverAdvancesChanges(t *testing.T) {
+func TestChangeFeedDoesNotAdvanceIfNodeOmitsLeaf(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		before, cursor := d.changes(Cursor{})
-		d.Accept(false)
+		d.SetAcceptance(false)
 		v := d.Seal()
 		isEntries := func(r *http.Request) bool { return strings.Contains(r.URL.Path, "/entries/") }
 		d.serve("node", routeIf(isEntries, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -175,8 +175,8 @@ func TestOmittedLeafNeverAdvancesChanges(t *testing.T) {
 }
 
 func TestDamagedCursorIsRefused(t *testing.T) {
-	whole := Cursor{map[registry.Country]logMark{"de": {Size: 7}, "fr": {Size: 9}}}.String()
-	if c, err := ParseCursor(whole); err != nil || c.marks["fr"].Size != 9 {
+	whole := Cursor{map[registry.Country]logPosition{"de": {Size: 7}, "fr": {Size: 9}}}.String()
+	if c, err := ParseCursor(whole); err != nil || c.positions["fr"].Size != 9 {
 		t.Errorf("got %+v, %v", c, err)
 	}
 
@@ -190,7 +190,7 @@ func TestDamagedCursorIsRefused(t *testing.T) {
 	}
 }
 
-func TestListedCountriesAreFollowedWhileListed(t *testing.T) {
+func TestFollowListedStartsAndStopsFollowers(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value
 		listed.Store([]registry.Country{})
@@ -222,7 +222,7 @@ func (d *distant) rollBack(branch *rogue.Registry) {
 	d.restart()
 }
 
-func TestCursorOfRolledBackLogGetsRecheck(t *testing.T) {
+func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 	const lost = 50
 	for name, row := range map[string]struct {
 		grown int // leaves appended after the rollback
@@ -239,7 +239,7 @@ func TestCursorOfRolledBackLogGetsRecheck(t *testing.T) {
 				d.Grow(lost)
 				d.publish()
 				image.Skew += row.later
-				image.Update()
+				image.UpdateAlice()
 				image.Grow(row.grown)
 				sealed := image.Seal()
 				time.Sleep(onePoll)
@@ -266,7 +266,7 @@ func TestCursorOfRolledBackLogGetsRecheck(t *testing.T) {
 
 // A resolver that has verified a branch which a rollback then lost cannot follow the new branch. Given a cursor from the new
 // branch, it must wait. If it demanded a recheck, a caller that alternates between resolvers would recheck forever.
-func TestResolverOfLostBranchWaitsForCursor(t *testing.T) {
+func TestResolverStuckOnRolledBackLogDemandsNoRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()
 		d.Grow(50)
@@ -288,7 +288,7 @@ func TestResolversAcceptEachOthersCursors(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		d.Grow(wire.MaxChanged + 10)
-		d.Update()
+		d.UpdateAlice()
 		listed := 0
 		for range 3 {
 			d.rollBack(d.Registry)
@@ -308,25 +308,25 @@ func TestResolversAcceptEachOthersCursors(t *testing.T) {
 // Companies have stored cursors without a fingerprint, and a 0.21.0 resolver still issues them during a rolling upgrade.
 func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 	const stored = "AXh5o87GTwzo-mQAAAAAAAAADAAAAaL1AN66eHop8tg74kpCnwAAAAAAAAAVAAABovUA9z2bt2xR"
-	old := rogue.Must(ParseCursor(stored)).marks["xz"]
-	if signed := time.Date(2027, 1, 8, 11, 13, 30, 0, time.UTC); old.Size != 21 || old.Content.Second() != signed.Unix() {
+	old := rogue.Must(ParseCursor(stored)).positions["xz"]
+	if signed := time.Date(2027, 1, 8, 11, 13, 30, 0, time.UTC); old.Size != 21 || old.Content.UnixSeconds() != signed.Unix() {
 		t.Errorf("got %+v, want the size 21 at %s", old, signed)
 	}
 
 	whileFollowing(t, func(d *distant) {
-		if got, _ := d.changes(Cursor{map[registry.Country]logMark{rogue.Country: old}}); got.Recheck != nil {
+		if got, _ := d.changes(Cursor{map[registry.Country]logPosition{rogue.Country: old}}); got.Recheck != nil {
 			d.Errorf("a cursor from the future: got %+v, want no recheck", got)
 		}
 
 		first, cursor := d.changes(Cursor{})
-		d.Update()
+		d.UpdateAlice()
 		d.skip(0)
 		// Such a cursor holds a proof's time, which may be a witness's timestamp in whole seconds. A much earlier time means that
 		// the cursor is from a lost branch.
 		for earlier, rechecks := range map[time.Duration]int{0: 0, 999 * time.Millisecond: 0, time.Minute: 1} {
-			pos := cursor.marks[rogue.Country]
+			pos := cursor.positions[rogue.Country]
 			pos.Content = follow.Fingerprint(first.AsOf[rogue.Country].Millis().Time().Add(-earlier).UnixMilli())
-			got, next := d.changes(Cursor{map[registry.Country]logMark{rogue.Country: pos}})
+			got, next := d.changes(Cursor{map[registry.Country]logPosition{rogue.Country: pos}})
 			if len(got.Recheck) != rechecks || !slices.Equal(got.Changed, []string{tokenOfRecord(d.Alice)}) {
 				d.Errorf("%s earlier: got %+v, want Alice and %d rechecks", earlier, got, rechecks)
 			}
@@ -337,17 +337,17 @@ func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 	})
 }
 
-func TestCursorOf200CountriesFitsHeader(t *testing.T) {
-	c := Cursor{map[registry.Country]logMark{}}
+func TestCursorFor200CountriesFitsInHTTPHeader(t *testing.T) {
+	c := Cursor{map[registry.Country]logPosition{}}
 	for i := range byte(200) {
-		c.marks[registry.Country([]byte{'a' + i/26, 'a' + i%26})] = logMark{Size: 1 << 40, Content: -1}
+		c.positions[registry.Country([]byte{'a' + i/26, 'a' + i%26})] = logPosition{Size: 1 << 40, Content: -1}
 	}
 	if got := len(c.String()); got > 7<<10 {
 		t.Errorf("the cursor has %d characters: want 1 KiB of an 8 KiB header left for the rest of the request", got)
 	}
 }
 
-func TestChangesResumeOnSlowLink(t *testing.T) {
+func TestChangeFeedCatchesUpOnSlowLink(t *testing.T) {
 	for name, row := range map[string]struct {
 		bytesPerSecond int
 		restart        bool // after a restart, the follower backfills the older leaves
@@ -359,9 +359,9 @@ func TestChangesResumeOnSlowLink(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			whileFollowing(t, func(d *distant) {
-				d.useSlowLine(row.bytesPerSecond, 1000)
+				d.useSlowLink(row.bytesPerSecond, 1000)
 				_, cursor := d.changes(Cursor{})
-				d.Update()
+				d.UpdateAlice()
 				d.Grow(9000)
 				d.publish()
 				if row.restart {
@@ -389,7 +389,7 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 		d.Grow(3 * tileWidth)
 		v := d.Seal()
 		isOldTile := func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/entries/001") }
-		refuse := func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }
+		refuse := func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.Unavailable) }
 		d.serve("node", routeIf(isOldTile, http.HandlerFunc(refuse), v))
 
 		var last atomic.Pointer[Error]
@@ -410,7 +410,7 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 
 // A new server may start following a country late, because it has no root zone yet. Results that it cached just before must still
 // get Watch tokens.
-func TestResultsHaveTokensAsSoonAsCountryIsFollowed(t *testing.T) {
+func TestResultsHaveWatchTokensOnceCountryIsFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value
 		listed.Store([]registry.Country{})

@@ -42,10 +42,10 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 				f.restart()
 
 				// The node switches to the forked branch.
-				other.Epoch = c.epoch
+				other.TimelineNumber = c.epoch
 				other.Skew = time.Second
 				other.Grow(c.grow)
-				f.node.Show(other.Seal())
+				f.node.SetHandler(other.Seal())
 				e := f.wantError(f.Alice, Unverifiable, "the log "+f.Origin)
 
 				// An auditor can check the stored evidence.
@@ -72,9 +72,9 @@ func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 		other.Grow(10)
 		v := f.Seal()
 		wrong := other.Seal()
-		f.node.Show(routeIf(isTileRequest, wrong, v))
+		f.node.SetHandler(routeIf(isTileRequest, wrong, v))
 		f.wantError(f.Alice, Unverifiable, "do not fit")
-		f.node.Show(v)
+		f.node.SetHandler(v)
 		f.wantEndpoint(endpoint)
 	})
 }
@@ -83,7 +83,7 @@ func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup, again := f.Fork(), f.Fork()
-		f.Accept(false)
+		f.SetAcceptance(false)
 		withdrawn := f.Fork()
 		f.publish()
 		f.wantEndpoint(string(registry.Withdrawn))
@@ -91,25 +91,25 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		f.restart()
 
 		// The registry serves an older map, then a rewritten history, and then logs the old acceptance again.
-		f.TakeMap(backup)
+		f.ReplaceMap(backup)
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "hides a change")
-		again.Accept(true) // as many entries as before
-		f.TakeMap(again)
+		again.SetAcceptance(true) // as many entries as before
+		f.ReplaceMap(again)
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "rewritten")
 
-		f.TakeMap(withdrawn)
+		f.ReplaceMap(withdrawn)
 		f.RepeatAcceptance()
 		f.publish()
 		f.wantError(f.Alice, Unverifiable, "logged an outdated statement again")
 
 		// The registry restores a backup and starts a new log. Even once that log is trusted, the strand stays withheld.
 		backup.Origin = f.Origin + "/2"
-		backup.Epoch = 2
-		f.node.Show(backup.Seal())
+		backup.TimelineNumber = 2
+		f.node.SetHandler(backup.Seal())
 		f.wantError(f.Vault, Unreachable, "new trust file")
-		f.trustFile += "log " + backup.Key() + "\n"
+		f.trustFile += "log " + backup.VerifierKey() + "\n"
 		f.restart()
 		if p := f.mustResolve(f.Vault).Proof; p.Restarted != f.Origin || p.Origin != backup.Origin {
 			f.Errorf("after the restore: got proof %+v, want origin %s, restarted from %s", p, backup.Origin, f.Origin)
@@ -132,8 +132,8 @@ func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 		f.mustResolve(f.Alice)
 		other.LogKey = testkit.Key()
 		other.Grow(5)
-		f.node.Show(other.Seal())
-		f.trustFile = "log " + other.Key() + "\nquorum none"
+		f.node.SetHandler(other.Seal())
+		f.trustFile = "log " + other.VerifierKey() + "\nquorum none"
 		f.restart()
 		f.wantError(f.Alice, Unverifiable, "has forked")
 	})
@@ -143,7 +143,7 @@ func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		older := f.Seal()
-		f.Update()
+		f.UpdateAlice()
 		newer := f.publish()
 		f.mustResolve(f.Alice)
 
@@ -154,7 +154,7 @@ func TestLaggingNodeIsStaleNotUnverifiable(t *testing.T) {
 			return isTileRequest(r) || (catchesUp.Load() && insists)
 		}
 
-		f.node.Show(routeIf(getsCurrent, newer, older))
+		f.node.SetHandler(routeIf(getsCurrent, newer, older))
 		f.advance(DefaultRefresh)
 		f.mustResolve(f.Vault)
 		f.wantFreshError(f.Alice, Stale, "older than one that was proved")
@@ -174,14 +174,14 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	// While witness one is down, witness two can neither incriminate the log with a foreign checkpoint, nor satisfy the check by
 	// claiming to have none.
 	one.Fail(registry.Unavailable)
-	two.Show(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
+	two.SetHandler(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")
 	two.Fail(registry.NotFound)
 	f.wantError(f.Alice, Unreachable, "no witness has one")
 
 	// One consistent checkpoint is enough, and only the first lookup needs it.
 	public := f.Fork()
-	one.Show(respondWith(wire.TypeCheckpoint, f.Seal().Note))
+	one.SetHandler(respondWith(wire.TypeCheckpoint, f.Seal().Note))
 	f.Grow(5)
 	f.publish()
 	f.mustResolve(f.Alice)
@@ -190,21 +190,21 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	f.mustResolve(f.Vault)
 
 	// The witness has seen a different branch from the one that the node serves.
-	public.Accept(false)
-	one.Show(respondWith(wire.TypeCheckpoint, public.Seal().Note))
+	public.SetAcceptance(false)
+	one.SetHandler(respondWith(wire.TypeCheckpoint, public.Seal().Note))
 	f.restart()
 	if e := f.wantError(f.Alice, Unverifiable, "has forked"); e.Lie == nil {
 		t.Error("fork against the witness's checkpoint: got no evidence, want some")
 	}
 
 	public.Grow(100)
-	one.Show(respondWith(wire.TypeCheckpoint, public.Seal().Note))
+	one.SetHandler(respondWith(wire.TypeCheckpoint, public.Seal().Note))
 	f.restart()
 	f.wantError(f.Alice, Unverifiable, "witness one has a checkpoint")
 }
 
 // Either of two witnesses is a quorum. Neither serves checkpoints: they respond with 404 until the test shuts them down.
-func TestFirstLookupNeedsReachableWitnessQuorum(t *testing.T) {
+func TestFirstLookupFailsIfNoWitnessIsReachable(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
 	one, page := f.addWitness("one")
@@ -213,7 +213,7 @@ func TestFirstLookupNeedsReachableWitnessQuorum(t *testing.T) {
 	f.restart()
 	v := f.Seal()
 	v.Note += rogue.Must(one.Cosign(v.Note, v.Time))
-	f.node.Show(v)
+	f.node.SetHandler(v)
 	down.Close()
 	f.wantEndpoint(endpoint)
 
@@ -223,7 +223,7 @@ func TestFirstLookupNeedsReachableWitnessQuorum(t *testing.T) {
 }
 
 // Two resolvers share a cache while an honest registry changes. The only error allowed is Stale.
-func TestConcurrentLookupsNeverGoBackwards(t *testing.T) {
+func TestConcurrentLookupsNeverReturnOlderVersion(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Refresh = -1
 		var work sync.WaitGroup
@@ -255,7 +255,7 @@ func TestConcurrentLookupsNeverGoBackwards(t *testing.T) {
 		}
 
 		for i := range 6 {
-			f.Update()
+			f.UpdateAlice()
 			f.MoveVault(fmt.Sprintf("https://v%d.example/", i))
 			f.publish()
 			<-tried

@@ -29,10 +29,10 @@ func pausedRegistry(r *run) {
 }
 
 // When only one node has a long queue, most responses stay fast, so the resolver may mistake the queued requests for lost ones.
-func TestRegistryRecoversAfterPauseOfOneNode(t *testing.T) {
+func TestLookupsRecoverAfterOneNodePauses(t *testing.T) {
 	t.Parallel()
-	resolver.PrepareCoders()
-	testkit.Virtual(t, func(t *testing.T) {
+	resolver.InitZstdCoders()
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 7)
 		r.frontEnd = httpServer
 		r.topology = requestBalancer
@@ -43,10 +43,10 @@ func TestRegistryRecoversAfterPauseOfOneNode(t *testing.T) {
 
 // One node gets all lookups, and the log grows during each lookup. The tile requests for consistency proofs must leave the node
 // enough capacity to work off its backlog.
-func TestRegistryRecoversAfterPauseOfAllNodes(t *testing.T) {
+func TestLookupsRecoverAfterAllNodesPause(t *testing.T) {
 	t.Parallel()
-	resolver.PrepareCoders()
-	testkit.Virtual(t, func(t *testing.T) {
+	resolver.InitZstdCoders()
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 394)
 		r.setup = setup{seed: 394, frontEnd: goPackage, topology: threeAddresses, workload: steady, roundTrip: 2 * time.Millisecond}
 		r.pauseAndRecover(3)
@@ -163,12 +163,12 @@ func busySlowRegistry(r *run) {
 
 // The slow period uses up the retry budget for attempts at other nodes, and the few lookups after it do not refill it. The
 // resolver must still fail over when a node hangs.
-func TestFailoverAfterSlowSpell(t *testing.T) {
+func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 	t.Parallel()
-	resolver.PrepareCoders()
+	resolver.InitZstdCoders()
 	for _, hung := range []string{"xz0", "xz1", "xz2"} {
 		t.Run(hung, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				r := newRun(t, 1)
 				r.setup = setup{seed: 1, topology: threeURLs, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
 				r.startSlow()
@@ -184,10 +184,10 @@ func TestFailoverAfterSlowSpell(t *testing.T) {
 	}
 }
 
-func TestTimeoutNamesItsLimitAndSetting(t *testing.T) {
+func TestTimeoutErrorNamesLimitAndSetting(t *testing.T) {
 	t.Parallel()
-	resolver.PrepareCoders()
-	testkit.Virtual(t, func(t *testing.T) {
+	resolver.InitZstdCoders()
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 1)
 		r.setup = setup{seed: 1, frontEnd: httpServer, topology: requestBalancer, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
 		r.startCounted()
@@ -233,10 +233,10 @@ func halfQuota(r *run) {
 }
 
 // A brief rate limit must not fail a burst of lookups, even though their retries draw on the retry budget.
-func TestBurstOutlastsBriefRateLimit(t *testing.T) {
+func TestLookupBurstSurvivesBriefRateLimit(t *testing.T) {
 	t.Parallel()
-	resolver.PrepareCoders()
-	testkit.Virtual(t, func(t *testing.T) {
+	resolver.InitZstdCoders()
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		r := newRun(t, 1)
 		r.setup = setup{seed: 1, frontEnd: httpServer, topology: requestBalancer, workload: steady, roundTrip: 300 * time.Millisecond, http2: true}
 		r.startCounted()
@@ -300,12 +300,12 @@ func longRetryAfter(r *run) {
 
 // Nothing cancels the wait for a long Retry-After from outside: a server runs the circuit breaker's probe in the background, and
 // the Go package's caller has no deadline. The resolver must still recover soon after the 429 responses stop.
-func TestLongRetryAfterEndsWithTheRefusals(t *testing.T) {
+func TestLookupsRecoverEarlyDespiteLongRetryAfter(t *testing.T) {
 	t.Parallel()
-	resolver.PrepareCoders()
+	resolver.InitZstdCoders()
 	for _, front := range []frontEnd{httpServer, goPackage} {
 		t.Run(string(front), func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				r := newRun(t, 1)
 				r.setup = setup{seed: 1, frontEnd: front, topology: threeURLs, workload: steady, roundTrip: 2 * time.Millisecond, http2: true}
 				r.refuseBriefly(600)

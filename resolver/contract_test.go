@@ -55,11 +55,11 @@ func checkContract(t *testing.T, first, seeds uint64) {
 		{"busy slow registry", busySlowRegistry},
 	}
 
-	resolver.PrepareCoders()
+	resolver.InitZstdCoders()
 	for seed := first; seed < first+seeds; seed++ {
 		scenario := scenarios[seed%scenarioCount]
 		t.Run(fmt.Sprint(scenario.name, " ", seed), func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				r := newRun(t, seed)
 				scenario.play(r)
 				r.finish()

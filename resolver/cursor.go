@@ -16,11 +16,11 @@ import (
 // Cursor is a position in the log of each followed country: see Resolver.Changes. It is valid at any resolver that trusts the
 // same keys. The zero Cursor precedes all log entries. A Cursor is immutable.
 type Cursor struct {
-	marks map[registry.Country]logMark
+	positions map[registry.Country]logPosition
 }
 
 // logPosition is the point up to which a caller has read the changes of one country. Its fields are exported for encoding/binary.
-type logMark struct {
+type logPosition struct {
 	Log     logIdentity
 	Size    int64
 	Content follow.Fingerprint // of the log at Size; its timestamp orders positions in different logs
@@ -41,7 +41,7 @@ func identityOf(origin string, reg Registry) logIdentity {
 // cursorEntry is the encoding of one country. The text of a Cursor is base64url(cursorFormat ‖ entries ‖ CRC-32).
 type cursorEntry struct {
 	Country [2]byte
-	logMark
+	logPosition
 }
 
 const cursorFormat = 1
@@ -49,8 +49,8 @@ const cursorFormat = 1
 // String returns the cursor's URL-safe text form, which ParseCursor accepts. It uses 35 characters per country.
 func (c Cursor) String() string {
 	raw := []byte{cursorFormat}
-	for _, country := range slices.Sorted(maps.Keys(c.marks)) {
-		raw, _ = binary.Append(raw, binary.BigEndian, cursorEntry{[2]byte([]byte(country)), c.marks[country]}) // cannot fail: fixed size
+	for _, country := range slices.Sorted(maps.Keys(c.positions)) {
+		raw, _ = binary.Append(raw, binary.BigEndian, cursorEntry{[2]byte([]byte(country)), c.positions[country]}) // cannot fail: fixed size
 	}
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(raw, crc32.ChecksumIEEE(raw)))
 }
@@ -63,10 +63,10 @@ func ParseCursor(text string) (Cursor, error) {
 		_, _ = binary.Decode(raw[1:], binary.BigEndian, entries)
 	}
 
-	c := Cursor{map[registry.Country]logMark{}}
+	c := Cursor{map[registry.Country]logPosition{}}
 	for _, e := range entries {
 		if country, err := registry.ParseCountry(string(e.Country[:])); err == nil && e.Size > 0 {
-			c.marks[country] = e.logMark
+			c.positions[country] = e.logPosition
 		}
 	}
 

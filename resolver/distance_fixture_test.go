@@ -39,7 +39,7 @@ func atDistance(t *testing.T, test func(*distant)) {
 
 	synctest.Test(t, func(t *testing.T) {
 		d := &distant{fixture: &fixture{T: t, Registry: rogue.New()}, nodes: []string{"http://node"}, hosts: map[string]http.Handler{}}
-		d.trustFile = "log " + d.Key() + "\nquorum none\n"
+		d.trustFile = "log " + d.VerifierKey() + "\nquorum none\n"
 		d.options = Options{Cache: NewMemory(1000), Backoff: true, MaxStale: LongestStale,
 			Silence: 2 * time.Second, Timeout: GenerousTimeout, Transport: d}
 		d.publish()

@@ -15,8 +15,8 @@ import (
 func exampleRegistry() (trustFile []byte, registry *rogue.Registry, node *rogue.Node) {
 	registry = rogue.New()
 	node = rogue.NewNode()
-	node.Show(registry.Seal())
-	return fmt.Appendf(nil, "log %s %s\nquorum none\n", registry.Key(), node.URL), registry, node
+	node.SetHandler(registry.Seal())
+	return fmt.Appendf(nil, "log %s %s\nquorum none\n", registry.VerifierKey(), node.URL), registry, node
 }
 
 // Resolve a passport, and print where its data is and which keys it has. The example registry has the passport Alice,
@@ -51,8 +51,8 @@ func Example() {
 func ExampleKind() {
 	trustFile, registry, node := exampleRegistry()
 	defer node.Close()
-	registry.Deactivate()
-	node.Show(registry.Seal())
+	registry.DeactivateAlice()
+	node.SetHandler(registry.Seal())
 
 	trust, _ := resolver.Pinned(trustFile)
 	switch _, err := resolver.New(trust, resolver.Options{}).Resolve(context.Background(), string(registry.Alice)); {
@@ -75,12 +75,12 @@ func ExampleDir() {
 
 	// Make two conflicting histories. The evidence of the fork is their two checkpoints.
 	fork := registry.Fork()
-	registry.Accept(false)
-	fork.Update()
+	registry.SetAcceptance(false)
+	fork.UpdateAlice()
 
 	trust, _ := resolver.Pinned(trustFile)
 	for _, history := range []*rogue.Registry{registry, fork} {
-		node.Show(history.Seal())
+		node.SetHandler(history.Seal())
 		r := resolver.New(trust, resolver.Options{Cache: resolver.Dir(dir), Refresh: -1})
 		_, err := r.Resolve(context.Background(), string(registry.Alice))
 		if e, ok := errors.AsType[*resolver.Error](err); ok && e.Lie != nil {

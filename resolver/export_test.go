@@ -10,13 +10,13 @@ var WithConsistencyProof = withConsistencyProof
 func InZone(t Trust) Trust { return inZone{t, &Zone{Behind: func() {}}} }
 
 // InitZstdCoders creates the shared zstd coders. Call it outside synctest, so that their channels belong to no bubble.
-func PrepareCoders() {
+func InitZstdCoders() {
 	encoder, _ := coders()
 	encoder.EncodeAll([]byte("any text"), nil)
 }
 
 // LeakedResources describes the fetches, shared steps and concurrency slots that are still in use.
-func (r *Resolver) Leftovers() (all []string) {
+func (r *Resolver) LeakedResources() (all []string) {
 	if n := r.answers.flights.Len() + r.answers.fresh.Len(); n > 0 {
 		all = append(all, fmt.Sprint(n, " fetches"))
 	}

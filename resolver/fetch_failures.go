@@ -38,7 +38,7 @@ func isFatal(e *Error) bool {
 func summarizeFailures(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
 	for offset := range nodes {
 		i := (first + offset) % len(nodes)
-		url := outbound.Shown(nodes[i])
+		url := outbound.RedactURL(nodes[i])
 		e := failures[i]
 		if e == nil {
 			continue
@@ -116,8 +116,8 @@ func (f *fetcher) unfinishedError(country registry.Country, reg Registry) *Error
 		if node.IsRateLimited() {
 			return timeoutf("cannot get a proof from country %s in time, because %s", country, rateLimitCause)
 		}
-		if err := node.Obstacle(); err != nil {
-			return timeoutf("cannot reach country %s in time, because %v%s", country, outbound.Blame(err), errtext.CauseSuffix(err))
+		if err := node.DNSOrProxyError(); err != nil {
+			return timeoutf("cannot reach country %s in time, because %v%s", country, outbound.DNSOrProxyFailure(err), errtext.CauseSuffix(err))
 		}
 	}
 	return timeoutError(country)

@@ -56,7 +56,7 @@ func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, r
 		node := http.Handler(f.Seal())
 		requests := new(atomic.Int64)
 		other.Origin = "other.example/xa"
-		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", f.Key(), other.Key())))
+		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", f.VerifierKey(), other.VerifierKey())))
 
 		var hung sync.Map // URLs already requested from xa
 		f.resolver = New(trust, Options{
@@ -88,7 +88,7 @@ func unknownID(c registry.Country, i int) registry.ID {
 	return registry.NewID(c, registry.OpIDOf(keyOf(strconv.Itoa(i))))
 }
 
-func TestCallersShareOneFetch(t *testing.T) {
+func TestConcurrentCallersShareOneFetch(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		shortCtx, cancel := context.WithTimeout(f.Context(), time.Microsecond)
 		defer cancel()
@@ -111,7 +111,7 @@ func TestCallersShareOneFetch(t *testing.T) {
 
 // A fetch can end long after it has verified its answer, for example when it waits for a hedged attempt at another node. A caller
 // that joins it then must not get an older record than an earlier call returned.
-func TestJoinedFetchDoesNotRollBackRecord(t *testing.T) {
+func TestJoiningSlowFetchNeverReturnsOlderRecord(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		var delayed atomic.Bool
 		f.resolver.fetcher.options.OnFetch = func(registry.Country, *Error) {
@@ -123,7 +123,7 @@ func TestJoinedFetchDoesNotRollBackRecord(t *testing.T) {
 		time.Sleep(time.Second) // virtual time
 		synctest.Wait()
 
-		f.Update()
+		f.UpdateAlice()
 		*node = f.Seal()
 		shown := rogue.Must(f.resolver.Find(f.Context(), string(f.Alice), Query{Fresh: true})).Seq
 
@@ -163,7 +163,7 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 		}
 		all.Wait()
 
-		if most := int64(transport.MaxRunning + 2 + transport.BreakAfter); requests.Load() > most {
+		if most := int64(transport.MaxRunning + 2 + transport.BreakerThreshold); requests.Load() > most {
 			f.Errorf("got %d requests, want the circuit breaker to open by %d", requests.Load(), most)
 		}
 	})
@@ -195,7 +195,7 @@ func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 		// After a day, the stale answer expires.
 		time.Sleep(time.Minute)
 		f.wantError(f.Alice, Unreachable, "")
-		time.Sleep(transport.LongestPause)
+		time.Sleep(transport.MaxBackoff)
 		*node = f.Seal()
 		if f.mustResolve(f.Alice).Proof.Stale {
 			f.Error("after the outage: got a stale answer, want a fresh one")
@@ -249,7 +249,7 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 		defer f.resolver.Close()
 
 		*node = nil
-		for i := range transport.BreakAfter {
+		for i := range transport.BreakerThreshold {
 			f.wantError(unknownID("xz", i), Unreachable, "")
 		}
 		if !isOpen() {
@@ -257,7 +257,7 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 		}
 
 		*node = f.Seal()
-		time.Sleep(transport.ShortestPause)
+		time.Sleep(transport.MinBackoff)
 		f.mustResolve(f.Vault)
 		if want := []bool{false}; !slices.Equal(openAtWrites, want) {
 			f.Errorf("whether the breaker was open at each write of an answer: got %v, want %v", openAtWrites, want)
@@ -265,18 +265,18 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 	})
 }
 
-// After a response without a proof, that record is not fetched again for transport.ShortestPause. Other records are unaffected.
-func TestWrongAnswerIsRememberedForItsRecordOnly(t *testing.T) {
+// After a response without a proof, that record is not fetched again for transport.MinBackoff. Other records are unaffected.
+func TestInvalidResponseBacksOffOnlyItsRecord(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
 		*node = f.Seal()
-		if e := f.wantError(f.Alice, Unverifiable, ""); requests.Load() != 1 || e.RetryAfter != transport.ShortestPause {
-			f.Errorf("repeated lookup: got %d requests, RetryAfter %s; want 1, %s", requests.Load(), e.RetryAfter, transport.ShortestPause)
+		if e := f.wantError(f.Alice, Unverifiable, ""); requests.Load() != 1 || e.RetryAfter != transport.MinBackoff {
+			f.Errorf("repeated lookup: got %d requests, RetryAfter %s; want 1, %s", requests.Load(), e.RetryAfter, transport.MinBackoff)
 		}
 
 		f.mustResolve(f.Vault)
-		time.Sleep(transport.ShortestPause)
+		time.Sleep(transport.MinBackoff)
 		f.wantEndpoint(endpoint)
 	})
 }
@@ -307,14 +307,14 @@ func TestUnknownIdentifiersDoNotFillCache(t *testing.T) {
 	})
 }
 
-func TestOlderPolicyAndForeignBundleAreRejected(t *testing.T) {
+func TestPolicyRollbackAndProofFromWrongCountryAreRejected(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
 
 		// Pretend that a second policy was proved. That matters only if it was proved in the same country's log.
-		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
+		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
 		f.mustResolve(f.Vault)
-		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, Epoch: f.Epoch}))
+		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
 		f.wantError(f.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 
 		// The node of xz responds with a proof from xa's log.
@@ -340,7 +340,7 @@ func TestOutdatedProofDoesNotEvictCachedAnswer(t *testing.T) {
 
 func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, _ *atomic.Int64) {
-		f.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+f.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
+		f.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+f.VerifierKey()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
 
 		// The first lookup times out at the two hanging nodes. The second goes on with the third node.
 		for _, want := range []error{Unreachable, nil} {
@@ -349,7 +349,7 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 			if _, err := f.resolver.Find(ctx, string(f.Alice), Query{Fresh: true}); !errors.Is(err, want) {
 				f.Errorf("lookup with a deadline of 3s: got %v, want %v", err, want)
 			}
-			time.Sleep(transport.ShortestPause)
+			time.Sleep(transport.MinBackoff)
 		}
 	})
 }
@@ -408,7 +408,7 @@ func (withoutXA) Remaining(registry.Country) []registry.Country { return []regis
 
 // If a passport's country has left the federation, the resolver searches the remaining countries. These searches are
 // rate-limited.
-func TestSearchesHaveABudget(t *testing.T) {
+func TestCrossCountrySearchesAreRateLimited(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		f.resolver.trust = withoutXA{f.resolver.trust}
 		f.resolver.answers.trust = f.resolver.trust

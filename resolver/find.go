@@ -269,7 +269,7 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 // closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is the
 // time of its restore, so that is the newest log that had started by the time of the closing. It returns the current timeline
 // number if the history was purged, or if a wrong clock has put that number in the future.
-func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
+func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {
 		return present
@@ -292,15 +292,15 @@ func closingLog(signers *proof.Trust, c proof.Checkpoint, history *registry.Repl
 // history returns the fields of an answer that package rollback needs to check moves.
 func (a *answer) history() rollback.History {
 	_, timeline := proof.SplitOrigin(a.Proof.Origin)
-	return rollback.History{Country: a.country, Epoch: timeline, Head: a.Head,
+	return rollback.History{Country: a.country, TimelineNumber: timeline, Head: a.Head,
 		Openings: a.Openings, ClosedIn: a.ClosedIn, ClosedAt: a.ClosedAt, Transfers: a.Transfers}
 }
 
 // checkExtends checks that a's history extends the history that each source registry had when the passport left it.
-func (a *answer) continues(sources []*answer) error {
+func (a *answer) checkExtends(sources []*answer) error {
 	for _, source := range sources {
-		switch a.history().Fit(source.history()) {
-		case rollback.OtherStage:
+		switch a.history().ContinuityWith(source.history()) {
+		case rollback.DifferentMoveStage:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
 				"%s: one of them may be behind, so try again later", source.country,
 				a.country, a.ID)}

@@ -32,7 +32,7 @@ type fixture struct {
 // newFixture returns a fixture whose resolvers share a cache. If that is nil, each resolver has its own.
 func newFixture(t *testing.T, cache Cache) *fixture {
 	f := &fixture{T: t, Registry: rogue.New(), node: newNode(t)}
-	f.trustFile = "log " + f.Key() + "\nquorum none\n"
+	f.trustFile = "log " + f.VerifierKey() + "\nquorum none\n"
 	f.options = Options{
 		Cache:   cache,
 		Timeout: 2 * time.Minute,
@@ -52,7 +52,7 @@ func withEachCache(t *testing.T, test func(*fixture)) {
 }
 
 func newNode(t *testing.T) *rogue.Node {
-	n := rogue.NewNodeAt(testkit.Address(t))
+	n := rogue.NewNodeAt(testkit.FreeAddress(t))
 	t.Cleanup(n.Close)
 	return n
 }
@@ -66,7 +66,7 @@ func (f *fixture) restart(first ...string) {
 // publish makes the node serve the registry's current state, and returns that view.
 func (f *fixture) publish() rogue.View {
 	v := f.Seal()
-	f.node.Show(v)
+	f.node.SetHandler(v)
 	return v
 }
 

@@ -17,10 +17,10 @@ import (
 // cached answers.
 
 const (
-	pollEvery      = 2 * time.Second
-	followedLeaves = 1 << 20       // the maximum number of leaves in a country's follow.Table
-	backfillTakes  = 2 * pollEvery // timeout of one backfill step, which delays the next poll
-	backfillPause  = time.Minute   // backoff after a failed backfill
+	pollEvery       = 2 * time.Second
+	followedLeaves  = 1 << 20       // the maximum number of leaves in a country's follow.Table
+	backfillTimeout = 2 * pollEvery // timeout of one backfill step, which delays the next poll
+	backfillPause   = time.Minute   // backoff after a failed backfill
 
 	// nextNodeEvery is how often the follower switches nodes. A node can hide a public strand without any trace in the
 	// log, so an answer's daily refetches should not all go to the same node.
@@ -49,10 +49,10 @@ type followed struct {
 	head  proof.Checkpoint // the newest verified checkpoint
 	end   merkle.Log       // the log up to the last leaf read; behind head while the follower catches up
 
-	proof  Proof     // describes the newest checkpoint whose leaves are all verified
-	mark   logMark   // the same checkpoint, as a cursor position
-	polled time.Time // start time of the last complete poll; initially, the follower's start time
-	doubt  bool      // the log may have new leaves since that poll, which are not yet verified
+	proof            Proof       // describes the newest checkpoint whose leaves are all verified
+	position         logPosition // the same checkpoint, as a cursor position
+	polled           time.Time   // start time of the last complete poll; initially, the follower's start time
+	unverifiedLeaves bool        // the log may have new leaves since that poll, which are not yet verified
 }
 
 func newFollower(f *fetcher, trust Trust, country registry.Country, erased func(merkle.Key)) *follower {
@@ -145,23 +145,23 @@ func (w *follower) poll(ctx context.Context) *Error {
 	// extensions at once.
 	next := *last
 	if failure != nil {
-		next.doubt = next.doubt || answered.Load()
+		next.unverifiedLeaves = next.unverifiedLeaves || answered.Load()
 		w.publish(&next)
 		return failure
 	}
 
-	w.fetcher.transportOf(w.country).Breaker.Reached(reg.Signers)
+	w.fetcher.transportOf(w.country).Breaker.ReportSuccess(reg.Signers)
 	if !last.continuesAt(found.checkpoint, reg.trustVersion()) {
 		next = followed{table: follow.NewTable(followedLeaves), reg: reg, polled: last.polled}
 	}
 	w.add(next.table, found.leaves)
 	next.head = found.checkpoint
 	next.end = found.leaves.End()
-	next.doubt = next.end.Size() < next.head.Size
-	if !next.doubt {
+	next.unverifiedLeaves = next.end.Size() < next.head.Size
+	if !next.unverifiedLeaves {
 		next.proof = found.proof
-		next.mark = logMark{Log: identityOf(next.head.Origin, reg), Size: next.head.Size}
-		next.mark.Content, _ = next.table.Fingerprint(next.head.Size) // the table ends with that leaf
+		next.position = logPosition{Log: identityOf(next.head.Origin, reg), Size: next.head.Size}
+		next.position.Content, _ = next.table.Fingerprint(next.head.Size) // the table ends with that leaf
 		next.polled = began
 	}
 	w.publish(&next)
@@ -182,7 +182,7 @@ func (w *follower) publish(state *followed) {
 
 func (w *follower) add(table *follow.Table, leaves follow.Range) {
 	table.Add(leaves)
-	for _, subject := range leaves.Erased() {
+	for _, subject := range leaves.ErasedSubjects() {
 		w.erased(subject)
 	}
 }
@@ -207,7 +207,7 @@ func (w *follower) backfill(ctx context.Context) *Error {
 	wanted := w.wanted.Load()
 	to := state.table.Facts().From
 	step := w.backfillStep
-	from := max(wanted, to-int64(step), state.table.Oldest())
+	from := max(wanted, to-int64(step), state.table.OldestKept())
 	if wanted == 0 || from >= to {
 		w.wanted.CompareAndSwap(wanted, 0)
 		return nil
@@ -217,14 +217,14 @@ func (w *follower) backfill(ctx context.Context) *Error {
 	began := time.Now()
 	if step > smallestStep {
 		var cancel func()
-		ctx, cancel = context.WithTimeout(ctx, backfillTakes)
+		ctx, cancel = context.WithTimeout(ctx, backfillTimeout)
 		defer cancel()
 	}
 	found, failure := w.fetcher.ask(ctx, w.country, state.reg, func(ctx context.Context, l *lookup) (err error) {
 		defer recoverAs(&err, w.country)
 		return l.readLeavesAt(ctx, state.head, from, to)
 	})
-	w.backfillStep = step.next(time.Since(began), backfillTakes, failure != nil)
+	w.backfillStep = step.next(time.Since(began), backfillTimeout, failure != nil)
 
 	if failure != nil && w.backfillStep < step { // the link is slow: retry with a smaller step after the next poll
 		return nil

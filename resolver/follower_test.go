@@ -56,7 +56,7 @@ func (d *distant) wantProofOf(v rogue.View, stale bool) {
 	}
 }
 
-func TestFollowedAnswerLastsAtMostOneDay(t *testing.T) {
+func TestFollowingExtendsCacheTTLToAtMostOneDay(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		d.Grow(2 * tileWidth)
 		v := d.skip(17 * time.Hour)
@@ -72,7 +72,7 @@ func TestFollowedAnswerLastsAtMostOneDay(t *testing.T) {
 	})
 }
 
-func TestLeafEndsAnswerStampAndFallback(t *testing.T) {
+func TestChangeInFollowedLogInvalidatesCachedAnswer(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		stamp := new(Stamp)
 		rogue.Must(d.resolver.Find(d.Context(), string(d.Alice), Query{Stamp: stamp}))
@@ -80,7 +80,7 @@ func TestLeafEndsAnswerStampAndFallback(t *testing.T) {
 			d.Error("the stamp of an extended answer is not current")
 		}
 
-		d.Accept(false)
+		d.SetAcceptance(false)
 		d.skip(0)
 		if d.resolver.Current(stamp) {
 			d.Error("the stamp is current after a withdrawal")
@@ -90,10 +90,10 @@ func TestLeafEndsAnswerStampAndFallback(t *testing.T) {
 	})
 }
 
-func TestErasureDeletesFollowedAnswer(t *testing.T) {
+func TestErasureInFollowedLogDeletesCachedAnswer(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
-		d.Deactivate()
-		d.Erase()
+		d.DeactivateAlice()
+		d.EraseAlice()
 		d.skip(0)
 		if d.resolver.store.forCountry(rogue.Country, nil).rawAnswer(d.Alice) != nil {
 			d.Error("the cache still has the erased passport")
@@ -101,7 +101,7 @@ func TestErasureDeletesFollowedAnswer(t *testing.T) {
 	})
 }
 
-func TestChangedProviderIsFetchedWithoutItsCustomers(t *testing.T) {
+func TestProviderChangeRefetchesOnlyTheProvider(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		d.MoveVault("https://new.example/")
 		last := d.skip(0)
@@ -124,10 +124,10 @@ func TestChangedProviderIsFetchedWithoutItsCustomers(t *testing.T) {
 	})
 }
 
-func TestLaggingNodeMustCatchUpWithFollowedLog(t *testing.T) {
+func TestLookupRetriesIfNodeLagsBehindFollowedLog(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		before := d.skip(0)
-		d.Update()
+		d.UpdateAlice()
 		after := d.skip(0)
 
 		lags := func(r *http.Request) bool { return asksFor(d.Alice)(r) && r.FormValue(wire.ParamConsistency) == "" }
@@ -139,7 +139,7 @@ func TestLaggingNodeMustCatchUpWithFollowedLog(t *testing.T) {
 }
 
 // The last two leaves are a withdrawal and the seal. The node rejects requests for Alice, so lookups return her cached answer.
-func TestWithheldOrAlteredLeavesNeverAdvanceAsOf(t *testing.T) {
+func TestMissingOrAlteredLogLeavesNeverExtendCacheTTL(t *testing.T) {
 	const entry = 2 + merkle.LeafSize
 	const atType, atSubject = 3, 4
 	alter := func(at int, mask byte) func([]byte) []byte {
@@ -158,12 +158,12 @@ func TestWithheldOrAlteredLeavesNeverAdvanceAsOf(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			whileFollowing(t, func(d *distant) {
 				verified := d.skip(0)
-				d.Accept(false)
+				d.SetAcceptance(false)
 				v := d.Seal()
 				d.serve("node", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					switch honest := httptest.NewRecorder(); {
 					case asksFor(d.Alice)(r):
-						rogue.Refuse(w, registry.Unavailable)
+						rogue.WriteProblem(w, registry.Unavailable)
 					case strings.Contains(r.URL.Path, "/entries/"):
 						v.ServeHTTP(honest, r)
 						respondWith(wire.TypeTile, string(edit(honest.Body.Bytes())))(w, r)
@@ -188,10 +188,10 @@ func TestWithheldOrAlteredLeavesNeverAdvanceAsOf(t *testing.T) {
 	}
 }
 
-func TestCheckpointWithoutQuorumExtendsNothing(t *testing.T) {
+func TestCheckpointWithoutQuorumDoesNotExtendCacheTTL(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		auditor := rogue.Must(witness.NewCosigner("auditor.example", testkit.Key()))
-		d.trustFile = "witness auditor " + auditor.Key() + "\nlog " + d.Key() + "\nquorum auditor\n"
+		d.trustFile = "witness auditor " + auditor.Key() + "\nlog " + d.VerifierKey() + "\nquorum auditor\n"
 		cosigned := d.Seal()
 		cosigned.Note += rogue.Must(auditor.Cosign(cosigned.Note, cosigned.Time))
 		d.serve("node", cosigned)
@@ -207,14 +207,14 @@ func TestCheckpointWithoutQuorumExtendsNothing(t *testing.T) {
 	})
 }
 
-func TestRestartRereadsTheLeavesThatAnswersNeed(t *testing.T) {
+func TestFollowerBackfillsLogForCachedAnswersAfterRestart(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		others := d.lookups(2)
 		d.publish()
 		d.measure(others...)
 
 		d.resolver.Close()
-		d.Update()
+		d.UpdateAlice()
 		d.Grow(3 * tileWidth)
 		d.skip(time.Hour)
 		d.restart()
@@ -237,7 +237,7 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		d.mustResolve(d.Vault)
 		d.Grow(largestStep)
-		d.Update()
+		d.UpdateAlice()
 		d.advance(time.Hour)
 		v := d.publish()
 
@@ -254,7 +254,7 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 	})
 }
 
-func TestFrozenNodeDoesNotLookCurrent(t *testing.T) {
+func TestFollowLagGrowsWhileNodeServesOldCheckpoint(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		frozen := d.skip(0)
 		d.serve("node", routeIf(asksFor(d.Vault), withConsistencyProof(d.Seal()), frozen))
@@ -274,7 +274,7 @@ func (s *switchable) Registry(ctx context.Context, country registry.Country) (Re
 	return s.Load().Registry(ctx, country)
 }
 
-func TestNewZoneEndsExtensionButKeepsFallback(t *testing.T) {
+func TestNewRootZoneStopsTTLExtensionButKeepsStaleFallback(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		pinned := d.resolver.trust
 		trust := new(switchable)

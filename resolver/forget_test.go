@@ -21,11 +21,11 @@ func (f *fixture) forget(id registry.ID) {
 
 // Forget drops a record's cached answer, but keeps what is needed to detect a rollback. f.Update changes Alice's record,
 // which raises its seq by one.
-func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
+func TestForgetEvictsAnswerButKeepsRollbackDetection(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		before := f.publish()
 		seq := f.mustResolve(f.Alice).Seq
-		f.Update()
+		f.UpdateAlice()
 		f.publish()
 		f.restart() // simulates an answer stored by an earlier process
 		if f.mustResolve(f.Alice).Seq != seq {
@@ -40,7 +40,7 @@ func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
 
 		// A rollback of the registry is still detected.
 		f.forget(f.Alice)
-		f.node.Show(before)
+		f.node.SetHandler(before)
 		f.wantError(f.Alice, Stale, "older than one that was proved")
 		f.restart() // discards the in-memory proof that the old checkpoint belongs to the same log
 		f.wantError(f.Alice, Unverifiable, "this resolver has a checkpoint")
@@ -50,7 +50,7 @@ func TestForgetDropsTheAnswerAndKeepsWhatWasProved(t *testing.T) {
 	})
 }
 
-func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
+func TestForgetEvictsCachedAbsenceAndCachedFailure(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		// A cached absence. The stamp tells a caller whether a result that it holds is still current.
 		id := unknownID("xz", 0)
@@ -108,7 +108,7 @@ func TestForgetDiscardsFetchInFlight(t *testing.T) {
 				synctest.Wait()
 
 				// The record changes while the fetch is blocked.
-				f.Update()
+				f.UpdateAlice()
 				*node = f.Seal()
 				f.forget(f.Alice)
 				if c.overlaps {

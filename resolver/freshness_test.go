@@ -46,7 +46,7 @@ func (f *fixture) wantInOutage(id registry.ID, want string) {
 	}
 }
 
-func TestSanctionedOrganisationIsStaleOnlyUpToMaxAge(t *testing.T) {
+func TestSuspendedOrRevokedOrgIsNotServedStaleBeyondMaxAge(t *testing.T) {
 	for status, afterMaxAge := range map[registry.OrgStatus]string{
 		registry.OrgActive: "stale", registry.OrgSuspended: "not at all", registry.OrgRevoked: "not at all",
 	} {
@@ -66,23 +66,23 @@ func TestSanctionedOrganisationIsStaleOnlyUpToMaxAge(t *testing.T) {
 
 // After one restore, a cached answer is served only as stale. After a second, it is not served at all. The trust file names all
 // logs from the start, so that it never changes.
-func TestRestoreEndsFreshnessAndSecondEndsFallback(t *testing.T) {
+func TestCachedAnswerIsStaleAfterOneRestoreAndUnusableAfterTwo(t *testing.T) {
 	f := newStaleFixture(t)
 	first := f.Restore(f.Registry)
 	second := first.Restore(first)
-	f.trustFile += "log " + first.Key() + "\nlog " + second.Key() + "\n"
+	f.trustFile += "log " + first.VerifierKey() + "\nlog " + second.VerifierKey() + "\n"
 	f.restart()
 	f.mustResolve(f.Alice)
 	f.wantInOutage(f.Alice, "fresh")
 
 	for i, restored := range []*rogue.Registry{first, second} {
-		f.node.Show(restored.Seal())
+		f.node.SetHandler(restored.Seal())
 		f.wantFreshError(unknownID(rogue.Country, i), Absent, "") // makes the resolver see the new log
 		f.wantInOutage(f.Alice, []string{"stale", "not at all"}[i])
 	}
 }
 
-func TestRegistrysZoneEndsFreshnessOrFallback(t *testing.T) {
+func TestRootZoneMismatchMakesCachedAnswerStaleOrUnusable(t *testing.T) {
 	version := func(n int64, hash string) registry.ZoneVersion {
 		role := registry.RoleVersion{Version: n, SHA256: strings.Repeat(hash, 64)}
 		return registry.ZoneVersion{Root: role, Targets: role}
@@ -98,7 +98,7 @@ func TestRegistrysZoneEndsFreshnessOrFallback(t *testing.T) {
 			defer f.resolver.Close()
 			f.mustResolve(f.Alice)
 
-			f.Follow(logged)
+			f.FollowZone(logged)
 			f.publish()
 			_, _, _ = f.resolver.Inspect(f.Context(), rogue.Country) // the resolver sees the zone, and evicts no answer
 			f.wantInOutage(f.Alice, want)
@@ -106,7 +106,7 @@ func TestRegistrysZoneEndsFreshnessOrFallback(t *testing.T) {
 	}
 }
 
-func TestClockThatWasSetBackEndsFreshness(t *testing.T) {
+func TestCachedAnswerIsNotServedAfterClockIsSetBack(t *testing.T) {
 	f := newStaleFixture(t)
 	f.mustResolve(f.Alice)
 	f.wantInOutage(f.Alice, "fresh")
@@ -114,16 +114,16 @@ func TestClockThatWasSetBackEndsFreshness(t *testing.T) {
 	f.wantInOutage(f.Alice, "not at all")
 }
 
-func TestRecordOnlyAsksNoOtherCountry(t *testing.T) {
+func TestRecordOnlySkipsProvidersInOtherCountries(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
 	abroad := rogue.NewIn("xa")
 	abroadNode := newNode(t)
-	abroadNode.Show(abroad.Seal())
+	abroadNode.SetHandler(abroad.Seal())
 	passport := f.AddCustomer(abroad)
 	f.publish()
 
-	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", f.Key(), f.node.URL, abroad.Key(), abroadNode.URL)
+	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", f.VerifierKey(), f.node.URL, abroad.VerifierKey(), abroadNode.URL)
 	r := New(rogue.Must(Pinned(trust)), f.options)
 	defer r.Close()
 

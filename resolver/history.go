@@ -62,7 +62,7 @@ func (c *answerCache) history(ctx context.Context, country registry.Country, id 
 			return err
 		}
 		l.found.history = a.Record(id)
-		return l.commit(l.answerOf(id, b, a, ""), notAsked)
+		return l.commit(l.answerOf(id, b, a, ""), notRequested)
 	})
 
 	if failure == nil {

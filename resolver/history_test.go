@@ -31,7 +31,7 @@ func newLongFixture(t *testing.T) *fixture {
 
 func (f *fixture) lengthen() {
 	for range longHistory - 1 {
-		f.Update()
+		f.UpdateAlice()
 	}
 }
 
@@ -44,7 +44,7 @@ func (f *fixture) remembers(id registry.ID) bool {
 func (f *fixture) publishEdited(edit func(*proof.Bundle)) {
 	v := f.Seal()
 	isAboutAlice := func(r *http.Request) bool { return strings.Contains(r.URL.Path, string(f.Alice)) }
-	f.node.Show(routeIf(isAboutAlice, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+	f.node.SetHandler(routeIf(isAboutAlice, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		honest := httptest.NewRecorder()
 		v.ServeHTTP(honest, r)
 		b := rogue.Must(proof.ParseBundle(honest.Body.Bytes()))
@@ -65,11 +65,11 @@ func (f *fixture) proveAlice() *Result {
 	return rogue.Must(f.resolver.Find(f.Context(), string(f.Alice), Query{Fresh: true}))
 }
 
-func TestOnlyNewEntriesAndTheLastKnownAreFetched(t *testing.T) {
+func TestCachedHistoryIsUpdatedIncrementally(t *testing.T) {
 	f := newLongFixture(t)
 	for _, changes := range []int{0, 1, 3, 0} {
 		for range changes {
-			f.Update()
+			f.UpdateAlice()
 		}
 
 		var r *Result
@@ -83,27 +83,27 @@ func TestOnlyNewEntriesAndTheLastKnownAreFetched(t *testing.T) {
 }
 
 // A bundle that extends a cached history must include the policy. Otherwise a node could hide that the recovery window has grown.
-func TestCachedHistoryNeedsThePolicy(t *testing.T) {
+func TestIncrementalBundleWithoutPolicyIsRejected(t *testing.T) {
 	f := newLongFixture(t)
 	f.publishEdited(func(b *proof.Bundle) { b.Policy = nil })
 	f.wantFreshError(f.Alice, Unverifiable, "")
 }
 
-func TestRewrittenHistoryIsRefusedDespiteCachedOne(t *testing.T) {
+func TestRewrittenHistoryIsRejectedWhenHistoryIsCached(t *testing.T) {
 	f := newLongFixture(t)
 	other := f.Fork()
-	f.Update()
+	f.UpdateAlice()
 	f.publish()
 	f.proveAlice()
 
-	other.Update()
-	other.Update()
-	f.TakeMap(other)
+	other.UpdateAlice()
+	other.UpdateAlice()
+	f.ReplaceMap(other)
 	f.publish()
 	f.wantFreshError(f.Alice, Unverifiable, "rewritten")
 }
 
-func TestEarlierVersionOfCachedHistoryHasItsRecord(t *testing.T) {
+func TestVersionQueryReturnsOldRecordWhenHistoryIsCached(t *testing.T) {
 	f := newLongFixture(t)
 	f.publishEdited(func(b *proof.Bundle) {
 		if b.Record.From == 0 { // the fake registry does not support version queries
@@ -116,7 +116,7 @@ func TestEarlierVersionOfCachedHistoryHasItsRecord(t *testing.T) {
 	}
 }
 
-func TestHistoryIsForgotten(t *testing.T) {
+func TestForgetOrErasureEvictsCachedHistory(t *testing.T) {
 	for name, step := range map[string]func(*fixture){
 		"Forget": func(f *fixture) { f.forget(f.Alice) },
 		"Forget during a fetch": func(f *fixture) {
@@ -124,8 +124,8 @@ func TestHistoryIsForgotten(t *testing.T) {
 			f.proveAlice()
 		},
 		"a proved erasure": func(f *fixture) {
-			f.Deactivate()
-			f.Erase()
+			f.DeactivateAlice()
+			f.EraseAlice()
 			f.publish()
 			f.wantFreshError(f.Alice, Gone, "erased")
 		},
@@ -143,7 +143,7 @@ func TestHistoryIsForgotten(t *testing.T) {
 	}
 }
 
-func TestErasureInFollowedLogDropsHistory(t *testing.T) {
+func TestErasureInFollowedLogEvictsCachedHistory(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		d.lengthen()
 		d.skip(0)
@@ -152,8 +152,8 @@ func TestErasureInFollowedLogDropsHistory(t *testing.T) {
 			d.Fatal("the history was not cached")
 		}
 
-		d.Deactivate()
-		d.Erase()
+		d.DeactivateAlice()
+		d.EraseAlice()
 		d.skip(0)
 		if d.remembers(d.Alice) {
 			d.Error("the history is still cached")
@@ -161,7 +161,7 @@ func TestErasureInFollowedLogDropsHistory(t *testing.T) {
 	})
 }
 
-func TestPassportHistoriesAreBoundedAndEvictNoProvider(t *testing.T) {
+func TestPassportHistoryCacheIsBoundedAndKeepsProviders(t *testing.T) {
 	const limit = 64 << 10
 	t.Parallel()
 	f := newFixture(t, nil)

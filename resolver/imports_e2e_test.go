@@ -12,7 +12,7 @@ import (
 )
 
 // A program that imports the resolver compiles all of its dependencies, so those must not include the server's.
-func TestNothingHeavyIsImported(t *testing.T) {
+func TestResolverImportsNoServerDependencies(t *testing.T) {
 	t.Parallel()
 	all := proc.Output(t, exec.Command("go", "list", "-deps", "."))
 	if !strings.Contains(all, "sumdb/note") {

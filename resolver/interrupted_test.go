@@ -49,14 +49,14 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 
 	// Record the writes of a lookup that finds an update (seq 1), a withdrawn strand and a new endpoint.
 	f.advance(DefaultRefresh)
-	f.Update()
-	f.Accept(false)
+	f.UpdateAlice()
+	f.SetAcceptance(false)
 	f.MoveVault("https://new.example/")
 	f.publish()
 	f.mustResolve(f.Alice)
 
 	// Prepare a view of the registry that hides these changes.
-	f.TakeMap(backup)
+	f.ReplaceMap(backup)
 	f.advance(DefaultRefresh)
 	hiding := f.Seal()
 	seen := uint64(0)
@@ -78,7 +78,7 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 		// Once a caller has seen the change, the registry cannot take it back.
 		seen = r.Seq
 		if seen == 1 {
-			f.node.Show(hiding)
+			f.node.SetHandler(hiding)
 			f.wantFreshError(f.Alice, Unverifiable, "hides a change")
 		}
 	}
@@ -101,15 +101,15 @@ func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 	}
 
 	f.mustResolve(f.Alice)
-	f.Update()
+	f.UpdateAlice()
 	f.publish()
 	rogue.Must(f.resolver.Bundle(t.Context(), string(f.Alice), Query{}))
 	wantCached("a bundle", 1)
 
-	f.Update()
+	f.UpdateAlice()
 	v := f.Seal()
 	asksForVersion := func(r *http.Request) bool { return r.URL.Query().Has(wire.ParamVersion) }
-	f.node.Show(routeIf(asksForVersion, http.NotFoundHandler(), v))
+	f.node.SetHandler(routeIf(asksForVersion, http.NotFoundHandler(), v))
 	f.wantQueryError(Query{Version: f.Alice.Create()}, f.Alice, Unreachable, "")
 	wantCached("a failed lookup of an old version", 2)
 }
@@ -118,9 +118,9 @@ func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 // unblocks it. After it has arrived, the handler others serves all further requests.
 func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
 	came, released := make(chan struct{}), make(chan struct{})
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, string(id)) {
-			f.node.Show(others)
+			f.node.SetHandler(others)
 			close(came)
 			<-released
 		}
@@ -135,7 +135,7 @@ func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 	f := newFixture(t, NewMemory(100))
 	f.mustResolve(f.Alice)
 	f.advance(DefaultRefresh)
-	f.Update()
+	f.UpdateAlice()
 	f.restart() // so that the provider is fetched again
 	await, release := f.holdRequest(f.Vault, f.Seal(), http.NotFoundHandler())
 	var slow sync.WaitGroup
@@ -151,13 +151,13 @@ func TestLaggingNodeWithoutTilesYieldsStaleAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	older := f.Seal()
-	f.Update()
+	f.UpdateAlice()
 	f.publish()
 	f.mustResolve(f.Alice)
 
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, wire.PathTiles) {
-			rogue.Refuse(out, registry.Unavailable)
+			rogue.WriteProblem(out, registry.Unavailable)
 			return
 		}
 		older.ServeHTTP(out, r)

@@ -26,7 +26,7 @@ const (
 
 // timeout returns how long one attempt at one of the registry's nodes may take.
 func (r Registry) timeout(o *Options) time.Duration {
-	if r.waits {
+	if r.linearizable {
 		return max(o.Timeout, shortestWait)
 	}
 	return o.Timeout
@@ -40,14 +40,14 @@ func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Countr
 	if !waiting.TryAcquire(1) {
 		return nil, errorf(Unreachable, "more than %d linearizable lookups are waiting for country %s", maxWaiting, country)
 	}
-	reg.waits = true
+	reg.linearizable = true
 	a, failure := f.fetch(ctx, country, id, reg, q, saveAnswer)
 	waiting.Release(1)
 	if failure == nil || !reg.mayHaveWaited(failure) {
 		return a, failure
 	}
 
-	reg.waits = false
+	reg.linearizable = false
 	a, failure = f.fetch(ctx, country, id, reg, q, saveAnswer)
 	if failure != nil {
 		return nil, failure
@@ -60,7 +60,7 @@ func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Countr
 // mayHaveWaited reports whether a fetch may have failed only because it was waiting for publication. Such a failure says nothing
 // about the nodes' health.
 func (r Registry) mayHaveWaited(failure *Error) bool {
-	return r.waits && failure != nil && failure.Kind == Unreachable && !failure.rateLimited
+	return r.linearizable && failure != nil && failure.Kind == Unreachable && !failure.rateLimited
 }
 
 // checkLate returns a Stale error if the answer is late (see fetchLinearizable), unless q.Late accepts such answers.

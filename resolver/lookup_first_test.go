@@ -48,7 +48,7 @@ func withAndWithoutZone(t *testing.T, name string, test func(*distant)) {
 
 // The log grows during the lookup. The expected counts exclude what a real network adds: two round trips for the handshakes, and
 // one for TCP's initial window.
-func TestFirstContactRoundTrips(t *testing.T) {
+func TestFirstLookupNeedsAtMostThreeRoundTrips(t *testing.T) {
 	const behind, same, ahead = 0, 1, 2
 	for name, c := range map[string]struct{ first, then, roundTrips, requests int }{
 		"the witness has the node's checkpoint": {same, ahead, 2, 3},
@@ -72,7 +72,7 @@ func TestFirstContactRoundTrips(t *testing.T) {
 }
 
 // Six witnesses have three distinct checkpoints, and the log has one tile.
-func TestFirstContactAsksEachWitnessOnce(t *testing.T) {
+func TestFirstLookupsQueryEachWitnessOnce(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		lookups := d.lookups(10)
 		first := d.Seal()
@@ -90,7 +90,7 @@ func TestFirstContactAsksEachWitnessOnce(t *testing.T) {
 	})
 }
 
-func TestFirstContactWaitsOnceForSilentWitness(t *testing.T) {
+func TestFirstLookupWaitsOnlyOnceForUnresponsiveWitness(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		d.witnessed(nil, changing(witnessOf(d.Seal()), witnessOf(d.publish())))
 		const grace = time.Second
@@ -100,7 +100,7 @@ func TestFirstContactWaitsOnceForSilentWitness(t *testing.T) {
 	})
 }
 
-func TestFirstContactAsksAgainAfterEarlyFailure(t *testing.T) {
+func TestFirstLookupRetriesWitnessAfterEarlyFailure(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		d.witnessed(changing(refusing(registry.Unavailable), witnessOf(d.publish())))
 		d.wantCost("first contact", d.measure(func() { d.wantEndpoint(endpoint) }), 2, 4)
@@ -109,7 +109,7 @@ func TestFirstContactAsksAgainAfterEarlyFailure(t *testing.T) {
 
 // The first witness is behind, so both are queried again, and both fail. The second witness's earlier response already matched
 // the node's checkpoint, which is enough.
-func TestFirstContactKeepsResponseThatReachedNode(t *testing.T) {
+func TestFirstLookupAcceptsUpToDateWitnessThatLaterFails(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
 		d.witnessed(changing(witnessOf(d.Seal()), down), changing(witnessOf(d.publish()), down))
@@ -118,7 +118,7 @@ func TestFirstContactKeepsResponseThatReachedNode(t *testing.T) {
 }
 
 // Each case sets up the node, and returns the witnesses.
-func TestFirstContactRefusesForkedAndStaleViews(t *testing.T) {
+func TestFirstLookupRejectsForkedOrStaleLog(t *testing.T) {
 	for name, c := range map[string]struct {
 		stage func(*distant) []http.Handler
 		kind  Kind
@@ -157,7 +157,7 @@ func TestFirstContactRefusesForkedAndStaleViews(t *testing.T) {
 			return []http.Handler{changing(witnessOf(common), refusing(registry.Unavailable))}
 		}, Unreachable, "no witness has one"},
 		"a view that cannot prove the witness's checkpoint": {func(d *distant) []http.Handler {
-			d.Update()
+			d.UpdateAlice()
 			return []http.Handler{witnessOf(d.Seal())}
 		}, Unverifiable, "witness0 has a checkpoint"},
 		"an old view, which the witness has too": {func(d *distant) []http.Handler {
@@ -175,10 +175,10 @@ func TestFirstContactRefusesForkedAndStaleViews(t *testing.T) {
 }
 
 // The provider's bundle is valid, and arrives before the zone's.
-func TestEarlyProviderWaitsForZoneCheck(t *testing.T) {
+func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		newer := registry.RoleVersion{Version: 2, SHA256: strings.Repeat("a", 64)}
-		d.Follow(registry.ZoneVersion{Root: newer, Targets: newer})
+		d.FollowZone(registry.ZoneVersion{Root: newer, Targets: newer})
 		v := d.Seal()
 		d.serve("node", routeIf(asksFor(d.Alice), v, routeIf(asksFor(d.Vault), v, slowly(100*time.Millisecond, v))))
 		d.zone = &Zone{Behind: func() {}}
@@ -204,7 +204,7 @@ func (d *distant) showFork(more int) (common, public rogue.View) {
 }
 
 func refusing(kind registry.Kind) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, kind) }
+	return func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, kind) }
 }
 
 func (d *distant) wantNothingCached() {

@@ -32,8 +32,8 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 // proveRest makes one attempt for prove. It fetches only the entries that are not cached, and verifies the bundle.
 func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
 	policy := merkle.PolicyKey(string(l.country))
-	if l.epoch == 0 {
-		l.epoch = l.historyCache.get(policy, l.country, l.signers).epoch
+	if l.timeline == 0 {
+		l.timeline = l.historyCache.get(policy, l.country, l.signers).timeline
 	}
 
 	// Request the last known entry again, because a node sends the policy only with entries. A new policy can change the result
@@ -42,7 +42,7 @@ func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry
 	q := proof.Query{From: known.BeforeLast(), PolicyFrom: l.history(policy).From(), Version: version}
 
 	if b := l.takePrefetched(id, q); b != nil {
-		if b.Seal.Epoch == l.epoch {
+		if b.Seal.Epoch == l.timeline {
 			b.Record.SkipTo(known.From())
 		}
 		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if merely too old, fetch it again
@@ -50,11 +50,11 @@ func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry
 		}
 	}
 
-	b, _, err := l.node.Bundle(ctx, id, q, l.waits)
+	b, _, err := l.node.Bundle(ctx, id, q, l.linearizable)
 	incremental := q.From+q.PolicyFrom > 0
-	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch
+	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.timeline
 	if incremental && nodeLacksPrefix {
-		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, l.waits)
+		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, l.linearizable)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -76,7 +76,7 @@ func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.An
 	}
 	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
 		if s != nil && (s.Policy() != nil || isOrganisation(s)) {
-			l.historyCache.putShared(cachedHistory{s, l.country, l.epoch, l.signers})
+			l.historyCache.putShared(cachedHistory{s, l.country, l.timeline, l.signers})
 		}
 	}
 	return a, err
@@ -92,7 +92,7 @@ func (l *lookup) cachePassport(id registry.ID) {
 	case s.Status() == registry.Erased, s.Status() == registry.Moved:
 		l.historyCache.drop(s.Key)
 	case l.began != generation{}:
-		l.began.ifCurrent(func() { l.historyCache.putPassport(cachedHistory{s, l.country, l.epoch, l.signers}) })
+		l.began.ifCurrent(func() { l.historyCache.putPassport(cachedHistory{s, l.country, l.timeline, l.signers}) })
 	}
 }
 
@@ -106,7 +106,7 @@ func (l *lookup) history(k merkle.Key) *proof.Subject {
 
 	if _, seen := l.histories[k]; !seen {
 		l.histories[k] = nil
-		if h := l.historyCache.get(k, l.country, l.signers); h.epoch == l.epoch {
+		if h := l.historyCache.get(k, l.country, l.signers); h.timeline == l.timeline {
 			l.histories[k] = h.Subject
 		}
 	}

@@ -60,7 +60,7 @@ func (l *lookup) proveProviders(ctx context.Context, a *proof.Answer, providers 
 		key := a.Record(provider).Key
 		delete(l.lost, key) // the provider's full history will show whether anything is lost
 		done, err := l.await(ctx, steps[i])
-		if done != nil && done.epoch == l.epoch {
+		if done != nil && done.timeline == l.timeline {
 			l.histories[key] = done.histories[key]
 		}
 
@@ -84,7 +84,7 @@ func (l *lookup) shareProvider(provider registry.ID) *sharedStep {
 		if err != nil {
 			return err
 		}
-		return l.commit(l.answerOf(provider, b, a, ""), notAsked)
+		return l.commit(l.answerOf(provider, b, a, ""), notRequested)
 	})
 }
 

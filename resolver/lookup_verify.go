@@ -40,8 +40,8 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 
 	// Histories from another timeline cannot be extended, so discard them.
 	claimed.Epoch = b.Seal.Epoch
-	if claimed.Epoch != l.epoch {
-		l.epoch = claimed.Epoch
+	if claimed.Epoch != l.timeline {
+		l.timeline = claimed.Epoch
 		clear(l.histories)
 	}
 

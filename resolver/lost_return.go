@@ -27,9 +27,9 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer,
 		return err
 	}
 	if since == nil {
-		return a.continues(sources)
+		return a.checkExtends(sources)
 	}
-	if err := a.continues(sources[lost:]); err != nil {
+	if err := a.checkExtends(sources[lost:]); err != nil {
 		return err
 	}
 
@@ -51,7 +51,7 @@ func (r *Resolver) markAbroad(a *answer, sources []*answer) (since []byte, _ err
 		if err != nil {
 			return nil, err
 		}
-		if mark, ok := marks[0].Abroad(); ok {
+		if mark, ok := marks[0].ForDestination(); ok {
 			return sinceOf(a.country, mark), nil
 		}
 	}

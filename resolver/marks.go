@@ -54,7 +54,7 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 		return errorf(CacheFailed, "Query.Since: %v", err)
 	}
 
-	if !rollback.Binds(mark, a.Epoch) {
+	if !rollback.MarkApplies(mark, a.Epoch) {
 		return nil
 	}
 	return lostError(id, mark.Check(a.Record(id)))
@@ -62,8 +62,8 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 
 // lostError returns the error for a record that lost a change in a restore. It returns nil if nothing needs to be
 // signed again.
-func lostError(id registry.ID, needs repair.Outstanding) error {
-	if needs.None() {
+func lostError(id registry.ID, needs repair.NeededRepairs) error {
+	if needs.IsEmpty() {
 		return nil
 	}
 	e := errorf(Unverifiable, "a change of %s was proved, and the registry has lost it in a restore: %s", id, needs)
@@ -75,7 +75,7 @@ func isLost(err error) bool { return err != nil && classify(err).Lost }
 
 // needs returns the changes to a record that must be signed again after a restore. known is the record's entry count as stored
 // before the restore.
-func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (all repair.Outstanding, _ error) {
+func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (all repair.NeededRepairs, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
 		return all, err
@@ -104,7 +104,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	if err != nil {
 		return none, err
 	}
-	abroad, _ := marks[0].Abroad()
+	abroad, _ := marks[0].ForDestination()
 	return abroad, nil
 }
 

@@ -18,7 +18,7 @@ import (
 
 // NewTypicalPassport returns the create operation of a passport with two rotation keys, a grant key, and one strand among eight
 // digests. It also returns that strand's disclosure.
-func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosure) {
+func NewTypicalPassport(provider registry.ID) (*registry.Operation, registry.Disclosure) {
 	key := testkit.Key()
 	d := rogue.Must(registry.NewDisclosure(registry.Strand{
 		ID:         "purchases",
@@ -48,10 +48,10 @@ func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosu
 func BenchmarkMemory(b *testing.B) {
 	r := rogue.New()
 	cache := New(nil, Options{Cache: NewMemory(b.N)}).store.forCountry("xz", nil)
-	signers := rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
+	signers := rogue.Must(proof.ParseLogs([]byte("log " + r.VerifierKey())))
 
 	// A typical answer.
-	op, d := UsualPassport(r.Vault)
+	op, d := NewTypicalPassport(r.Vault)
 	now := wire.Time(time.Now().UnixMilli())
 	a := &answer{
 		fetched:  time.Now(),
@@ -84,7 +84,7 @@ func BenchmarkMemory(b *testing.B) {
 		a.ID = registry.ID(rand.Text())
 		cache.putAnswer(a, signers)
 		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {
-			count := rollback.HighWater{Opening: merkle.Opening{Count: 3}, Epoch: uint64(now), Iat: uint64(op.Iat)}
+			count := rollback.HighWater{Opening: merkle.Opening{Count: 3}, TimelineNumber: uint64(now), Iat: uint64(op.Iat)}
 			_ = cache.Update(Counts, k, func([]byte) []byte { return count.Bytes() })
 		}
 	}

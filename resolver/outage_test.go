@@ -33,7 +33,7 @@ func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
 		return v
 	}
 
-	f.node.Show(cosigned())
+	f.node.SetHandler(cosigned())
 	f.wantEndpoint(endpoint)
 	f.advance(10 * time.Minute)
 	return f, cosigned
@@ -42,7 +42,7 @@ func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
 // servePage returns a setup step that makes the node send this response to every request.
 func servePage(status int, mediaType, text string) func(*fixture) {
 	return func(f *fixture) {
-		f.node.Answer(func(out http.ResponseWriter, _ *http.Request) {
+		f.node.SetHandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 			out.Header().Set("Content-Type", mediaType)
 			out.WriteHeader(status)
 			fmt.Fprint(out, text)
@@ -74,9 +74,9 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 		"an empty answer":     {servePage(http.StatusOK, wire.TypeJSON, ""), Unreachable},
 		"a page in place of a tile": {func(f *fixture) {
 			v := f.Seal()
-			f.node.Show(routeIf(isBundleRequest, v, respondWith("text/html", strings.Repeat("<p>", 9000))))
+			f.node.SetHandler(routeIf(isBundleRequest, v, respondWith("text/html", strings.Repeat("<p>", 9000))))
 		}, Unreachable},
-		"a redirect":           {func(f *fixture) { f.node.Show(http.RedirectHandler("/login", http.StatusFound)) }, Unreachable},
+		"a redirect":           {func(f *fixture) { f.node.SetHandler(http.RedirectHandler("/login", http.StatusFound)) }, Unreachable},
 		"https to a plain one": {func(f *fixture) { f.replaceNode(strings.Replace(f.node.URL, "http", "https", 1)) }, Unreachable},
 		"a bad certificate": {func(f *fixture) {
 			s := httptest.NewUnstartedServer(f.Seal())
@@ -88,8 +88,8 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 		"a restored log that is not named yet": {func(f *fixture) {
 			restored := f.Fork()
 			restored.Origin = f.Origin + "/2"
-			restored.Epoch = 2
-			f.node.Show(restored.Seal())
+			restored.TimelineNumber = 2
+			f.node.SetHandler(restored.Seal())
 		}, Unreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestOutageServesStaleAnswer(t *testing.T) {
 			}
 
 			// The outage ends.
-			f.node.Show(cosigned())
+			f.node.SetHandler(cosigned())
 			f.restart()
 			if f.mustResolve(f.Alice).Proof.Stale {
 				t.Error("after the outage: got a stale answer, want a fresh one")
@@ -128,24 +128,24 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 			v := f.Seal()
 			b := v.Bundle(f.Alice, proof.Query{})
 			b.Record.Entries[0].Salt[0]++
-			f.node.Show(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(b.JSON())), v))
+			f.node.SetHandler(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(b.JSON())), v))
 		},
 		"hides a change": func(f *fixture, earlier *rogue.Registry) {
-			f.TakeMap(earlier)
+			f.ReplaceMap(earlier)
 			f.publish()
 		},
 		"has forked": func(f *fixture, earlier *rogue.Registry) {
 			earlier.Skew = f.Skew
 			earlier.Grow(20)
-			f.node.Show(earlier.Seal())
+			f.node.SetHandler(earlier.Seal())
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			f, cosigned := newAuditedFixture(t)
 			earlier := f.Fork()
-			f.Update()
-			f.node.Show(cosigned())
+			f.UpdateAlice()
+			f.node.SetHandler(cosigned())
 			f.mustResolve(f.Alice)
 			f.advance(DefaultRefresh)
 
@@ -166,7 +166,7 @@ func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
 	f.MoveVault("https://new.example/")
-	f.node.Show(cosigned())
+	f.node.SetHandler(cosigned())
 	f.mustResolve(f.Vault)
 	f.node.Fail(registry.Unavailable)
 
@@ -182,13 +182,13 @@ func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
-	f.Update()
+	f.UpdateAlice()
 	v := cosigned()
 	f.restart() // so that the provider is fetched again
 
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, string(f.Vault)) {
-			rogue.Refuse(out, registry.Unavailable)
+			rogue.WriteProblem(out, registry.Unavailable)
 			return
 		}
 		v.ServeHTTP(out, r)
@@ -200,7 +200,7 @@ func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 	if r := f.mustResolve(f.Alice); !r.Proof.Stale || r.Seq != 1 {
 		t.Errorf("got %+v, want seq 1, marked as stale", r)
 	}
-	f.node.Show(v)
+	f.node.SetHandler(v)
 	f.wantEndpoint(endpoint)
 }
 
@@ -209,11 +209,11 @@ func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
-	f.Update()
+	f.UpdateAlice()
 	v, later := cosigned(), cosigned()
 	f.restart()
 	var providerFetched atomic.Bool
-	f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		switch {
 		case strings.Contains(r.URL.Path, string(f.Vault)):
 			providerFetched.Store(true)
@@ -221,7 +221,7 @@ func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
 		case !providerFetched.Load():
 			v.ServeHTTP(out, r)
 		default:
-			rogue.Refuse(out, registry.Unavailable)
+			rogue.WriteProblem(out, registry.Unavailable)
 		}
 	})
 

@@ -54,7 +54,7 @@ func (b reportingBody) Close() error {
 // logBatch resolves a batch over a link of perSecond bytes per second, and returns the recorded prefetch requests.
 func (d *distant) logBatch(passports, perSecond int) *groupLog {
 	dids := d.passports(passports)
-	link := d.useSlowLine(perSecond, 1000)
+	link := d.useSlowLink(perSecond, 1000)
 	log := &groupLog{next: link}
 	d.options.Transport = log
 	d.restart()
@@ -78,10 +78,10 @@ func (l *groupLog) underWay(at time.Time) (n int) {
 	return n
 }
 
-func TestBatchLeavesRoomOnSlowLine(t *testing.T) {
+func TestBatchLimitsConcurrentPrefetchesOnSlowLink(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		log := d.logBatch(500, 30_000)
-		firstSlow := slices.IndexFunc(log.groups, func(g loggedGroup) bool { return g.ended.Sub(g.began) > transport.GroupTime })
+		firstSlow := slices.IndexFunc(log.groups, func(g loggedGroup) bool { return g.ended.Sub(g.began) > transport.TargetGroupDuration })
 		if firstSlow < 0 {
 			d.Fatal("no group was slow")
 		}
@@ -108,7 +108,7 @@ func TestBatchLeavesRoomOnSlowLine(t *testing.T) {
 }
 
 // A decompressor returns nothing until it has a whole block, which takes longer than Options.Silence on this link.
-func TestCompressedGroupIsNotTakenForSilence(t *testing.T) {
+func TestCompressedPrefetchDoesNotTriggerIdleTimeout(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		log := d.logBatch(200, 5000)
 		if last := log.groups[len(log.groups)-1]; !last.compressed {
@@ -117,7 +117,7 @@ func TestCompressedGroupIsNotTakenForSilence(t *testing.T) {
 	})
 }
 
-func TestBatchOverQuickLineIsNotCompressed(t *testing.T) {
+func TestBatchOverFastLinkIsNotCompressed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		log := d.logBatch(100, 10_000_000)
 		if len(log.groups) == 0 {

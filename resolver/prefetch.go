@@ -69,7 +69,7 @@ type queue struct {
 
 // group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
-	waits bool // its bundles include every write that was acknowledged before the request
+	linearizable bool // its bundles include every write that was acknowledged before the request
 
 	from, to int
 	pace     transport.Pace // the queue's pace when the request began
@@ -124,7 +124,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	}
 
 	g := r.advanceTo(at, reg, fresh)
-	if g == nil || reg.waits && !g.waits {
+	if g == nil || reg.linearizable && !g.linearizable {
 		return prefetched{}
 	}
 
@@ -132,9 +132,9 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-g.waiting.Done():
 	case <-ctx.Done():
 	}
-	if stall.Is(context.Cause(g.waiting)) && r.patience(reg) >= stall.HedgeDelay {
+	if stall.Is(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
 		// Switch to the next node. Otherwise the lookup's own request would stall at the same node.
-		r.fetcher.transportOf(country).Skip(reg.Nodes, slices.Index(reg.Nodes, g.node))
+		r.fetcher.transportOf(country).SkipNode(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
 	if !g.isDone() {
 		return prefetched{}
@@ -201,7 +201,7 @@ func (r *prefetcher) advanceTo(at position, reg Registry, fresh bool) (covering 
 
 	// Further groups must be full, and start only if the link is slower than the caller.
 	hasToWait := covering != nil && !covering.isDone()
-	for hasToWait && q.credit >= q.pace.Size && !q.fillsLine() {
+	for hasToWait && q.credit >= q.pace.Size && !q.saturatesLink() {
 		if !r.startGroup(at, q.groups[len(q.groups)-1].to, reg, fresh) {
 			break
 		}
@@ -211,14 +211,14 @@ func (r *prefetcher) advanceTo(at position, reg Registry, fresh bool) (covering 
 
 // saturatesLink reports whether the network link is slow and already has enough groups in flight. Groups at an unresponsive node
 // are not counted.
-func (q *queue) fillsLine() bool {
+func (q *queue) saturatesLink() bool {
 	underWay := 0
 	for _, g := range q.groups {
 		if g.waiting.Err() == nil {
 			underWay++
 		}
 	}
-	return q.pace.Slow && underWay >= transport.SlowGroups
+	return q.pace.Slow && underWay >= transport.MaxGroupsOnSlowLink
 }
 
 // startGroup starts prefetching the queue's identifiers from index from onwards, and reports whether it started a request. The
@@ -235,10 +235,10 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 		return false
 	}
 
-	g := &group{from: from, to: from + size, node: reg.Nodes[t.Preferred(reg.Nodes)], signers: reg.Signers,
-		waits: reg.waits, pace: q.pace, fetched: now, done: make(chan struct{})}
+	g := &group{from: from, to: from + size, node: reg.Nodes[t.PreferredNode(reg.Nodes)], signers: reg.Signers,
+		linearizable: reg.linearizable, pace: q.pace, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
-	g.waiting, stopWaiting = t.UntilSilence(r.life, r.patience(reg), g.node)
+	g.waiting, stopWaiting = t.WithIdleTimeout(r.life, r.idleTimeout(reg), g.node)
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true
@@ -264,11 +264,11 @@ func (r *prefetcher) makeRoom(at position) bool {
 	if len(q.groups) >= groupsKept {
 		limit = groupsAhead
 	}
-	return r.fetcher.transportOf(q.country).Limits.TakeGroup(limit)
+	return r.fetcher.transportOf(q.country).Limits.ReserveBulkResponse(limit)
 }
 
 // idleTimeout returns how long lookups wait for a group whose node has stalled. It leaves time to retry on another node.
-func (r *prefetcher) patience(reg Registry) time.Duration {
+func (r *prefetcher) idleTimeout(reg Registry) time.Duration {
 	if len(reg.Nodes) > 1 || r.fetcher.options.Silence > 0 {
 		return min(r.fetcher.options.Timeout/4, stall.HedgeDelay)
 	}
@@ -301,7 +301,7 @@ func (r *prefetcher) request(country registry.Country, g *group, reg Registry, i
 	remote.compress = g.pace.Slow
 	var how wire.Consistency
 	request := (*client.Client).Bundles
-	if g.waits {
+	if g.linearizable {
 		how = wire.Linearizable
 		request = (*client.Client).SealedBundles
 	}
@@ -342,7 +342,7 @@ func (r *prefetcher) close() {
 
 	r.mu.Lock()
 	for q := range r.queues {
-		r.fetcher.transportOf(q.country).Limits.ReleaseGroups(len(q.groups))
+		r.fetcher.transportOf(q.country).Limits.ReleaseBulkResponses(len(q.groups))
 		q.groups = nil
 	}
 	r.mu.Unlock()
@@ -359,7 +359,7 @@ func (l *lookup) takePrefetched(id registry.ID, q proof.Query) *proof.Bundle {
 		return nil
 	}
 	sameSource := p.node == l.url && p.signers == l.signers
-	policyFits := p.policyFrom == 0 || p.policyFrom == q.PolicyFrom && p.head.Seal.Epoch == l.epoch
+	policyFits := p.policyFrom == 0 || p.policyFrom == q.PolicyFrom && p.head.Seal.Epoch == l.timeline
 	if !sameSource || !policyFits {
 		return nil
 	}

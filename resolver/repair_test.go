@@ -176,7 +176,7 @@ func times(n int, do func()) {
 
 // TestOnlyOriginalAuthorCanRepairLostChange tries every combination of lost change, next signer, and number of new entries. The
 // owner of a provider's record is the company. An operator cannot sign anything in a passport.
-func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
+func TestOnlyOriginalAuthorCanRepairLostChange(t *testing.T) {
 	t.Parallel()
 	const lostEntries = 3
 	for _, lost := range lostChanges {
@@ -231,7 +231,7 @@ func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
 }
 
 // In each case, lose restores the registry to its state at the start of the case. The last step must repair the record.
-func TestRepairSpecialCases(t *testing.T) {
+func TestRepairOfChangeLostInRestoreEdgeCases(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(d *repairFixture, lose func()){
 		"a replaced first key needs the new one's signature": func(d *repairFixture, lose func()) {
@@ -286,11 +286,11 @@ func TestRepairSpecialCases(t *testing.T) {
 		},
 		"an erasure is final": func(d *repairFixture, lose func()) {
 			d.sign(d.sheet, registry.Content{Act: registry.Deactivate})
-			d.Erase()
+			d.EraseAlice()
 			lose()
 			times(3, func() { d.signUnchanged(d.sheet) })
 			d.expect(wantRefused)
-			d.Erase()
+			d.EraseAlice()
 		},
 		"a lookup gives an earlier release's count its mark": func(d *repairFixture, lose func()) {
 			d.removePhone(d.sheet)
@@ -325,7 +325,7 @@ func (d *repairFixture) dropMark() {
 }
 
 // Even with a cache that has no repair marks, a company cannot lift a lost suspension by itself. The operator must sign too.
-func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
+func TestSuspensionInLegacyCacheSurvivesRegistryRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
@@ -344,7 +344,7 @@ func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
 
 // A sale raises a company's epoch, here to 2. If a restore loses the sale, an accreditation with the old epoch does not repair
 // the record.
-func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
+func TestSaleLostInRestoreIsNotRepairedByOldEpoch(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
@@ -369,7 +369,7 @@ func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
 	})
 }
 
-func TestDamagedMarkIsReportedAfterARestore(t *testing.T) {
+func TestCorruptRepairMarkIsReportedAfterRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()
 		newRepairFixture(f, f.Alice).expect(wantAccepted)

@@ -32,7 +32,7 @@ func TestEachFailureHasItsErrorKind(t *testing.T) {
 		f.wantError(f.Alice, Stale, "old")
 
 		// A deactivated passport.
-		f.Deactivate()
+		f.DeactivateAlice()
 		f.publish()
 		if e := f.wantError(f.Alice, Gone, "deactivated"); len(e.Result.Keys()) > 0 || e.Result.Seq != 1 {
 			f.Errorf("deactivated passport: got %+v, want seq 1 without keys", e.Result)
@@ -40,7 +40,7 @@ func TestEachFailureHasItsErrorKind(t *testing.T) {
 
 		// An erased passport, and one that has moved away.
 		f.advance(73 * time.Hour)
-		f.Erase()
+		f.EraseAlice()
 		moved := rogue.New().Alice
 		f.Append(merkle.TypeMoved, merkle.RecordKey(string(moved)), 0, "")
 		f.publish()
@@ -88,25 +88,25 @@ func TestCacheHonoursRefreshAndMaxAge(t *testing.T) {
 }
 
 // After each of these events, the cached answer must not be served, not even during an outage.
-func TestCachedAnswerIsNotServedOnceInDoubt(t *testing.T) {
+func TestInvalidatedAnswerIsNotServedDuringOutage(t *testing.T) {
 	for name, learn := range map[string]func(*fixture){
 		"a wrong answer": func(f *fixture) {
 			f.advance(DefaultRefresh)
-			f.node.Show(respondWith(wire.TypeJSON, `{"v":1}`))
+			f.node.SetHandler(respondWith(wire.TypeJSON, `{"v":1}`))
 			f.wantError(f.Alice, Unverifiable, "")
 		},
 		"a withdrawal that another process has proved": func(f *fixture) {
 			first := f.resolver
 			f.options.Refresh = -1
 			f.restart()
-			f.Accept(false)
+			f.SetAcceptance(false)
 			f.publish()
 			f.mustResolve(f.Alice)
 			f.resolver = first
 		},
 		"another trust file": func(f *fixture) { f.addWitness("one") },
 		"a fork": func(f *fixture) {
-			f.Epoch++
+			f.TimelineNumber++
 			f.publish()
 			f.wantError(f.Vault, Unverifiable, "old origin")
 		},
@@ -130,7 +130,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 		v := f.Seal()
 		queries := make(chan string, 10)
 
-		f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+		f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			if strings.Contains(r.URL.Path, string(f.Vault)) {
 				queries <- r.URL.RawQuery
 			}
@@ -151,13 +151,13 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 }
 
 // A node's bad response fails the lookup with the given kind and text. It is never treated as evidence against the log.
-func TestHostileNodes(t *testing.T) {
+func TestBadNodeResponseFailsLookupWithoutBlamingLog(t *testing.T) {
 	t.Parallel()
 
 	// endless makes the node repeat a part of a body forever.
 	endless := func(part string, pause time.Duration) func(*fixture) {
 		return func(f *fixture) {
-			f.node.Answer(func(out http.ResponseWriter, r *http.Request) {
+			f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 				for tick := time.Tick(pause); r.Context().Err() == nil; <-tick {
 					respondWith(wire.TypeJSON, part)(out, r)
 					out.(http.Flusher).Flush()
@@ -171,7 +171,7 @@ func TestHostileNodes(t *testing.T) {
 		return func(f *fixture) {
 			b := f.Seal().Bundle(f.Alice, proof.Query{})
 			alter(f, b)
-			f.node.Show(respondWith(typ, string(b.JSON())))
+			f.node.SetHandler(respondWith(typ, string(b.JSON())))
 		}
 	}
 
@@ -220,7 +220,7 @@ func TestHostileNodes(t *testing.T) {
 			text: "repeats",
 		},
 		"a redirect": {
-			attack: func(f *fixture) { f.node.Show(http.RedirectHandler("/elsewhere", http.StatusFound)) },
+			attack: func(f *fixture) { f.node.SetHandler(http.RedirectHandler("/elsewhere", http.StatusFound)) },
 			kind:   Unreachable,
 			text:   "302",
 		},
@@ -237,7 +237,7 @@ func TestHostileNodes(t *testing.T) {
 		},
 		"too many requests": {attack: func(f *fixture) { f.node.Fail(registry.Quota) }, kind: Unreachable, text: ""},
 		"another key": {
-			attack: func(f *fixture) { f.node.Show(rogue.New().Seal()) },
+			attack: func(f *fixture) { f.node.SetHandler(rogue.New().Seal()) },
 			kind:   Unverifiable,
 			text:   "a key of the trust file",
 		},
@@ -260,10 +260,10 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 		nodes := map[string]http.Handler{
 			"liar":   rogue.New().Seal(),
 			"honest": *honest,
-			"down":   http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Unavailable) }),
+			"down":   http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(out, registry.Unavailable) }),
 		}
 
-		trust := rogue.Must(Pinned([]byte("log "+f.Key()+"\nquorum none"), liar, "http://down", "http://honest"))
+		trust := rogue.Must(Pinned([]byte("log "+f.VerifierKey()+"\nquorum none"), liar, "http://down", "http://honest"))
 		f.resolver = New(trust, Options{Transport: inProcess(func(r *http.Request) http.Handler { return nodes[r.URL.Host] })})
 		defer f.resolver.Close()
 		if r := f.mustResolve(f.Alice); len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Error(), liar) {
@@ -299,7 +299,7 @@ func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 	show := func(lines string) {
 		shown := v
 		shown.Note += by(one, 0) + by(auditor, 0) + lines
-		f.node.Show(shown)
+		f.node.SetHandler(shown)
 	}
 
 	for name, c := range map[string]struct {
@@ -347,7 +347,7 @@ func TestBundleIsVerifiableOnItsOwn(t *testing.T) {
 	// The node leaves out the entries that the resolver has cached. Nobody else could verify that bundle.
 	v := f.Seal()
 	partial := v.Bundle(f.Vault, proof.Query{From: 3, PolicyFrom: 1})
-	f.node.Show(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(partial.JSON())), v))
+	f.node.SetHandler(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(partial.JSON())), v))
 	if _, err := f.resolver.Bundle(t.Context(), string(f.Vault), Query{}); !errors.Is(err, Unverifiable) {
 		t.Errorf("partial bundle: got %v, want %v", err, Unverifiable)
 	}

@@ -19,14 +19,14 @@ import (
 // restore restores the registry from a backup. That begins a new log, which is added to the trust file.
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Registry = f.Restore(backup)
-	f.trustFile += "log " + f.Key() + "\n"
+	f.trustFile += "log " + f.VerifierKey() + "\n"
 	f.publish()
 	f.restart()
 }
 
 // A restore loses a provider's change that the resolver has seen. The customer's strand is then withheld until that
 // change is made again. f.Accept(false) withdraws the provider's acceptance of Alice's strand.
-func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
+func TestProviderChangeLostInRestoreWithholdsOnlyStrand(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses
 		again func(*fixture) // the attempt to repair the loss
@@ -40,13 +40,13 @@ func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 			then:  "https://new.example/s/8f3c/",
 		},
 		"a withdrawal": {
-			lost:  func(f *fixture) { f.Accept(false) },
-			again: func(f *fixture) { f.Accept(false) },
+			lost:  func(f *fixture) { f.SetAcceptance(false) },
+			again: func(f *fixture) { f.SetAcceptance(false) },
 			vault: "",
 			then:  string(registry.Withdrawn),
 		},
 		"a revocation, which more entries do not make up for": {
-			lost: func(f *fixture) { f.SetStatus(merkle.TypeRevoked, registry.OrgRevoked) },
+			lost: func(f *fixture) { f.SetVaultStatus(merkle.TypeRevoked, registry.OrgRevoked) },
 			again: func(f *fixture) {
 				f.MoveVault("https://a.example/")
 				f.MoveVault("https://b.example/")
@@ -86,10 +86,10 @@ func TestRestoreWithholdsTheStrandAndNotItsPassport(t *testing.T) {
 }
 
 // Only the record whose proved update was lost is refused. Others still resolve.
-func TestRestoreRefusesTheRecordThatLostAChange(t *testing.T) {
+func TestOnlyRecordThatLostChangeInRestoreIsRejected(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()
-		f.Update()
+		f.UpdateAlice()
 		f.publish()
 		f.mustResolve(f.Alice)
 		f.restore(backup)
@@ -107,10 +107,10 @@ func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 		// Pretend that the resolver has seen three policies. The restored registry has one.
 		s := f.resolver.store.forCountry(rogue.Country, nil)
 		policy := merkle.PolicyKey(string(rogue.Country))
-		rogue.Must(0, s.raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 3}, Epoch: f.Epoch}))
+		rogue.Must(0, s.raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 3}, TimelineNumber: f.TimelineNumber}))
 		f.restore(f.Fork())
 		f.wantEndpoint(endpoint)
-		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.Epoch != 2 {
+		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.TimelineNumber != 2 {
 			f.Errorf("the policy's cached count: got %+v, want 1 in epoch 2", c)
 		}
 	})
@@ -122,7 +122,7 @@ func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true
 		backup := f.Fork()
-		f.Accept(false)
+		f.SetAcceptance(false)
 		f.publish()
 		f.mustResolve(f.Alice)
 		f.restore(backup)
@@ -138,7 +138,7 @@ func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 		}
 
 		// The provider withdraws once more.
-		f.Accept(false)
+		f.SetAcceptance(false)
 		f.publish()
 		if _, err := f.resolver.Bundle(f.Context(), string(f.Alice), Query{Fresh: true}); err != nil {
 			f.Errorf("after the withdrawal was signed again: %v", err)
@@ -150,7 +150,7 @@ func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
 func (f *fixture) proveRemoval() {
 	history := new(proof.History)
 	key := testkit.Key()
-	for i, keys := range [][]jws.Multikey{f.Accreditation(), {key.Public().Multikey()}} {
+	for i, keys := range [][]jws.Multikey{f.AccreditationKeys(), {key.Public().Multikey()}} {
 		p := registry.DefaultPolicy(rogue.Country)
 		p.Version = uint64(i + 1)
 		p.Accreditation = keys
@@ -171,7 +171,7 @@ func TestRemovedAccreditationKeyIsRefusedAfterRestore(t *testing.T) {
 
 		// The restored registry signs with the removed key.
 		f.advance(DefaultRefresh)
-		f.SetStatus(merkle.TypeActive, registry.OrgActive)
+		f.SetVaultStatus(merkle.TypeActive, registry.OrgActive)
 		f.publish()
 		for range 2 { // before and after a restart
 			f.wantEndpoint(string(registry.CountryUnverifiable))

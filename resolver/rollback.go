@@ -40,11 +40,11 @@ func (s countryStore) entries(k merkle.Key) (uint64, error) {
 func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)
-	if err != nil || c.Count == 0 || c.Epoch < checkpoint.Epoch {
+	if err != nil || c.Count == 0 || c.TimelineNumber < checkpoint.Epoch {
 		return held, err
 	}
 
-	if c.Epoch != checkpoint.Epoch {
+	if c.TimelineNumber != checkpoint.Epoch {
 		checkpoint.Origin = "" // tells Remembered that the count is from another log
 	}
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
@@ -65,7 +65,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 			return err
 		}
 
-		proved := rollback.HighWater{Opening: subject.Opening, Epoch: a.Epoch, Iat: iats[k]}
+		proved := rollback.HighWater{Opening: subject.Opening, TimelineNumber: a.Epoch, Iat: iats[k]}
 		passes, err := l.checkRestore(subject, rollback.Facts{Kind: kinds[k], Known: known, Proved: proved})
 		if err != nil {
 			return err
@@ -116,8 +116,8 @@ func subjectKinds(country registry.Country, id registry.ID, a *proof.Answer) (ma
 
 // loss describes a subject that a restore has rolled back.
 type loss struct {
-	count uint64             // the count before the restore
-	needs repair.Outstanding // for a record: what must be signed again
+	count uint64               // the count before the restore
+	needs repair.NeededRepairs // for a record: what must be signed again
 
 	undecided bool // the record's full history is needed to decide whether anything is lost
 }
@@ -133,13 +133,13 @@ func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.Facts) (pas
 	switch rollback.Decide(facts) {
 	case rollback.Accept:
 		return true, nil
-	case rollback.Lost:
+	case rollback.ChangeLost:
 		l.lost[subject.Key] = loss{count: facts.Known.Count}
 	case rollback.NeedsHistory:
 		l.lost[subject.Key] = loss{count: facts.Known.Count, undecided: true}
 	case rollback.NeedsRepair:
 		needs, err := l.cache.needs(subject, facts.Known)
-		if err != nil || needs.None() {
+		if err != nil || needs.IsEmpty() {
 			return err == nil, err
 		}
 		l.lost[subject.Key] = loss{count: facts.Known.Count, needs: needs}
@@ -167,7 +167,7 @@ func (s countryStore) raise(k merkle.Key, proved rollback.HighWater) (refusal er
 func merge(known, proved rollback.HighWater) (rollback.HighWater, error) {
 	next, err := known.Merge(proved)
 	switch {
-	case errors.Is(err, rollback.ErrBehind):
+	case errors.Is(err, rollback.ErrFewerEntries):
 		return next, errBehind
 	case err != nil:
 		return next, errorf(Unverifiable, "%v", err)

@@ -76,7 +76,7 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 			}
 
 			byHash := func(r *http.Request) bool { return c.hasHash && strings.HasPrefix(r.URL.Path, wire.PathSubjects) }
-			f.node.Show(routeIf(byHash, respondWith(wire.TypeJSON, string(hash.JSON())), then))
+			f.node.SetHandler(routeIf(byHash, respondWith(wire.TypeJSON, string(hash.JSON())), then))
 			for _, hint := range []registry.Country{"xb", ""} { // with the hint, xb fails first; without it, xb fails last
 				if e := f.wantQueryError(Query{Hint: hint}, f.Alice, c.kind, "country xa has left"); (e.Lie != nil) != c.evidence {
 					t.Errorf("hint %q: got %v with the evidence %v, want evidence: %t", hint, e, e.Lie, c.evidence)

@@ -10,7 +10,7 @@ import (
 
 // Lookups with the same seal share one comparison with the stored checkpoint. A node shows a fork, and then serves the original
 // seal again. The shared result must not hide the fork.
-func TestSharedSealChecksNoticeFork(t *testing.T) {
+func TestMemoisedCheckpointCheckDoesNotHideFork(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		exclusive bool
@@ -38,14 +38,14 @@ func TestSharedSealChecksNoticeFork(t *testing.T) {
 
 			other.Skew = time.Second
 			other.Grow(7)
-			f.node.Show(other.Seal())
+			f.node.SetHandler(other.Seal())
 			f.resolver = c.finder(f)
 			e := f.wantError(f.Alice, Unverifiable, "has forked")
 			if e.Lie == nil || e.Lie.Evidence.Claim != audit.Fork {
 				t.Fatalf("got %+v, want the evidence of a fork", e)
 			}
 
-			f.node.Show(honest)
+			f.node.SetHandler(honest)
 			f.resolver = first
 			f.wantError(f.Alice, Unverifiable, e.Lie.Detail)
 		})
@@ -104,7 +104,7 @@ func (c *logReads) Get(s Shelf, k Key) ([]byte, error) {
 	return c.Cache.Get(s, k)
 }
 
-func TestLookupsUnderOneSealReadNoStoredCheckpoint(t *testing.T) {
+func TestExclusiveCacheSkipsRereadingStoredCheckpoint(t *testing.T) {
 	t.Parallel()
 	cache := &logReads{Cache: NewMemory(100)}
 	f := newFixture(t, cache)

@@ -91,7 +91,7 @@ func (n *network) withinQuota(server string, r *http.Request) bool {
 	}
 
 	if r.URL.Path == wire.PathBundles {
-		quota.Give(r.Host, -batchSize/2, time.Now())
+		quota.Refund(r.Host, -batchSize/2, time.Now())
 	}
 	return true
 }

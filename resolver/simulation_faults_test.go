@@ -104,7 +104,7 @@ func (f fault) deliver(w http.ResponseWriter, r *http.Request, healthy *httptest
 		panic(http.ErrAbortHandler)
 	case rateLimit:
 		w.Header().Set("Retry-After", fmt.Sprint(cmp.Or(f.retryAfter, 1)))
-		rogue.Refuse(w, registry.Quota)
+		rogue.WriteProblem(w, registry.Quota)
 	case badGateway:
 		http.Error(w, "no upstream", http.StatusBadGateway)
 	case proxy404:

@@ -115,7 +115,7 @@ func (r *run) newClient(retry time.Duration) *client.Client {
 
 func (r *run) trust() resolver.Trust {
 	p := initialPopulation()
-	file := fmt.Sprintf("log %s %s\nlog %s %s\n", p.home.Key(), r.network.urlsOf("xz"), p.abroad.Key(), r.network.urlsOf("xa"))
+	file := fmt.Sprintf("log %s %s\nlog %s %s\n", p.home.VerifierKey(), r.network.urlsOf("xz"), p.abroad.VerifierKey(), r.network.urlsOf("xa"))
 	if r.witness {
 		file += fmt.Sprintf("witness one %s https://witness\nquorum one\n", p.witness.Key())
 	} else {
@@ -156,9 +156,9 @@ func (r *run) take(n int) (ids []registry.ID) {
 
 // finish checks that all work ends by itself. synctest then fails the test if a goroutine outlives Close.
 func (r *run) finish() {
-	for end := time.Now().Add(2 * resolver.GenerousTimeout); r.resolver.Leftovers() != nil; time.Sleep(time.Second) {
+	for end := time.Now().Add(2 * resolver.GenerousTimeout); r.resolver.LeakedResources() != nil; time.Sleep(time.Second) {
 		if time.Now().After(end) {
-			r.Errorf("still in use a minute after the last caller: %q", r.resolver.Leftovers())
+			r.Errorf("still in use a minute after the last caller: %q", r.resolver.LeakedResources())
 			break
 		}
 	}

@@ -24,7 +24,7 @@ func (r *Resolver) Stats() map[registry.Country]CountryStats {
 	all := map[registry.Country]CountryStats{}
 	for country, state := range r.fetcher.countries.all() {
 		var s CountryStats
-		s.Copies, s.Attempts = state.transport.Hedges()
+		s.Copies, s.Attempts = state.transport.HedgeCounts()
 
 		if breaker := state.transport.Breaker; breaker.IsOpen() {
 			s.Breaker = BreakerOpen

@@ -25,12 +25,12 @@ func TestStatsShowHedgesAndBreakerState(t *testing.T) {
 
 		d.serve("node", respondWith("text/html", "down"))
 		d.serve("silent", respondWith("text/html", "down"))
-		for i := range transport.BreakAfter {
+		for i := range transport.BreakerThreshold {
 			d.wantError(unknownID("xz", i), Unreachable, "")
 		}
 		want("in an outage", CountryStats{Copies: 1, Attempts: 1, Breaker: BreakerOpen})
 
-		time.Sleep(transport.ShortestPause)
+		time.Sleep(transport.MinBackoff)
 		want("after the pause", CountryStats{Copies: 1, Attempts: 1, Breaker: BreakerHalfOpen})
 	})
 }

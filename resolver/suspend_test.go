@@ -19,7 +19,7 @@ func newSuspendingFixture(t *testing.T) *fixture {
 	return f
 }
 
-func TestFollowedAnswerAgesDuringSuspend(t *testing.T) {
+func TestFollowedAnswerExpiresDuringMachineSuspend(t *testing.T) {
 	const suspend = 72 * time.Hour
 	f := newSuspendingFixture(t)
 	f.options.Follow = []registry.Country{rogue.Country}
@@ -46,7 +46,7 @@ func TestFollowedAnswerAgesDuringSuspend(t *testing.T) {
 	}
 }
 
-func TestPrefetchedBundleAgesDuringSuspend(t *testing.T) {
+func TestPrefetchedBundleExpiresDuringMachineSuspend(t *testing.T) {
 	f := newSuspendingFixture(t)
 	f.restart()
 
@@ -57,7 +57,7 @@ func TestPrefetchedBundleAgesDuringSuspend(t *testing.T) {
 	f.wantQueryError(q, unknownID("xz", 1), Absent, "")
 
 	f.advance(2 * DefaultRefresh)
-	f.Update()
+	f.UpdateAlice()
 	f.publish()
 	if r := rogue.Must(f.resolver.Find(t.Context(), string(f.Alice), q)); r.Seq != 1 {
 		t.Errorf("got version %d from before the suspend, want 1", r.Seq)

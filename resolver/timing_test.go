@@ -12,7 +12,7 @@ import (
 
 // If node a has not responded after two seconds, the resolver also queries node b, and uses the first response. The next lookup
 // starts with the node that responded. The clock is virtual, so the durations are exact.
-func TestLookupSkipsSilentNodeButWaitsForSlowOne(t *testing.T) {
+func TestLookupSkipsUnresponsiveNodeButWaitsForSlowNodes(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		for _, tt := range []struct {
 			name   string
@@ -30,7 +30,7 @@ func TestLookupSkipsSilentNodeButWaitsForSlowOne(t *testing.T) {
 				want:   []time.Duration{7 * time.Second, 7 * time.Second},
 			},
 		} {
-			trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s\nquorum none", f.Key()), "http://a", "http://b"))
+			trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s\nquorum none", f.VerifierKey()), "http://a", "http://b"))
 			f.resolver = New(trust, Options{
 				Refresh: -1,
 				Transport: inProcess(func(r *http.Request) http.Handler {

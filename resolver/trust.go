@@ -35,8 +35,8 @@ type Registry struct {
 	startAt       string // the node that this fetch queries first; if empty, the preferred node
 
 	oneConnection bool // this fetch and its shared steps must not open extra connections
-	inList        bool // this fetch belongs to a Batch
-	waits         bool // this fetch must include every acknowledged write: see linearizable.go
+	inBatch       bool // this fetch belongs to a Batch
+	linearizable  bool // this fetch must include every acknowledged write: see linearizable.go
 }
 
 // trustVersion identifies the trusted keys and the root zone that a registry's answers are verified against.

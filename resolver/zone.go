@@ -135,9 +135,9 @@ func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 
 	theirs := known.version
 	switch rollback.CompareZones(theirs, ours.Version) {
-	case rollback.ZoneKnown:
+	case rollback.ZoneSameOrOlder:
 		return nil
-	case rollback.ZoneSplit:
+	case rollback.ZoneConflicting:
 		return errorf(Unverifiable, "the root zone is split into conflicting versions: country %s has logged %s, "+
 			"and this resolver has %s",
 			country, theirs.Text(), ours.Version.Text())

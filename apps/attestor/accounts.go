@@ -21,7 +21,7 @@ const format = 1
 var metaBucket, linksBucket, formatKey = []byte("meta"), []byte("links"), []byte("format")
 
 // AccountLink records which passport an account is linked to.
-type Link struct {
+type AccountLink struct {
 	Passport registry.ID `json:"passport"`
 	Until    int64       `json:"until"` // Unix time at which the account's last attestation expires
 }
@@ -66,10 +66,10 @@ func keyOf(account string) []byte {
 
 // link durably links the account to want. If the account has an unexpired link to another passport, link changes nothing and
 // returns that link. A link to the passport gone, which has been deactivated, is overwritten even if it has not expired.
-func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Time) (other Link, err error) {
+func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)
-		old := Link{}
+		old := AccountLink{}
 		if text := links.Get(keyOf(account)); text != nil {
 			if err := json.Unmarshal(text, &old); err != nil {
 				return err
@@ -95,20 +95,22 @@ func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Ti
 
 // Release unlinks one account, given by its sub at the identity provider, or all accounts of a passport. It returns
 // the removed links.
-func (a *Accounts) Release(accountOrPassport string) ([]Link, error) {
+func (a *Accounts) Release(accountOrPassport string) ([]AccountLink, error) {
 	key := keyOf(accountOrPassport)
-	return a.remove(func(k []byte, l Link) bool { return slices.Equal(k, key) || string(l.Passport) == accountOrPassport })
+	return a.remove(func(k []byte, l AccountLink) bool {
+		return slices.Equal(k, key) || string(l.Passport) == accountOrPassport
+	})
 }
 
 func (a *Accounts) sweep(now time.Time) error {
-	_, err := a.remove(func(_ []byte, l Link) bool { return l.Until <= now.Unix() })
+	_, err := a.remove(func(_ []byte, l AccountLink) bool { return l.Until <= now.Unix() })
 	return err
 }
 
 // remove deletes the matching links. It searches in a read-only transaction, so that the search does not block logins.
-func (a *Accounts) remove(match func(key []byte, l Link) bool) (removed []Link, err error) {
+func (a *Accounts) remove(match func(key []byte, l AccountLink) bool) (removed []AccountLink, err error) {
 	var keys [][]byte
-	matches := func(key, text []byte) (l Link, ok bool) {
+	matches := func(key, text []byte) (l AccountLink, ok bool) {
 		ok = json.Unmarshal(text, &l) == nil && match(key, l)
 		return l, ok
 	}

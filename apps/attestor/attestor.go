@@ -107,7 +107,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err := a.NotReady(); err != nil {
 		requestlog.SetReason(w, "not ready")
-		httpservice.Refuse(w, http.StatusServiceUnavailable, "This attestor is unavailable. Please try again later.", cause.Of(err))
+		httpservice.WriteError(w, http.StatusServiceUnavailable, "This attestor is unavailable. Please try again later.", cause.Of(err))
 		return
 	}
 
@@ -167,7 +167,7 @@ func (a *Attestor) metadata(w http.ResponseWriter, _ *http.Request) {
 		Token:         origin + attest.PathToken,
 		ResponseTypes: []string{"code"}, ResponseModes: []string{"query", "fragment"}, GrantTypes: []string{"authorization_code"},
 		Challenges: []string{"S256"}, AuthMethods: []string{"private_key_jwt"}, AuthAlgorithms: []string{"Ed25519", "EdDSA", "ES256"},
-		NamesIssuer: true, Attestor: a.Signer.ID, Assurance: a.Assurance, Wallets: a.Wallets}
+		SendsIssParameter: true, Attestor: a.Signer.ID, Assurance: a.Assurance, Wallets: a.Wallets}
 	for _, kind := range a.Kinds {
 		m.Scopes = append(m.Scopes, kind.VCT())
 	}

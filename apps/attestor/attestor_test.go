@@ -59,7 +59,7 @@ func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	}
 
 	// The wallet rejects a response with the wrong issuer or state.
-	l := s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL)
+	l := s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL)
 	for _, name := range []string{"iss", "state"} {
 		answer := query(s.finalRedirect(l.URL))
 		answer.Set(name, "https://other.example/")
@@ -108,7 +108,7 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 	}
 
 	for change, want := range tests {
-		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL).URL)
+		q := query(s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL).URL)
 		maps.Copy(q, rogue.Must(url.ParseQuery(change)))
 		got := s.finalRedirect(s.origin + attest.PathAuthorize + "?" + q.Encode())
 		if !strings.HasPrefix(got, want) || want == "" && got != "" {
@@ -121,7 +121,7 @@ func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 // fixture reads the phone number from the claim msisdn, and requires the level (acr) "strong".
 func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	s := newFixture(t)
-	begin := func() string { return s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL).URL }
+	begin := func() string { return s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL).URL }
 	tests := []struct {
 		claims map[string]any
 		answer url.Values
@@ -199,7 +199,7 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 
 	// login returns a valid token request with a new code.
 	login := func() url.Values {
-		q := query(s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL).URL)
+		q := query(s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL).URL)
 		q.Set("code_challenge", oauth2.S256ChallengeFromVerifier(verifier))
 		return url.Values{
 			"code":                  query(s.finalRedirect(s.origin + attest.PathAuthorize + "?" + q.Encode()))["code"],
@@ -260,9 +260,9 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 
 // A token request that fails because the registry is down does not use up the code. The code still works only once, and for
 // one request at a time.
-func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
+func TestAuthorizationCodeSurvivesRegistryOutage(t *testing.T) {
 	s := newFixture(t)
-	l := s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL)
+	l := s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL)
 	answer := query(s.finalRedirect(l.URL))
 	expect := func(when string, want error) {
 		if _, err := l.Finish(t.Context(), answer, s.alice.Auth); !errors.Is(err, want) {
@@ -271,13 +271,13 @@ func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
 	}
 
 	var once sync.Once
-	s.Fail(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
+	s.SetFault(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
 		once.Do(func() { expect("during another call", registry.Forbidden) })
-		gatetest.Down(w, r)
+		gatetest.RegistryDown(w, r)
 	})
 
 	expect("in the outage", registry.Unavailable)
-	s.Fail(s.alice.ID, nil)
+	s.SetFault(s.alice.ID, nil)
 	expect("after the outage", nil)
 	expect("after its use", registry.Forbidden)
 }
@@ -304,9 +304,9 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	// The account link survives a restart, and lasts until the passport's deactivation is proved and final.
 	s.server.Accounts.Close()
 	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
-	s.Fail(s.alice.ID, gatetest.Lying) // the registry claims, without proof, that the passport is gone
+	s.SetFault(s.alice.ID, gatetest.RegistryLying) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.AccountLinked)
-	s.Fail(s.alice.ID, nil)
+	s.SetFault(s.alice.ID, nil)
 	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that signs
 	s.alice.Update()
 	s.alice.Deactivate()
@@ -353,7 +353,7 @@ func TestOpenAccountsRejectsNewerFormat(t *testing.T) {
 	}
 }
 
-func TestStoreFailureCountsAsServerError(t *testing.T) {
+func TestStoreFailureIsReportedAsServerError(t *testing.T) {
 	s := newFixture(t)
 	s.server.Accounts.Close()
 	if _, err := s.link(s.alice); err == nil || s.result.Load() != "server_error" {
@@ -361,15 +361,15 @@ func TestStoreFailureCountsAsServerError(t *testing.T) {
 	}
 }
 
-func TestLoginRefusesKeyWhoseRemovalIsNotPublishedYet(t *testing.T) {
+func TestLoginRejectsRemovedKeyBeforeRemovalIsPublished(t *testing.T) {
 	s := newFixture(t)
-	l := s.client.Begin(s.alice.ID, grant.LinkMobile, walletURL)
+	l := s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL)
 	answer := query(s.finalRedirect(l.URL))
 
-	late := s.Lagging(true)
+	late := s.LaggingNode(true)
 	s.alice.Keys = slices.DeleteFunc(s.alice.Keys, func(k registry.Key) bool { return slices.Contains(k.Use, registry.UseAuth) })
 	s.alice.Update()
-	s.Fail(s.alice.ID, late)
+	s.SetFault(s.alice.ID, late)
 	if _, err := l.Finish(t.Context(), answer, s.alice.Auth); err == nil || !strings.Contains(err.Error(), "lists no auth key") {
 		t.Errorf("got %v, want a refusal of the key", err)
 	}

@@ -141,7 +141,7 @@ type fixture struct {
 	telecom  gatetest.Organisation
 	alice    gatetest.Passport
 	server   *attestor.Attestor
-	client   *attest.Attestor
+	client   *attest.Client
 	origin   string
 	file     string
 	result   atomic.Value // the last result passed to Config.OnLogin
@@ -197,7 +197,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 
 // advanceClock moves the clock forward, refreshes the attestor, and repeats the client's discovery.
 func (s *fixture) advanceClock(d time.Duration) {
-	s.Pass(d)
+	s.Advance(d)
 	s.server.Refresh(s.t.Context())
 	s.client = rogue.Must(attest.Discover(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
 }
@@ -228,6 +228,6 @@ func query(address string) url.Values { return rogue.Must(url.Parse(address)).Qu
 
 // link runs a whole login for a passport, and returns the attestation.
 func (s *fixture) link(p gatetest.Passport) (*grant.Attestation, error) {
-	l := s.client.Begin(p.ID, grant.LinkMobile, walletURL)
+	l := s.client.BeginLogin(p.ID, grant.LinkMobile, walletURL)
 	return l.Finish(s.t.Context(), query(s.finalRedirect(l.URL)), p.Auth)
 }

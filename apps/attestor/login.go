@@ -47,7 +47,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 		Verifier: oauth2.GenerateVerifier(), Until: a.Now().Add(loginLife).Unix()}
 
 	switch {
-	case len(q["redirect_uri"]) != 1 || !slices.Contains(a.Wallets, p.Redirect) && !attest.OnLoopback(p.Redirect):
+	case len(q["redirect_uri"]) != 1 || !slices.Contains(a.Wallets, p.Redirect) && !attest.IsLoopbackURL(p.Redirect):
 		a.OnLogin("unlisted_wallet")
 		http.Error(w, "This attestor does not know your wallet, so it does not log you in. Use a wallet that it lists, "+
 			"or run the command dcann link get.", http.StatusBadRequest)
@@ -183,7 +183,7 @@ func (a *Attestor) refusalFor(err error) *refusal {
 
 // claimsOf returns the person's claims for a link of this kind.
 func (a *Attestor) claimsOf(user *person, kind grant.LinkKind) (map[string]any, *refusal) {
-	claims, wrong := attest.Claims(kind, user.claims, a.Now())
+	claims, wrong := attest.NormaliseClaims(kind, user.claims, a.Now())
 	if wrong != nil {
 		a.Log.Warn("the login provider sent malformed claims, which are left out", "error", wrong)
 	}

@@ -118,13 +118,13 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	attestation, err := a.redeem(r)
 	if err == nil {
 		a.OnLogin("attested")
-		reply(w, http.StatusOK, attest.Answer{Attestation: attestation.Text()})
+		reply(w, http.StatusOK, attest.TokenResponse{Attestation: attestation.Text()})
 		return
 	}
 
 	no, told := errors.AsType[*refusal](err)
 	if !told {
-		a.Log.Error("an attestation could not be issued", "request_id", requestlog.Claim(w), "error", err)
+		a.Log.Error("an attestation could not be issued", "request_id", requestlog.ClaimFailure(w), "error", err)
 		no = refuse(unavailable, "the attestor is unavailable: try again later")
 	}
 
@@ -145,7 +145,7 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	default:
 		a.OnLogin(no.code)
 	}
-	reply(w, status, attest.Answer{Error: no.code, Description: no.text, Reason: no.reason})
+	reply(w, status, attest.TokenResponse{Error: no.code, Description: no.text, Reason: no.reason})
 }
 
 func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
@@ -183,7 +183,7 @@ func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return attestation, a.link(r.Context(), login.account, Link{login.Passport, exp})
+	return attestation, a.link(r.Context(), login.account, AccountLink{login.Passport, exp})
 }
 
 // authenticate checks that the caller has an auth key of the passport that started the login.
@@ -213,7 +213,7 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 
 // link links the account to a passport. It fails if the account is linked to another passport that is still
 // active, or whose deactivation can still be undone.
-func (a *Attestor) link(ctx context.Context, account string, want Link) error {
+func (a *Attestor) link(ctx context.Context, account string, want AccountLink) error {
 	other, err := a.Accounts.link(account, want, "", a.Now())
 	if err != nil || other.Passport == "" {
 		return err

@@ -56,7 +56,7 @@ type Coalition struct {
 	questions []byte
 	offer     atomic.Pointer[offer]   // nil until prepare has verified the coalition's record
 	table     atomic.Pointer[release] // the newest stored table, or nil
-	marker    atomic.Pointer[marker]
+	marker    atomic.Pointer[markerFile]
 
 	work     chan struct{} // a lock held during a poll or a count; it guards the next three fields
 	trying   string        // the period that Step last tried to publish
@@ -74,19 +74,19 @@ type offer struct {
 
 // Status describes the coalition's state. Only the operator may see it, because its numbers have no noise added.
 type Status struct {
-	Benchmark string               `json:"benchmark"`
-	Problem   string               `json:"problem,omitzero"` // why the coalition is not ready, or ""
-	Failure   string               `json:"failure,omitzero"` // the error of the last poll or count
-	Gates     map[registry.ID]Gate `json:"gates"`            // the gates that have members or are unreachable
-	Polled    time.Time            `json:"polled,omitzero"`  // when the gates were last polled
-	Published string               `json:"published,omitzero"`
-	Next      string               `json:"next"`
-	Due       time.Time            `json:"due"`
-	Count     *Count               `json:"count,omitzero"` // the last count since the process started
+	Benchmark string                     `json:"benchmark"`
+	Problem   string                     `json:"problem,omitzero"` // why the coalition is not ready, or ""
+	Failure   string                     `json:"failure,omitzero"` // the error of the last poll or count
+	Gates     map[registry.ID]GateStatus `json:"gates"`            // the gates that have members or are unreachable
+	Polled    time.Time                  `json:"polled,omitzero"`  // when the gates were last polled
+	Published string                     `json:"published,omitzero"`
+	Next      string                     `json:"next"`
+	Due       time.Time                  `json:"due"`
+	Count     *CountResult               `json:"count,omitzero"` // the last count since the process started
 }
 
 // GateStatus is the status of one provider's gate.
-type Gate struct {
+type GateStatus struct {
 	Members int    `json:"members"`          // grants that are not known to have ended
 	Problem string `json:"problem,omitzero"` // the error of the last poll
 }
@@ -192,7 +192,7 @@ func (c *Coalition) note(change func(*Status)) {
 }
 
 // exclusively calls do while no other poll or count runs.
-func (c *Coalition) alone(ctx context.Context, do func() error) error {
+func (c *Coalition) exclusively(ctx context.Context, do func() error) error {
 	select {
 	case c.work <- struct{}{}:
 		defer func() { <-c.work }()

@@ -23,13 +23,13 @@ import (
 
 // The fixture's table has 2 age ranges and 3 value ranges, so answer(age, value) falls in cell 3*age + value. nextPeriod ends the
 // month, and checks how many members had each outcome.
-func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
+func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(1, 2))
 
 		// Four bad answers: an age out of range, a value out of range, no file, and an oversized file.
-		for _, bad := range []string{answer(2, 0), answer(0, -1), "", answer(0, 0) + strings.Repeat(" ", compare.MaxAnswer)} {
+		for _, bad := range []string{answer(2, 0), answer(0, -1), "", answer(0, 0) + strings.Repeat(" ", compare.MaxAnswerSize)} {
 			s.addMember(s.vault, bad)
 		}
 
@@ -37,12 +37,12 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 		twice, _ := s.addMember(s.vault, answer(0, 0))
 		newer := s.storeAnswer(twice, s.vault, "second", answer(0, 1))
 		newer.Iat++
-		twice.Give(s.vault, newer)
+		twice.GiveGrant(s.vault, newer)
 
 		other := s.world.Passport()
 		terms := s.storeAnswer(other, s.vault, "answer", answer(0, 0))
 		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // accepts different questions
-		other.Give(s.vault, terms)
+		other.GiveGrant(s.vault, terms)
 
 		deactivated, _ := s.addMember(s.vault, answer(0, 0))
 		deactivated.Deactivate()
@@ -52,7 +52,7 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 			t.Fatal("there is a table before the end of the period")
 		}
 
-		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, Doubled: 1, WrongTerms: 1, Refused: 1})
+		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, DuplicateGrant: 1, WrongTerms: 1, ReadRefused: 1})
 		if got := s.exactCounts(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
 			t.Errorf("got the cells %v, want [0 1 0 0 0 1]", got)
 		}
@@ -70,7 +70,7 @@ func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 func TestEveryCellGetsNoise(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
-		noisy := make([]bool, s.Questions.Cells())
+		noisy := make([]bool, s.Questions.NumCells())
 		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 throughout with probability 3^-60
 			s.nextPeriod(nil)
 			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.servedTable(), s.self.ID, &s.self.Record.Record)).Counts {
@@ -83,24 +83,24 @@ func TestEveryCellGetsNoise(t *testing.T) {
 	})
 }
 
-func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
+func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		alice, first := s.addMember(s.vault, answer(0, 0))
 		bob, second := s.addMember(s.vault, answer(0, 1))
 		s.nextPeriod(map[Outcome]int{Counted: 2})
-		rogue.Must(alice.At(s.vault).Revoke(t.Context(), first.Name))
+		rogue.Must(alice.SessionAt(s.vault).Revoke(t.Context(), first.Name))
 		s.nextPeriod(map[Outcome]int{Counted: 1})
 
 		var once sync.Once // Bob revokes just after his answer is read
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			s.vault.Gate.ServeHTTP(w, r)
 			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
-				once.Do(func() { rogue.Must(bob.At(s.vault).Revoke(t.Context(), second.Name)) })
+				once.Do(func() { rogue.Must(bob.SessionAt(s.vault).Revoke(t.Context(), second.Name)) })
 			}
 		}))
 
-		s.nextPeriod(map[Outcome]int{Ended: 1})
+		s.nextPeriod(map[Outcome]int{GrantEnded: 1})
 		if gates := s.Status().Gates; len(gates) != 0 {
 			t.Errorf("after both revocations: got the gates %v, want none", gates)
 		}
@@ -123,7 +123,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 		moved := old.Successor(s.world.Now())
 		moved.Aud = second.ID
 		moved.Paths = s.storeAnswer(alice, second, "moved", answer(1, 1)).Paths
-		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(second, moved)))
+		rogue.Must(alice.SessionAt(s.vault).Replace(t.Context(), old.Name, alice.GiveGrant(second, moved)))
 
 		// It learns of the third vault from the redirect of a member who joins.
 		_, g := s.addMember(third, answer(1, 2))
@@ -146,8 +146,8 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 		}
 
 		// After a renewal, the receipts list both grants, but the member is counted only once.
-		renewed := alice.Give(second, moved)
-		rogue.Must(alice.At(second).Replace(t.Context(), renewed.Name, alice.Give(second, renewed.Successor(s.world.Now()))))
+		renewed := alice.GiveGrant(second, moved)
+		rogue.Must(alice.SessionAt(second).Replace(t.Context(), renewed.Name, alice.GiveGrant(second, renewed.Successor(s.world.Now()))))
 		s.must(s.Step(t.Context()))
 		if got := s.exactCounts(); !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) {
 			t.Errorf("after a renewal: got the cells %v, want [0 0 0 0 1 1]", got)
@@ -169,11 +169,11 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 				jwt, _, _ := strings.Cut(attestor.Attest(p).Text(), "~")
 				c.Links = []string{jwt + "~"}
 			}
-			p.Give(s.vault, c)
+			p.GiveGrant(s.vault, c)
 		}
 
 		suspended.Accredit(registry.OrgSuspended, 1)
-		s.nextPeriod(map[Outcome]int{Counted: 1, WrongTerms: 1, Refused: 1})
+		s.nextPeriod(map[Outcome]int{Counted: 1, WrongTerms: 1, ReadRefused: 1})
 	})
 }
 
@@ -190,7 +190,7 @@ func TestPublishWaitsForUnreachableGate(t *testing.T) {
 		expectDelayed := func() {
 			t.Helper()
 			before := s.servedTable()
-			unreachable.Serve(http.HandlerFunc(gatetest.Down))
+			unreachable.Serve(http.HandlerFunc(gatetest.RegistryDown))
 			s.now = s.Status().Due
 			if err := s.Step(t.Context()); err == nil || s.servedTable() != before || s.Status().Gates[unreachable.ID].Problem == "" {
 				t.Fatalf("Step with a gate down: got %v and the status %+v, want an error, the gate's problem and no new table", err, s.Status())
@@ -211,7 +211,7 @@ func TestPublishWaitsForUnreachableGate(t *testing.T) {
 		expectDelayed()
 		s.now = s.now.Add(s.Wait)
 		s.must(s.Step(t.Context()))
-		s.expectPublished(map[Outcome]int{Counted: 1, Unread: 1})
+		s.expectPublished(map[Outcome]int{Counted: 1, Unreadable: 1})
 	})
 }
 
@@ -223,7 +223,7 @@ func TestReadIsRetriedAtBusyGate(t *testing.T) {
 		var reads atomic.Int32
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) && reads.Add(1) == 1 {
-				gatetest.Down(w, r)
+				gatetest.RegistryDown(w, r)
 				return
 			}
 			s.vault.Gate.ServeHTTP(w, r)
@@ -245,7 +245,7 @@ func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 
 // No period gets a second table, whatever happens to the clock or the questions. The fixture starts on 20 January 2027, with
 // monthly tables.
-func TestPeriodHasOneTable(t *testing.T) {
+func TestPeriodIsNeverPublishedTwice(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		rogue.Must(s.Publish(t.Context(), false))
@@ -312,7 +312,7 @@ func (d *crashingRows) Update(ctx context.Context, fn func(storage.Tx) error) er
 
 // Each iteration uses a new period, and crashes the coalition at the next crash point: just before or just after one of the
 // period's commits.
-func TestCrashNeverShowsTwoTables(t *testing.T) {
+func TestCrashCannotPublishTwoTablesForOnePeriod(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(0, 0))
@@ -360,7 +360,7 @@ func TestStatusReportsGateOverMemberLimit(t *testing.T) {
 	})
 }
 
-func TestForeignStoreIsRefused(t *testing.T) {
+func TestNewRejectsStoreOfOtherCoalitionOrNewerFormat(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {

@@ -25,27 +25,27 @@ import (
 type Outcome string
 
 const (
-	Counted    Outcome = "counted"
-	Doubled    Outcome = "doubled"     // a newer grant from the same passport is counted instead
-	BadAnswer  Outcome = "bad-answer"  // the answer is missing, malformed or out of range
-	WrongTerms Outcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
-	Refused    Outcome = "refused"     // the gate rejects the read (as for a paused grant), or a key or identity link is invalid
-	Ended      Outcome = "ended"       // revoked, expired, or replaced by a grant that is counted separately
-	Unread     Outcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
+	Counted        Outcome = "counted"
+	DuplicateGrant Outcome = "doubled"     // a newer grant from the same passport is counted instead
+	BadAnswer      Outcome = "bad-answer"  // the answer is missing, malformed or out of range
+	WrongTerms     Outcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
+	ReadRefused    Outcome = "refused"     // the gate rejects the read (as for a paused grant), or a key or identity link is invalid
+	GrantEnded     Outcome = "ended"       // revoked, expired, or replaced by a grant that is counted separately
+	Unreadable     Outcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
 )
 
 // Outcomes lists every Outcome.
-var Outcomes = []Outcome{Counted, Doubled, BadAnswer, WrongTerms, Refused, Ended, Unread}
+var Outcomes = []Outcome{Counted, DuplicateGrant, BadAnswer, WrongTerms, ReadRefused, GrantEnded, Unreadable}
 
 const (
 	readsAtOnce   = 16 // concurrent reads per gate
-	readTakes     = 30 * time.Second
+	readTimeout   = 30 * time.Second
 	maxSuccessors = 8
 	maxStrands    = 4 // how many of a grant's strands are searched for an answer
 
 	// The timeout for a gate is gateTimeout plus timeoutPerMember for each member, so a hung gate cannot delay a count for long.
-	gateTakes   = time.Minute
-	memberTakes = 100 * time.Millisecond
+	gateTimeout      = time.Minute
+	timeoutPerMember = 100 * time.Millisecond
 )
 
 // reading is the result of reading one member's answer.
@@ -92,12 +92,12 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 		m := member{provider, grant.Name(name)}
 		r := reading{from: m, at: m}
 		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // the grant must have expired, even if its gate is gone and cannot report that
-			r.outcome = Ended
+			r.outcome = GrantEnded
 		}
 		all = append(all, r)
 	})
 
-	ctx, cancel := context.WithTimeout(ctx, gateTakes+time.Duration(len(all))*memberTakes)
+	ctx, cancel := context.WithTimeout(ctx, gateTimeout+time.Duration(len(all))*timeoutPerMember)
 	defer cancel()
 	// Retry while each round makes progress, because the gate may only have been busy.
 	for left := len(all); ; {
@@ -114,7 +114,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 	var work errgroup.Group
 	work.SetLimit(readsAtOnce)
 	for i := range all {
-		if r := &all[i]; r.outcome == "" || r.outcome == Unread {
+		if r := &all[i]; r.outcome == "" || r.outcome == Unreadable {
 			work.Go(func() error {
 				r.outcome = c.read(ctx, r)
 				return nil
@@ -124,7 +124,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 	_ = work.Wait() // the goroutines always return nil
 
 	for _, r := range all {
-		if r.outcome == Unread {
+		if r.outcome == Unreadable {
 			unread++
 		}
 	}
@@ -133,7 +133,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 
 // read follows a grant to its last successor, and reads the answer. Each successor is verified like a new member's grant.
 func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
-	ctx, cancel := context.WithTimeout(ctx, readTakes)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
 	for range maxSuccessors {
@@ -146,25 +146,25 @@ func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 			r.at = member{refusal.Provider, refusal.Successor}
 		case errors.Is(err, vault.RateLimited) && refusal != nil && timeutil.Sleep(ctx, max(refusal.RetryAfter, time.Second)):
 		case errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired):
-			return Ended
+			return GrantEnded
 		case errors.Is(err, errBadAnswer):
 			return BadAnswer
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
 		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
 			// These errors are temporary, but treating them as Unreadable would let one member delay every table.
-			return Refused
-		case mayPass(err):
-			return Unread
+			return ReadRefused
+		case isTemporary(err):
+			return Unreadable
 		default:
-			return Refused
+			return ReadRefused
 		}
 	}
-	return Unread
+	return Unreadable
 }
 
 // isTemporary reports whether a retry may succeed after err, as after an outage or a timeout.
-func mayPass(err error) bool {
+func isTemporary(err error) bool {
 	return err != nil && (vault.Temporary(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled))
 }
 
@@ -208,7 +208,7 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 	}
 	if err == nil {
 		defer answer.Body.Close()
-		text, err = io.ReadAll(io.LimitReader(answer.Body, compare.MaxAnswer+1))
+		text, err = io.ReadAll(io.LimitReader(answer.Body, compare.MaxAnswerSize+1))
 	}
 	if err != nil && grant.ReasonOf(err) == "" {
 		err = grant.Errorf(vault.Unreachable, "%v", err)
@@ -233,7 +233,7 @@ func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	}
 
 	for _, r := range all {
-		gone := r.outcome == Ended || r.outcome == WrongTerms
+		gone := r.outcome == GrantEnded || r.outcome == WrongTerms
 		if moved(r) {
 			var err error
 			if gone, err = c.store.has(ctx, r.at); err != nil {
@@ -262,15 +262,15 @@ func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64
 		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))
 	})
 
-	cells = make([]int64, c.Questions.Cells())
+	cells = make([]int64, c.Questions.NumCells())
 	outcomes = map[Outcome]int{}
 	var last reading
 	for _, r := range all {
 		switch {
 		case revoked[r.at] || r.at == last.at:
-			r.outcome = Ended
+			r.outcome = GrantEnded
 		case r.outcome == Counted && r.passport == last.passport:
-			r.outcome = Doubled
+			r.outcome = DuplicateGrant
 		case r.outcome == Counted:
 			cells[r.cell]++
 			last = r

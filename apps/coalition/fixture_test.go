@@ -39,7 +39,7 @@ type fixture struct {
 
 // newFixture starts a coalition on 1 January 2027, and advances to the 20th. Call it within gatetest.Bubble.
 func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
-	w := gatetest.Public(t)
+	w := gatetest.NewWithHTTPS(t)
 	s := &fixture{
 		T:     t,
 		world: w,
@@ -118,14 +118,14 @@ func (s *fixture) request() *grant.Request {
 // answer returns an answer file. age and value are indexes of ranges in the questions.
 func answer(age, value int) string {
 	served := rogue.Must(rogue.Must(compare.ParseQuestions([]byte(questions))).Canonical())
-	return string(rogue.Must(compare.ParseQuestions(served)).File(compare.Answer{"age": age, "value": value}))
+	return string(rogue.Must(compare.ParseQuestions(served)).EncodeAnswer(compare.Answer{"age": age, "value": value}))
 }
 
 // storeAnswer stores an answer in a new strand, and returns an unsigned grant of that strand that accepts the coalition's offer.
 func (s *fixture) storeAnswer(p gatetest.Passport, v *gatetest.Vault, strand, text string) grant.Content {
 	path := p.AddStrand(v, strand, registry.Granted, gatetest.Purchases).Strand.Path
 	if text != "" {
-		s.must(p.At(v).Put(s.Context(), path, compare.AnswerFile, vault.Upload{Body: bytes.NewBufferString(text), Size: -1}))
+		s.must(p.SessionAt(v).Put(s.Context(), path, compare.AnswerFile, vault.Upload{Body: bytes.NewBufferString(text), Size: -1}))
 	}
 	return s.request().Approve(v.ID, []string{path}, 1, 0, s.world.Now())
 }
@@ -133,7 +133,7 @@ func (s *fixture) storeAnswer(p gatetest.Passport, v *gatetest.Vault, strand, te
 // addMember creates a holder who has stored this answer at v, and granted it to the coalition.
 func (s *fixture) addMember(v *gatetest.Vault, text string) (gatetest.Passport, *grant.Grant) {
 	p := s.world.Passport()
-	return p, p.Give(v, s.storeAnswer(p, v, "answer", text))
+	return p, p.GiveGrant(v, s.storeAnswer(p, v, "answer", text))
 }
 
 // nextPeriod ends the current period, and checks that its table is published with the given outcomes.

@@ -43,7 +43,7 @@ func (c *Coalition) Handler() http.Handler {
 			case errors.Is(err, company.Denied):
 				status = http.StatusOK
 				text = "You said no. We have got nothing from you."
-			case !mayPass(err):
+			case !isTemporary(err):
 				status = http.StatusBadRequest
 				text = "This is no permission that we can use. Answer again in your wallet, under Compare."
 			}
@@ -65,7 +65,7 @@ func (c *Coalition) Handler() http.Handler {
 				_, _ = io.WriteString(w, t.Text+"\n")
 			}
 		case c.offer.Load() == nil:
-			httpservice.Refuse(w, http.StatusServiceUnavailable, "The coalition is not ready.", cause.NotAccepting)
+			httpservice.WriteError(w, http.StatusServiceUnavailable, "The coalition is not ready.", cause.NotAccepting)
 		default:
 			mux.ServeHTTP(w, r)
 		}
@@ -75,7 +75,7 @@ func (c *Coalition) Handler() http.Handler {
 // join adds a member when the wallet redirects the holder's browser back with a grant. Polling alone would miss a new
 // member whose vault provider is not listed by Config.Providers.
 func (c *Coalition) join(r *http.Request) error {
-	ctx, cancel := context.WithTimeout(r.Context(), readTakes)
+	ctx, cancel := context.WithTimeout(r.Context(), readTimeout)
 	defer cancel()
 	access, _, err := c.offer.Load().Accept(ctx, r.URL.Query())
 	if err != nil {

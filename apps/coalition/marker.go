@@ -14,7 +14,7 @@ import (
 
 // markerFile records which periods may already have a published table. It is not backed up, so it survives a rollback of the
 // store. No table is served until the marker file covers its period.
-type marker struct {
+type markerFile struct {
 	V      int       `json:"v"`
 	Since  time.Time `json:"since"`           // when the file was created; tables published before then are not recorded
 	Period string    `json:"period,omitzero"` // the last published period
@@ -22,8 +22,8 @@ type marker struct {
 }
 
 // openMarker reads the marker file, or creates it.
-func openMarker(path string, now time.Time) (*marker, error) {
-	m := &marker{V: format, Since: now}
+func openMarker(path string, now time.Time) (*markerFile, error) {
+	m := &markerFile{V: format, Since: now}
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, m.write(path)
@@ -41,7 +41,7 @@ func openMarker(path string, now time.Time) (*marker, error) {
 	return m, nil
 }
 
-func (m *marker) write(path string) error {
+func (m *markerFile) write(path string) error {
 	text, err := json.Marshal(m)
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ import (
 
 // A marker file beside the store records the last published period, so that restoring an old store cannot publish it again.
 // The fixture starts in January 2027, with monthly tables.
-func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
+func TestRestoredStoreDoesNotRepublishPeriod(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		backup := rogue.Must(os.ReadFile(s.file))
@@ -61,7 +61,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 	})
 }
 
-func TestProxyFaultLeavesMemberUnread(t *testing.T) {
+func TestProxyFaultIsTreatedAsTemporaryReadFailure(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		_, g := s.addMember(s.vault, answer(0, 1))
@@ -75,7 +75,7 @@ func TestProxyFaultLeavesMemberUnread(t *testing.T) {
 				_, hit = proxy.Clear()
 				want := Counted
 				if hit {
-					want = Unread
+					want = Unreadable
 				}
 				if got != want {
 					t.Errorf("%s at request %d: got the outcome %s, want %s", fault.Name, at+1, got, want)
@@ -85,7 +85,7 @@ func TestProxyFaultLeavesMemberUnread(t *testing.T) {
 	})
 }
 
-func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
+func TestTableIsNotServedUntilMarkerFileIsWritten(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.Marker += "/in no directory"
@@ -124,7 +124,7 @@ func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(0, 0))
 		unreachable := s.world.Vault(nil)
-		unreachable.Serve(http.HandlerFunc(gatetest.Down))
+		unreachable.Serve(http.HandlerFunc(gatetest.RegistryDown))
 		gateDown := func() { s.listProviders(nil, unreachable.ID) }
 		registryDown := func() { s.listProviders(errors.New("no node answers")) }
 
@@ -172,7 +172,7 @@ func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 		// A paused grant has the outcome ReadRefused, which does not delay the table.
 		reason.Store(grant.Paused)
 		rogue.Must(s.Publish(t.Context(), false))
-		s.expectPublished(map[Outcome]int{Counted: 1, Refused: 1})
+		s.expectPublished(map[Outcome]int{Counted: 1, ReadRefused: 1})
 	})
 }
 
@@ -217,18 +217,18 @@ func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 			t.Fatalf("got %v, want no table", err)
 		}
 		rogue.Must(s.Publish(t.Context(), true))
-		s.expectPublished(map[Outcome]int{Counted: 1, Unread: 1})
+		s.expectPublished(map[Outcome]int{Counted: 1, Unreadable: 1})
 	})
 }
 
-func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
+func TestGrantDroppedAtMemberLimitIsCountedWhenSlotFrees(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
 		p := s.world.Passport()
 		wrong := s.storeAnswer(p, s.vault, "answer", answer(0, 0))
 		wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
-		p.Give(s.vault, wrong)
+		p.GiveGrant(s.vault, wrong)
 		s.addMember(s.vault, answer(0, 2))
 		s.now = s.Status().Due
 		if err := s.Step(t.Context()); err == nil { // this count drops the grant with the wrong terms
@@ -245,7 +245,7 @@ func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 }
 
 // answer(age, value) falls in cell 3*age + value, so the two members are in cells 0 and 4.
-func TestMoveToFullGateKeepsMember(t *testing.T) {
+func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
@@ -256,7 +256,7 @@ func TestMoveToFullGateKeepsMember(t *testing.T) {
 		moved := old.Successor(s.world.Now())
 		moved.Aud = full.ID
 		moved.Paths = s.storeAnswer(alice, full, "moved", answer(1, 1)).Paths
-		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
+		rogue.Must(alice.SessionAt(s.vault).Replace(t.Context(), old.Name, alice.GiveGrant(full, moved)))
 		for range 2 {
 			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exactCounts(), []int64{1, 0, 0, 0, 1, 0}) {
 				t.Fatalf("got %v, and the cells %v, want no table, and both members", err, s.exactCounts())

@@ -17,11 +17,11 @@ import (
 const (
 	gatesAtOnce   = 8
 	receiptsBatch = 2000            // receipts per commit
-	pollTakes     = 2 * time.Minute // the time limit per gate; the next poll resumes where this one stopped
-	batchTakes    = 20 * time.Second
+	pollTimeout   = 2 * time.Minute // the time limit per gate; the next poll resumes where this one stopped
+	batchTimeout  = 20 * time.Second
 )
 
-type news struct {
+type pollResult struct {
 	revoked  map[member]bool
 	away     int           // number of gates not fully polled, including gates with no known members
 	unlisted error         // the error from listing the providers, if the list is incomplete
@@ -30,8 +30,8 @@ type news struct {
 
 // poll reads the new receipts from all gates. It learns who has joined, left, renewed or moved, even if the
 // holder's browser never returned to the coalition.
-func (c *Coalition) poll(ctx context.Context) (news, error) {
-	n := news{revoked: map[member]bool{}}
+func (c *Coalition) poll(ctx context.Context) (pollResult, error) {
+	n := pollResult{revoked: map[member]bool{}}
 	rows, err := c.store.gates(ctx)
 	if err != nil {
 		return n, err
@@ -74,20 +74,20 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 	if rows, err = c.store.gates(ctx); err != nil {
 		return n, err
 	}
-	gates := map[registry.ID]Gate{}
+	gates := map[registry.ID]GateStatus{}
 	for _, provider := range providers {
 		row := rows[provider]
 		problem := problems[provider]
 		if row.Dropped != nil {
 			n.crowded = append(n.crowded, provider)
 		}
-		if mayPass(problem) {
+		if isTemporary(problem) {
 			n.away++
 		} else if problem == nil && row.Dropped != nil {
 			problem = errCrowded
 		}
-		if row.Members > 0 || mayPass(problem) {
-			gates[provider] = Gate{row.Members, textOf(problem)}
+		if row.Members > 0 || isTemporary(problem) {
+			gates[provider] = GateStatus{row.Members, textOf(problem)}
 		}
 	}
 
@@ -100,7 +100,7 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 
 // PollNow polls the gates for members who have joined or left, to bring Status up to date. It publishes nothing.
 func (c *Coalition) PollNow(ctx context.Context) error {
-	return c.alone(ctx, func() error {
+	return c.exclusively(ctx, func() error {
 		err := c.prepare(ctx)
 		if err == nil {
 			_, err = c.poll(ctx)
@@ -113,7 +113,7 @@ var errStore = errors.New("the coalition's store has failed")
 
 // pollGate applies the receipts of one gate after a cursor, and returns the grants that they revoke.
 func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor string) (revoked []member, _ error) {
-	for end := time.Now().Add(pollTakes); time.Now().Before(end); {
+	for end := time.Now().Add(pollTimeout); time.Now().Before(end); {
 		b, failure := c.readReceipts(ctx, provider, cursor)
 		if b.lines > 0 {
 			err := c.store.apply(ctx, provider, b.changes, b.cursor, c.MaxMembers, c.Now())
@@ -158,7 +158,7 @@ type batch struct {
 // because its successor may be at a gate that Config.Providers does not list. The grant stays a member until a count finds the
 // successor.
 func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, batchTakes)
+	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
 
 	b.cursor = after

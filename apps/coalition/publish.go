@@ -21,7 +21,7 @@ import (
 const recountAfter = time.Hour
 
 // CountResult is the result of reading all members' answers once.
-type Count struct {
+type CountResult struct {
 	Period    string          `json:"period"`
 	Published bool            `json:"published"`
 	Ended     time.Time       `json:"ended"`
@@ -59,7 +59,7 @@ func (c *Coalition) Run(ctx context.Context) {
 //
 // A period that began before the marker file was created may already have a table, so only Publish can publish it.
 func (c *Coalition) Step(ctx context.Context) error {
-	return c.alone(ctx, func() (err error) {
+	return c.exclusively(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
 			return err
 		}
@@ -91,13 +91,13 @@ func (c *Coalition) Step(ctx context.Context) error {
 				"so an earlier installation may have published the table already. If none did, run dcann coalition publish",
 				period.Name)
 		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // another count would not help: the last one already removed the ended grants
-			return noRoom(period)
+			return tooManyMembersError(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
 			return fmt.Errorf("the comparison table for %s is delayed: the last count of the members did not produce it, "+
 				"and will be retried later", period.Name)
 		}
 
-		_, err = c.publish(ctx, period, n, lacking{away: !now.Before(c.tryingAt.Add(c.Wait))})
+		_, err = c.publish(ctx, period, n, omissions{away: !now.Before(c.tryingAt.Add(c.Wait))})
 		return err
 	})
 }
@@ -105,8 +105,8 @@ func (c *Coalition) Step(ctx context.Context) error {
 // Publish publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
 // Unavailable while answers cannot be read or a gate has too many members. It fails with kind Conflict if the current
 // period already has a table.
-func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ error) {
-	err := c.alone(ctx, func() error {
+func (c *Coalition) Publish(ctx context.Context, partial bool) (count *CountResult, _ error) {
+	err := c.exclusively(ctx, func() error {
 		prepareErr := c.prepare(ctx)
 		loadErr := c.load(ctx)
 		if err := cmp.Or(prepareErr, loadErr); err != nil {
@@ -124,7 +124,7 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 		if err != nil {
 			return err
 		}
-		count, err = c.publish(ctx, period, n, lacking{away: partial, crowded: partial})
+		count, err = c.publish(ctx, period, n, omissions{away: partial, crowded: partial})
 		return err
 	})
 	return count, err
@@ -149,7 +149,7 @@ func (c *Coalition) next() compare.Period {
 }
 
 // checkComplete returns an error if a table published now would be missing members.
-func whole(period compare.Period, n news, unread int) error {
+func checkComplete(period compare.Period, n pollResult, unread int) error {
 	var why string
 	switch {
 	case n.away > 0:
@@ -165,7 +165,7 @@ func whole(period compare.Period, n news, unread int) error {
 }
 
 // omissions specifies which answers a table may omit.
-type lacking struct {
+type omissions struct {
 	away    bool // answers that cannot be read now
 	crowded bool // all answers at a gate that has more grants than MaxMembers
 }
@@ -173,7 +173,7 @@ type lacking struct {
 // tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, each
 // member displaces another. One member's presence could then change two of the table's counts, but the noise is only sized to
 // hide a change in one.
-func noRoom(period compare.Period) error {
+func tooManyMembersError(period compare.Period) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
 		period.Name)
@@ -182,13 +182,13 @@ func noRoom(period compare.Period) error {
 // publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every count in
 // their access logs, so publish does not start a count that is certain to fail. It does count when a gate has too many members,
 // because counting removes ended grants and may bring that gate under the limit.
-func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, may lacking) (*Count, error) {
+func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*CountResult, error) {
 	if !may.away {
-		if err := whole(period, n, 0); err != nil {
+		if err := checkComplete(period, n, 0); err != nil {
 			return nil, err
 		}
 		unread := c.readRest(ctx, c.unread)
-		if err := whole(period, n, unread); err != nil {
+		if err := checkComplete(period, n, unread); err != nil {
 			return nil, err
 		}
 	}
@@ -202,7 +202,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 
 	c.unread = nil
 	for _, r := range all {
-		if r.outcome == Unread && len(c.unread) < readsAtOnce {
+		if r.outcome == Unreadable && len(c.unread) < readsAtOnce {
 			c.unread = append(c.unread, reading{at: r.from})
 		}
 	}
@@ -213,7 +213,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 		return nil, err
 	}
 
-	count := &Count{Period: period.Name}
+	count := &CountResult{Period: period.Name}
 	defer func() {
 		count.Ended = c.Now()
 		count.Seconds = time.Since(began).Seconds()
@@ -223,14 +223,14 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	crowded = append(crowded, n.crowded...)
 	for i, r := range all {
 		if slices.Contains(crowded, r.from.provider) {
-			all[i] = reading{from: r.from, at: r.from, outcome: Unread}
+			all[i] = reading{from: r.from, at: r.from, outcome: Unreadable}
 		}
 	}
 	table.Counts, count.Outcomes = c.tally(all, n.revoked)
 	if len(crowded) > 0 && !may.crowded {
-		return nil, noRoom(period)
+		return nil, tooManyMembersError(period)
 	}
-	if err := whole(period, n, count.Outcomes[Unread]); err != nil && !may.away {
+	if err := checkComplete(period, n, count.Outcomes[Unreadable]); err != nil && !may.away {
 		return nil, err
 	}
 

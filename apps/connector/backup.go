@@ -32,7 +32,7 @@ const (
 )
 
 // BackupInfo describes a backup: its header, and the totals found by reading it.
-type Backup struct {
+type BackupInfo struct {
 	Company registry.ID `json:"company"`
 	Time    time.Time   `json:"time"`
 	Rows    int         `json:"rows,omitzero"` // set only after the whole backup is read
@@ -43,7 +43,7 @@ type Backup struct {
 
 // WriteBackup writes a consistent snapshot of rows to w. Connectors can keep using the store during the backup.
 func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company registry.ID) error {
-	header, err := json.Marshal(Backup{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
+	header, err := json.Marshal(BackupInfo{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
 	if err != nil {
 		return err
 	}
@@ -70,15 +70,17 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 }
 
 // VerifyBackup reads the whole backup, and returns an error if it is damaged or truncated.
-func VerifyBackup(backup io.Reader) (Backup, error) {
+func VerifyBackup(backup io.Reader) (BackupInfo, error) {
 	return readBackup(backup, func(string, []byte) error { return nil })
 }
 
 // ReadBackupHeader reads a backup's header, without verifying the rest.
-func ReadBackupHeader(backup io.Reader) (Backup, error) { return readHeader(frames.NewReader(backup)) }
+func ReadBackupHeader(backup io.Reader) (BackupInfo, error) {
+	return readHeader(frames.NewReader(backup))
+}
 
-func readHeader(in *frames.Reader) (b Backup, _ error) {
-	if !in.Begins(backupMagic) {
+func readHeader(in *frames.Reader) (b BackupInfo, _ error) {
+	if !in.MatchMagic(backupMagic) {
 		return b, errors.New("this is not the backup of a connector")
 	}
 	if in.Next() != nil || in.Kind != frameHeader || json.Unmarshal(in.Value, &b) != nil {
@@ -87,7 +89,7 @@ func readHeader(in *frames.Reader) (b Backup, _ error) {
 	return b, nil
 }
 
-func readBackup(backup io.Reader, row func(key string, value []byte) error) (Backup, error) {
+func readBackup(backup io.Reader, row func(key string, value []byte) error) (BackupInfo, error) {
 	in := frames.NewReader(backup)
 	b, err := readHeader(in)
 	if err != nil {
@@ -115,7 +117,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 
 // Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run again.
 // Login keys are not restored, because they may have been replaced after a leak; the connector generates new ones.
-func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, error) {
+func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (BackupInfo, error) {
 	var format []byte
 	waiting := map[string][]byte{}
 	write := func(t storage.Tx) error {
@@ -131,7 +133,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 	b, err := readBackup(backup, func(key string, value []byte) error {
 		if key == keyFormat {
 			format = value
-			return empty(ctx, to)
+			return prepareRestore(ctx, to)
 		}
 		if login.IsKeyRow(key) { // older backups contain login keys
 			return nil
@@ -157,7 +159,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 
 // prepareRestore flags a store as being restored, and removes the rows left by a failed restore. It fails if the store has any
 // other rows.
-func empty(ctx context.Context, rows storage.Rows) error {
+func prepareRestore(ctx context.Context, rows storage.Rows) error {
 	for found := batch; found == batch; {
 		err := rows.Update(ctx, func(t storage.Tx) error {
 			var keys []string

@@ -27,7 +27,7 @@ func (c *Connector) Checks() readiness.List {
 			webhooks = append(webhooks, fmt.Sprintf("the webhook of the application %s keeps failing: %s", a.ID, hooks[a.ID].Cause))
 		}
 	}
-	vaults := c.News.Stats().VaultsFailing
+	vaults := c.Updates.Stats().VaultsFailing
 	last := cmp.Or(c.health.last.Load(), new(healthResult))
 
 	return readiness.List{
@@ -35,7 +35,7 @@ func (c *Connector) Checks() readiness.List {
 		readiness.Warn.Texts("storage", last.storeWarnings...),
 		readiness.Warn.If("sign-in", last.record != "", "nobody can sign in: "+last.record),
 		readiness.Warn.If("vaults", vaults > 0,
-			fmt.Sprintf("the grant feeds of %d of the customers' vaults cannot be read: %s", vaults, c.News.VaultCauses())),
+			fmt.Sprintf("the grant feeds of %d of the customers' vaults cannot be read: %s", vaults, c.Updates.VaultFailureCauses())),
 		readiness.Warn.Texts("webhooks", webhooks...),
 	}
 }

@@ -41,7 +41,7 @@ type Settings struct {
 
 // MaxStaleDuringOutage is the maximum age of a cached proof that reads accept while its registry is unreachable. A gate has the
 // same default.
-const Outage = time.Hour
+const MaxStaleDuringOutage = time.Hour
 
 // Config holds a Connector's settings and dependencies. The caller closes Rows and the resolvers.
 type Config struct {
@@ -73,7 +73,7 @@ type Connector struct {
 
 	Store    *customers.Store
 	Login    *login.Provider
-	News     *updates.News
+	Updates  *updates.Updater
 	Webhooks *webhooks.Sender
 
 	company *company.Company // uses Config.ReadResolver
@@ -138,7 +138,7 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 		return err
 	}
 
-	c.News, err = updates.New(updates.Config{URL: config.URL, ID: id, Company: c.company, Admissions: c.strict, Store: c.Store,
+	c.Updates, err = updates.New(updates.Config{URL: config.URL, ID: id, Company: c.company, Admissions: c.strict, Store: c.Store,
 		Resolver: config.Resolver, Trust: config.Trust, Transport: config.Nodes, Poll: config.Poll, Offers: config.Offers,
 		Clients: config.Clients, Log: config.Log})
 	if err != nil {
@@ -150,17 +150,17 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	}
 
 	public := http.NewServeMux()
-	c.News.Mount(public)
+	c.Updates.Mount(public)
 	c.Public = public
 	c.API = api.New(api.Config{Store: c.Store, Rows: config.Rows, Company: c.strict, Resolver: config.Resolver,
-		Ask: config.Scopes.Ask, Log: config.Log})
+		ScopeRequest: config.Scopes.Merge, Log: config.Log})
 	return nil
 }
 
 // Run does the background work until ctx ends.
 func (c *Connector) Run(ctx context.Context) {
 	var all sync.WaitGroup
-	for _, run := range []func(context.Context){c.News.Run, c.Webhooks.Run, c.health.run} {
+	for _, run := range []func(context.Context){c.Updates.Run, c.Webhooks.Run, c.health.run} {
 		all.Go(func() { run(ctx) })
 	}
 	all.Wait()

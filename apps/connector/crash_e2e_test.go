@@ -95,7 +95,7 @@ func (s *fixture) runWithKills() {
 	// Kill all connectors after the application has received an event, but before they see its response.
 	s.killAtWebhook.Store(true)
 	s.webhookDown.Store(false)
-	testkit.Within(s.T, 5*time.Minute+testkit.Patience, testkit.Condition("a webhook after the outage", func() bool {
+	testkit.Within(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.Condition("a webhook after the outage", func() bool {
 		return !s.killAtWebhook.Load()
 	}))
 
@@ -148,7 +148,7 @@ var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 // logIn signs h in, starting at one connector and finishing at the other. Once a login has returned an authorization code, logIn
 // never repeats it, because that would hide a lost customer.
 func (s *fixture) logIn(h *holder) {
-	s.Pass(0) // publishes a new checkpoint
+	s.Advance(0) // publishes a new checkpoint
 	begin := s.connectors[0]
 	end := s.connectors[len(s.connectors)-1]
 	if len(s.victims) > 0 && s.random.IntN(2) == 0 {
@@ -246,10 +246,10 @@ func (s *fixture) approve(h *holder, asked *grant.Request) {
 		paths = append(paths, path)
 		if personalRecords[name] != "" {
 			upload := vault.Upload{Body: strings.NewReader(personalRecords[name]), Size: int64(len(personalRecords[name]))}
-			storagetest.Must(s.T, h.At(s.vault).Put(s.Context(), path, name+"/current.ndjson", upload))
+			storagetest.Must(s.T, h.SessionAt(s.vault).Put(s.Context(), path, name+"/current.ndjson", upload))
 		}
 	}
-	h.grant = h.Give(s.vault, asked.Approve(s.vault.ID, paths, 1, 0, s.Now()))
+	h.grant = h.GiveGrant(s.vault, asked.Approve(s.vault.ID, paths, 1, 0, s.Now()))
 }
 
 // revoke revokes h's grant. It also kills a random victim at about the time when that connector receives the gate's notice,
@@ -260,7 +260,7 @@ func (s *fixture) revoke(h *holder) {
 		victim.start(s.T)
 		defer victim.killAfter(time.Duration(s.random.Float64() * 3 * float64(s.lastDuration["answer"])))()
 	}
-	_, err := h.At(s.vault).Revoke(s.Context(), h.grant.Name)
+	_, err := h.SessionAt(s.vault).Revoke(s.Context(), h.grant.Name)
 	storagetest.Must(s.T, err)
 	h.events = append(h.events, customers.EventRevoked)
 }

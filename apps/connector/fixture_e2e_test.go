@@ -136,8 +136,8 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 		p := &process{
 			binary: binary,
 			data:   filepath.Join(dir, fmt.Sprint(i)),
-			public: testkit.AddressOn(t, "127.0.0.1"),
-			api:    testkit.AddressOn(t, "127.0.0.1"),
+			public: testkit.FreeAddressOn(t, "127.0.0.1"),
+			api:    testkit.FreeAddressOn(t, "127.0.0.1"),
 		}
 		settings["http"] = p.public
 		settings["api"] = p.api
@@ -217,7 +217,7 @@ func (s *fixture) send(p *process, kind string, jar http.CookieJar, r *http.Requ
 	client := http.Client{
 		Transport:     transport,
 		Jar:           jar,
-		Timeout:       testkit.Patience,
+		Timeout:       testkit.WaitTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 

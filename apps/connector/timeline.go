@@ -53,7 +53,7 @@ func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, erro
 
 // RecordBackup stores t as the time of the last backup, unless a later time is already stored. It returns the store's timeline
 // and the time of its last backup.
-func NoteBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup.Timeline, time.Time, error) {
+func RecordBackup(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup.Timeline, time.Time, error) {
 	timeline, err := Timeline(ctx, rows)
 	if err != nil {
 		return timeline, time.Time{}, err

@@ -15,7 +15,7 @@ import (
 )
 
 // maxResponse is the maximum number of bytes read from a response.
-const maxAnswer = 1 << 20
+const maxResponse = 1 << 20
 
 // polling is the retry policy with which the demo waits for a server to start, or for a cache or the root zone to refresh.
 var polling = retry.Policy{For: patience, First: 20 * time.Millisecond, Max: 100 * time.Millisecond}
@@ -31,11 +31,11 @@ func newBrowser(sh *shell) (*browser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &browser{sh: sh, client: http.Client{Jar: jar, Timeout: patience, CheckRedirect: stay}}, nil
+	return &browser{sh: sh, client: http.Client{Jar: jar, Timeout: patience, CheckRedirect: noRedirect}}, nil
 }
 
 // noRedirect makes an http.Client return redirects instead of following them, like curl.
-func stay(*http.Request, []*http.Request) error {
+func noRedirect(*http.Request, []*http.Request) error {
 	return http.ErrUseLastResponse
 }
 
@@ -59,7 +59,7 @@ func (b *browser) fetch(ctx context.Context, url string, want int) (string, erro
 	}
 	defer answer.Body.Close()
 
-	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(answer.Body, maxResponse))
 	text := strings.TrimSpace(string(body))
 	if err == nil && answer.StatusCode != want {
 		err = fmt.Errorf("the demo expected HTTP status %d, got %s: %.300s", want, answer.Status, text)
@@ -118,7 +118,7 @@ func (b *browser) logIn(ctx context.Context, address string) error {
 		return err
 	}
 	defer answer.Body.Close()
-	if text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswer)); answer.StatusCode != http.StatusOK {
+	if text, _ := io.ReadAll(io.LimitReader(answer.Body, maxResponse)); answer.StatusCode != http.StatusOK {
 		return fmt.Errorf("the demo's login failed with HTTP status %s: %s", answer.Status, text)
 	}
 	return nil

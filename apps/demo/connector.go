@@ -9,7 +9,7 @@ import (
 )
 
 // DefaultAppURL is the URL at which the demo expects the user's own web application.
-const DefaultApp = "http://localhost:3000"
+const DefaultAppURL = "http://localhost:3000"
 
 // startConnector sets up and starts a connector for the user's application at $app. It sets $issuer, $api, $secret and
 // $webhook_secret.

@@ -25,11 +25,11 @@ import (
 
 // CommandRunner runs a dcann command in this process, and writes its output to stdout. The root command implements it, so the
 // demo runs the same commands that an operator types.
-type Dcann func(ctx context.Context, stdout io.Writer, args ...string) error
+type CommandRunner func(ctx context.Context, stdout io.Writer, args ...string) error
 
 // Env holds the dependencies that the calling command provides to the demo.
 type Env struct {
-	Dcann  Dcann
+	Dcann  CommandRunner
 	Stdout io.Writer // receives the story's text
 	Say    func(format string, args ...any)
 

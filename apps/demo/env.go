@@ -126,7 +126,7 @@ func removeOldSettings(file, head string) error {
 		return os.Remove(file)
 	}
 
-	old, err := input.ReadFile(file, maxAnswer)
+	old, err := input.ReadFile(file, maxResponse)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -25,7 +25,7 @@ type madeUpLogin struct {
 }
 
 // ServeFakeLogin serves a fake OpenID Connect provider until ctx is done, and returns its issuer URL.
-func ServeLogin(ctx context.Context, address string) (string, error) {
+func ServeFakeLogin(ctx context.Context, address string) (string, error) {
 	public, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return "", err
@@ -83,7 +83,7 @@ var loginPage = template.Must(template.New("login").Parse(loginText))
 // authorize shows the login form, and handles its submission. An empty field defaults to its example value.
 func (l madeUpLogin) authorize(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	if !attest.OnLoopback(q.Get("redirect_uri")) {
+	if !attest.IsLoopbackURL(q.Get("redirect_uri")) {
 		http.Error(w, "This demo login page serves only attestors on this machine: redirect_uri must be a loopback address.",
 			http.StatusBadRequest)
 		return

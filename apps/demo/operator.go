@@ -22,7 +22,7 @@ const withoutSocket = "--set=admin=off"
 var adminSetting = regexp.MustCompile(`(?m)^admin: .*$`)
 
 // setAdminAddresses sets the admin socket address in the config file of each node n1, n2, … in a cluster's directory.
-func setOperatorAddresses(dir string, addresses []string) error {
+func setAdminAddresses(dir string, addresses []string) error {
 	for i, address := range addresses {
 		file := filepath.Join(dir, fmt.Sprintf("n%d", i+1), nodeFile)
 		settings, err := os.ReadFile(file)
@@ -64,6 +64,6 @@ func (n *process) suspectsClock(ctx context.Context) bool {
 	}
 	defer answer.Body.Close()
 
-	reason, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
+	reason, err := io.ReadAll(io.LimitReader(answer.Body, maxResponse))
 	return err == nil && cause.Of(wire.ReadProblem(answer.StatusCode, answer.Header, reason, time.Now())) == cause.ClockSuspect
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // Without reservations, 450 random picks among 12,000 ports would contain a duplicate in all but 1 of 4,000 runs.
-func TestAddressIsNotPickedAgainBeforeItsServerStarts(t *testing.T) {
+func TestFreeAddressesNeverRepeatsAReservedAddress(t *testing.T) {
 	picked := map[string]bool{}
 	for range 45 {
 		addresses, err := freeAddresses(10)

@@ -147,7 +147,7 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 	if err := s.sh.runAll(ctx, found); err != nil {
 		return err
 	}
-	if err := setOperatorAddresses(s.sh.path(code), operators); err != nil {
+	if err := setAdminAddresses(s.sh.path(code), operators); err != nil {
 		return err
 	}
 
@@ -216,7 +216,7 @@ const withoutDomainCheck = "org status --status active"
 func (s *servers) accredit(ctx context.Context, command, id, country string) error {
 	at := " --registry $" + country + patiently
 	return s.sh.runAll(ctx,
-		fmt.Sprintf("%s --accreditation-key $dir/%s/%s %s", command, country, node.AccreditationFile, id)+at,
+		fmt.Sprintf("%s --accreditation-key $dir/%s/%s %s", command, country, node.AccreditationKeyFile, id)+at,
 		"prove "+id+at)
 }
 
@@ -373,7 +373,7 @@ const attestorName = "Example Telecom"
 // startAttestor registers an attestor for all kinds of identity link, and starts it with a fake OpenID Connect login. It sets
 // $telecom.
 func (s *servers) startAttestor(ctx context.Context) error {
-	issuer, err := ServeLogin(ctx, "localhost:0")
+	issuer, err := ServeFakeLogin(ctx, "localhost:0")
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 // shell runs dcann commands written as shell command lines, so that a story runs exactly the commands that it prints.
 type shell struct {
 	out   io.Writer
-	dcann Dcann
+	dcann CommandRunner
 	vars  map[string]string // the values of $name in commands
 }
 

@@ -33,14 +33,14 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 
 	switch {
 	case p.Status() == http.StatusServiceUnavailable:
-		fmt.Fprintf(w, "%s cannot go on now: %s\n", shop.Name, text.Visible(p.Err.Error()))
+		fmt.Fprintf(w, "%s cannot go on now: %s\n", shop.Name, text.EscapeControls(p.Err.Error()))
 	case p.Err != nil && p.Step == shop.SharingNumber:
-		fmt.Fprintf(w, "%s has no number: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), text.Visible(p.Err.Error()))
+		fmt.Fprintf(w, "%s has no number: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), text.EscapeControls(p.Err.Error()))
 		return
 	case p.Err != nil:
-		fmt.Fprintf(w, "%s has read nothing: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), text.Visible(p.Err.Error()))
+		fmt.Fprintf(w, "%s has read nothing: %s\n%s\n", shop.Name, grant.ReasonOf(p.Err), text.EscapeControls(p.Err.Error()))
 	case p.Number != "":
-		fmt.Fprintln(w, text.Visible(fmt.Sprintf("%s knows her number and nothing else, confirmed by %s: %s",
+		fmt.Fprintln(w, text.EscapeControls(fmt.Sprintf("%s knows her number and nothing else, confirmed by %s: %s",
 			shop.Name, p.Attestor, p.Number)))
 	case p.Accepted != nil:
 		fmt.Fprintf(w, "%s has taken the grant, and pays %s\n", shop.Name, p.Accepted.Consideration)
@@ -48,13 +48,13 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 		fmt.Fprintf(w, "%s\n/ask   gives you a link for dcann grant approve\n/read  reads what you have granted\n"+
 			"/ask-records  is as /ask, for one year of your purchases\n", shop.Name)
 	case len(p.Purchases) > 0 || p.Since != "":
-		fmt.Fprintln(w, text.Visible(fmt.Sprintf("%s has read %s at %s in %s", shop.Name, p.Summary(), p.Vault, p.Country)))
+		fmt.Fprintln(w, text.EscapeControls(fmt.Sprintf("%s has read %s at %s in %s", shop.Name, p.Summary(), p.Vault, p.Country)))
 	case len(p.Files) == 0:
 		fmt.Fprintf(w, "%s may read, and finds no file\n", shop.Name)
 	}
 
 	for _, f := range p.Files[:min(len(p.Files), shownFiles)] {
 		start := bytes.TrimSpace(f.Text[:min(len(f.Text), shownBytes)])
-		fmt.Fprintln(w, text.Visible(fmt.Sprintf("%s has read %s at %s in %s: %s", shop.Name, f.Name, p.Vault, p.Country, start)))
+		fmt.Fprintln(w, text.EscapeControls(fmt.Sprintf("%s has read %s at %s in %s: %s", shop.Name, f.Name, p.Vault, p.Country, start)))
 	}
 }

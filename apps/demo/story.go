@@ -42,7 +42,7 @@ func newStory(env Env, o Options) (*story, error) {
 	zone := filepath.Join(dir, "zone")
 	sh := &shell{out: env.Stdout, dcann: env.Dcann, vars: map[string]string{
 		"dir": dir, "app": o.App, "zone": zone, "root": filepath.Join(zone, "1.root.json"),
-		"operator": filepath.Join(dir, home, node.AccreditationFile),
+		"operator": filepath.Join(dir, home, node.AccreditationKeyFile),
 	}}
 	browser, err := newBrowser(sh)
 	if err != nil {

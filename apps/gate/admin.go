@@ -26,33 +26,33 @@ import (
 
 // Argument and result types of the administrative operations.
 type (
-	PlaceInfo   = folders.Info
-	PlaceFilter = folders.Filter
-	MappedPlace = folders.Mapped
-	DamagedFile = damage.File
-	Orphan      = files.Orphan
+	FolderInfo   = folders.Info
+	FolderFilter = folders.Filter
+	MappedFolder = folders.Assignment
+	DamagedFile  = damage.File
+	Orphan       = files.Orphan
 )
 
 // Customers returns the API for managing customers and invitations.
 func (g *Gate) Customers() *Customers { return g.customers }
 
 // EachFolder calls fn for each folder that matches filter, ordered by passport, and stops at the first error.
-func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
-	return g.places.Each(ctx, filter, fn)
+func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(FolderInfo) error) error {
+	return g.folders.Each(ctx, filter, fn)
 }
 
 // AddFolder assigns a folder of the provider's choice, such as an account's directory at the upstream, to a passport under the
 // given id. If folder is not a valid strand path, such as anna@example.org, the strand gets a random path that is mapped to it.
 // AddFolder is idempotent. It fails unless the registry proves that the passport is active.
-func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
+func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder string) (MappedFolder, error) {
 	if err := rows.ReadOnly(g.config.ReadOnly).Check(); err != nil {
-		return MappedPlace{}, err
+		return MappedFolder{}, err
 	}
-	if err := g.places.RequirePassport(ctx, passport); err != nil {
-		return MappedPlace{}, err
+	if err := g.folders.RequirePassport(ctx, passport); err != nil {
+		return MappedFolder{}, err
 	}
 
-	p, err := g.places.AddAt(ctx, passport, id, folder)
+	p, err := g.folders.AddAt(ctx, passport, id, folder)
 	if err != nil || g.config.Upstream == nil {
 		return p, err
 	}
@@ -72,24 +72,24 @@ func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, folder st
 // RemoveFolder deletes the folder at path, as if its holder had done so. It revokes the folder's grants, unless the holder has
 // moved away. If there are live grants and no proof of the passport is available, it changes nothing, and fails with
 // grant.CountryUnreachable. A holder whose last folder is removed needs a new invitation.
-func (g *Gate) RemovePlace(ctx context.Context, path string) error {
-	return g.places.RemoveAt(ctx, path)
+func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
+	return g.folders.RemoveAt(ctx, path)
 }
 
 // UnassignFolder undoes AddFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
 // files untouched, and the holder cannot undelete the folder. The folder can be assigned again immediately. UnassignFolder also
 // undoes an assignment that was lost in a restore, and releases a folder that an erase kept because its owner was uncertain.
-func (g *Gate) UnassignPlace(ctx context.Context, path string) error {
+func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
 	if g.config.Upstream == nil {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
 			"remove the folder with its files, which its holder can undelete for four days")
 	}
-	return g.places.UnassignAt(ctx, path)
+	return g.folders.UnassignAt(ctx, path)
 }
 
 // SetBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can read under
 // the customer's grants. The customer can still read and delete data, and revoke grants.
-func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) error {
+func (g *Gate) SetBlocked(ctx context.Context, passport registry.ID, blocked bool) error {
 	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
@@ -109,14 +109,14 @@ func (g *Gate) Promote(ctx context.Context) error { return g.ownership.Promote(c
 // CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds the digests
 // and checksums that files and grants from earlier releases lack. The gate runs the same check slowly in the background: see
 // Config.ScrubEvery.
-func (g *Gate) Scrub(ctx context.Context) error {
-	return damage.NewScrub(g.damages).All(ctx)
+func (g *Gate) CheckIntegrity(ctx context.Context) error {
+	return damage.NewIntegrityCheck(g.damages).RunAll(ctx)
 }
 
 // DamagedFiles calls fn for each file that a read, a backup or the integrity check has found damaged, and stops at the first
 // error.
 func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
-	return g.damages.Each(ctx, func(_ damage.Version, f damage.File) error { return fn(f) })
+	return g.damages.Each(ctx, func(_ damage.FileVersion, f damage.File) error { return fn(f) })
 }
 
 // DamagedCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
@@ -125,12 +125,12 @@ func (g *Gate) DamagedCount() int64 { return g.damages.Count() }
 // Orphans returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
 // passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
 func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	return g.orphans.Of(ctx, passport)
+	return g.orphans.FindByPassport(ctx, passport)
 }
 
 // HasFolders reports whether a gate's store contains at least one folder. It changes nothing.
-func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
-	return rows.NewStore(r).HasRows(ctx, rows.PrefixPlace)
+func HasFolders(ctx context.Context, r storage.Rows) (found bool, _ error) {
+	return rows.NewStore(r).HasRows(ctx, rows.PrefixStrandFolder)
 }
 
 // Sweep runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate also runs

@@ -40,18 +40,18 @@ func (g *Gate) assembleAccess() {
 	_, exclusive := c.Rows.(storage.Exclusive)
 
 	g.parties = lookups.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
-	g.provider = &lookups.Provider{Store: s, Parties: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID,
+	g.provider = &lookups.Provider{Store: s, Lookups: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID,
 		ReloadKey: c.ReloadKey}
 
 	g.receipts = &grants.Receipts{Store: s, Provider: g.provider, Now: now, Guard: g.guard}
-	g.access = &grants.Checker{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider, Receipts: g.receipts,
+	g.access = &grants.Checker{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider, Receipts: g.receipts,
 		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnly(c.ReadOnly)}
-	g.grants = &grants.Set{Exclusive: exclusive, Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
+	g.grants = &grants.Set{Exclusive: exclusive, Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
 		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
-	g.news = &grantfeed.Feed{Store: s, Guard: g.guard, Access: g.access, Now: now, Log: c.Log}
+	g.feed = &grantfeed.Feed{Store: s, Guard: g.guard, Access: g.access, Now: now, Log: c.Log}
 
 	g.secrets = &tokens.Secrets{Store: s, Guard: g.guard, Provider: g.provider, Now: now}
-	g.tokens = &tokens.Service{Store: s, Parties: g.parties, Access: g.access, Now: now, Secrets: g.secrets, Guard: g.guard}
+	g.tokens = &tokens.Service{Store: s, Lookups: g.parties, Access: g.access, Now: now, Secrets: g.secrets, Guard: g.guard}
 }
 
 // assembleFiles builds the components that store, check and delete files.
@@ -64,7 +64,7 @@ func (g *Gate) assembleFiles() {
 		TakesOver: slices.Contains(g.consent.parts, PartStore)}
 	g.trash = &trash.Bin{Store: s, Now: now, Provider: g.provider, ByInvitation: c.Invitations}
 	g.damages = &damage.Tracker{Store: s, Blobs: c.Blobs, Now: now, Log: c.Log}
-	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now, Trial: files.NewUpstreamTrial(c.Log)}
+	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now, Tester: files.NewUpstreamTester(c.Log)}
 	g.health.upstream = g.upstream
 	g.orphans = &files.Orphans{Store: s, Blobs: c.Blobs, Upstream: g.upstream, Provider: c.Provider}
 
@@ -83,29 +83,29 @@ func (g *Gate) assembleCustomers() {
 	s := g.store
 	now := g.now
 
-	deleter := files.NewDeleter(g.ownership.Hold, c.Blobs, c.Upstream, g.backend)
+	deleter := files.NewDeleter(g.ownership.CheckMayDelete, c.Blobs, c.Upstream, g.backend)
 
 	invitations := &accounts.Invitations{Store: s, Now: now, Required: c.Invitations}
 	acceptor := &folders.Acceptor{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
-	g.reacceptor = &folders.Reacceptor{Store: s, Parties: g.parties, Provider: g.provider, Acceptor: acceptor,
+	g.reacceptor = &folders.Reacceptor{Store: s, Lookups: g.parties, Provider: g.provider, Acceptor: acceptor,
 		Ownership: g.ownership}
 	g.moves = &folders.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
 		Upstream: c.Upstream != nil, Folders: g.upstream}
-	g.places = &folders.Set{Store: s, Guard: g.guard, Parties: g.parties, Provider: g.provider,
+	g.folders = &folders.Set{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
 		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
 
 	cleanup := &erase.Cleanup{Store: s, Provider: c.Provider, Orphans: g.orphans, Deleter: deleter, Now: now, Log: c.Log}
 	cleanup.Wiper, _ = c.Rows.(storage.Wiper)
-	eraser := &erase.Eraser{Store: s, Parties: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
+	eraser := &erase.Eraser{Store: s, Lookups: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
 		Deleter: deleter, Orphans: g.orphans, Upstream: g.upstream, Cleanup: cleanup, Now: now}
 
 	g.meter = accounts.NewMeter(s, now, g.provider.EarliestNow)
 	g.maintenance = &maintenance.Sweeper{Store: s, Deleter: deleter, Journal: g.journal, Provider: g.provider,
-		Grants: g.grants, Trash: g.trash, Places: g.places, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
+		Grants: g.grants, Trash: g.trash, Folders: g.folders, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
 		Retention: &grants.Retention{Store: s, Now: g.provider.EarliestNow, Keep: c.KeepGrants}, Now: now}
 
-	g.customers = &Customers{store: s, invitations: invitations, places: g.places, meter: g.meter, parties: g.parties,
+	g.customers = &Customers{store: s, invitations: invitations, folders: g.folders, meter: g.meter, parties: g.parties,
 		trash: g.trash, orphans: g.orphans, upstream: g.upstream, eraser: eraser, maintenance: g.maintenance, now: now,
 		readOnly: rows.ReadOnly(c.ReadOnly)}
 }
@@ -119,17 +119,17 @@ func (g *Gate) assembleRouter() {
 		provider: g.provider,
 		issuers:  issuers,
 		handlers: &handlers{provider: g.provider, issuers: issuers, tokens: g.tokens, receipts: g.receipts, grants: g.grants,
-			trash: g.trash, news: g.news, places: g.places, moves: g.moves, now: g.now, features: g.features(),
+			trash: g.trash, feed: g.feed, folders: g.folders, moves: g.moves, now: g.now, features: g.features(),
 			config: &g.config},
 		data: &dataHandlers{store: g.store, access: g.access, tokens: g.tokens, uploads: limiter, backend: g.backend,
 			files: g.files, moves: g.moves, upstream: c.Upstream != nil},
-		meter:    g.meter,
-		readOnly: rows.ReadOnly(c.ReadOnly),
-		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
-		requests: lookups.Rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
-		now:      g.now,
-		log:      c.Log,
-		onAnswer: c.OnAnswer,
+		meter:      g.meter,
+		readOnly:   rows.ReadOnly(c.ReadOnly),
+		clients:    limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
+		requests:   lookups.NewRateLimiter(c.Limits.RequestsPerSecond, requestBurstSeconds),
+		now:        g.now,
+		log:        c.Log,
+		onResponse: c.OnResponse,
 	}
 	g.handler = requestlog.Handler(http.HandlerFunc(routes.serve), c.Log)
 }

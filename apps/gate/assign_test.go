@@ -13,13 +13,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestAddPlaceNeedsActivePassport(t *testing.T) {
+func TestAddFolderRequiresActivePassport(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		closed := s.Passport()
 		closed.Deactivate()
 		unreachable := s.Passport()
-		s.World.Fail(unreachable.ID, gatetest.Down)
+		s.World.SetFault(unreachable.ID, gatetest.RegistryDown)
 
 		typo := []byte(s.alice.ID)
 		if typo[30] == 'a' {
@@ -35,18 +35,18 @@ func TestAddPlaceNeedsActivePassport(t *testing.T) {
 			"anna":            vault.Invalid,
 			unreachable.ID:    grant.CountryUnreachable,
 		} {
-			s.wantReason(want, errOf(s.vault.Gate.AddPlace(t.Context(), id, "mail", "accounts/1")))
+			s.wantReason(want, errOf(s.vault.Gate.AddFolder(t.Context(), id, "mail", "accounts/1")))
 		}
 
-		s.World.Fail(unreachable.ID, nil)
-		s.Refresh()
-		s.noError(errOf(s.vault.Gate.AddPlace(t.Context(), unreachable.ID, "mail", "accounts/1")))
+		s.World.SetFault(unreachable.ID, nil)
+		s.ExpireCaches()
+		s.noError(errOf(s.vault.Gate.AddFolder(t.Context(), unreachable.ID, "mail", "accounts/1")))
 	})
 }
 
 // The provider mistakenly assigns Bob's folder to Alice, who shares it. After UnassignFolder, neither Alice, her grant nor her
 // erasure may affect that folder.
-func TestUnassignedFolderOutlivesTheWrongPassport(t *testing.T) {
+func TestUnassignedFolderSurvivesEraseOfFormerAssignee(t *testing.T) {
 	for _, folder := range []string{"accounts/1", "bob@example.org"} {
 		for _, restored := range []string{"never", "before the erase", "after the erase"} {
 			t.Run(filepath.Base(folder)+", restored "+restored, func(t *testing.T) {
@@ -67,7 +67,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 	s.noError(os.MkdirAll(filepath.Join(root, folder), 0o700))
 	s.noError(os.WriteFile(filepath.Join(root, folder, "old.txt"), []byte("ten years"), 0o600))
 
-	s.path = must(s.vault.Gate.AddPlace(ctx, s.alice.ID, "mail", folder)).Path
+	s.path = must(s.vault.Gate.AddFolder(ctx, s.alice.ID, "mail", folder)).Path
 	s.alice.AddStrand(s.vault, "mail", registry.Granted, gatetest.Purchases)
 	shared := s.giveGrant(nil)
 	s.equal("the shared file", must(s.get(s.shopSession(shared), "old.txt")), "ten years")
@@ -77,13 +77,13 @@ func testUnassign(t *testing.T, folder, restored string) {
 	restore := func() {
 		s.noError(s.vault.Gate.Close())
 		s.vault.Config.Rows = nil
-		s.Stores(&s.vault.Config)
+		s.FillStores(&s.vault.Config)
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
 		s.noError(s.vault.Gate.Promote(ctx))
-		s.Refresh()
+		s.ExpireCaches()
 	}
 
-	s.noError(s.vault.Gate.UnassignPlace(ctx, folder))
+	s.noError(s.vault.Gate.UnassignFolder(ctx, folder))
 	if restored == "before the erase" {
 		restore()
 	}
@@ -98,15 +98,15 @@ func testUnassign(t *testing.T, folder, restored string) {
 	s.noError(s.vault.Gate.Sweep(ctx))
 
 	bob := s.Passport()
-	s.path = must(s.vault.Gate.AddPlace(ctx, bob.ID, "mail", folder)).Path
+	s.path = must(s.vault.Gate.AddFolder(ctx, bob.ID, "mail", folder)).Path
 	bob.AddStrand(s.vault, "mail", registry.Granted, gatetest.Purchases)
-	s.equal("Bob's file", must(s.get(bob.At(s.vault), "old.txt")), "ten years")
+	s.equal("Bob's file", must(s.get(bob.SessionAt(s.vault), "old.txt")), "ten years")
 }
 
 func TestUnassignNeedsUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		s.wantReason(vault.Invalid, s.vault.Gate.UnassignPlace(t.Context(), s.path))
+		s.wantReason(vault.Invalid, s.vault.Gate.UnassignFolder(t.Context(), s.path))
 		s.noError(s.read(s.holder()))
 	})
 }

@@ -15,18 +15,18 @@ import (
 // startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
 func (g *Gate) startBackground(ctx context.Context) {
 	g.startMaintenance(ctx)
-	g.stopped.Go(func() { g.ownership.KeepMarking(ctx) })
-	g.stopped.Go(func() { g.ownership.KeepPruning(ctx) })
-	g.startNews(ctx)
+	g.stopped.Go(func() { g.ownership.RenewHeartbeats(ctx) })
+	g.stopped.Go(func() { g.ownership.PruneOldHeartbeats(ctx) })
+	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
 		// Record a few of the upstream's folders, so that the gate notices if the upstream loses its disk.
 		g.stopped.Go(func() { g.upstream.RecordFirstFolders(ctx) })
-		g.stopped.Go(func() { g.upstream.ServeTrial(ctx) })
+		g.stopped.Go(func() { g.upstream.RunTester(ctx) })
 	}
 
 	// Detect a store that has lost commits: record this gate's commits in the marker file, and compare the store with them each
 	// second.
-	g.stopped.Go(func() { g.guard.KeepSavingMarker(ctx) })
+	g.stopped.Go(func() { g.guard.SaveMarkerFileLoop(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
 			_, _ = g.guard.Check(ctx) // Gate.Checks reports failures
@@ -36,7 +36,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
 			g.provider.Watch(ctx)
-			_ = g.secrets.Share(ctx) // Gate.Checks reports a failing store
+			_ = g.secrets.SyncToStore(ctx) // Gate.Checks reports a failing store
 			return nil
 		})
 	})
@@ -44,8 +44,8 @@ func (g *Gate) startBackground(ctx context.Context) {
 	// Refresh the count of damaged files, and run the integrity check, which slowly reads and verifies all files.
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.Recount) })
 	g.stopped.Go(func() {
-		if timeutil.Sleep(ctx, damage.ScrubDelay) {
-			g.every(ctx, time.Minute, damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume)
+		if timeutil.Sleep(ctx, damage.IntegrityCheckDelay) {
+			g.every(ctx, time.Minute, damage.NewBackgroundIntegrityCheck(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume)
 		}
 	})
 }
@@ -53,7 +53,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 // startMaintenance runs each kind of maintenance in its own goroutine, so that they do not block each other.
 func (g *Gate) startMaintenance(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunJobs) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropAssertions) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropExpiredAssertions) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
 	g.startPasses(ctx, g.maintenance.Passes())
 	g.startPasses(ctx, g.reacceptor.Passes())
@@ -68,9 +68,9 @@ func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 }
 
 // startGrantFeed starts the goroutines that count file changes for subscribed companies, and send notices to companies.
-func (g *Gate) startNews(ctx context.Context) {
-	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.news.CountMarked) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.CountAll) })
+func (g *Gate) startGrantFeed(ctx context.Context) {
+	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.feed.CountPending) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.CountAllPending) })
 
 	if g.config.NoNotices {
 		return

@@ -30,7 +30,7 @@ const lateErasure = 7 * day
 func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	customers := map[string]bool{}
 	for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
-		err := rows.Each(ctx, s, queue, func(_ string, w erase.Waiting) error {
+		err := rows.Each(ctx, s, queue, func(_ string, w erase.QueuedErasure) error {
 			customers[w.Customer] = true
 			return nil
 		})
@@ -45,8 +45,8 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 			b.Passes = append(b.Passes, PassProgress{e.Key, e.Value.Running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
 		}
 
-		var row rows.Scrub
-		if t.Get(rows.KeyScrub, &row) {
+		var row rows.IntegrityCheck
+		if t.Get(rows.KeyIntegrityCheck, &row) {
 			b.Passes = append(b.Passes, PassProgress{"scrub", row.After != "", rows.TimeOrZero(row.Began), row.Checked})
 		}
 		return nil
@@ -58,7 +58,7 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
 	_ = s.View(ctx, func(t *rows.Txn) error { // Checks reports store errors itself
 		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
-			oldest := rows.Scan[erase.Waiting](t, queue, "", 1)
+			oldest := rows.Scan[erase.QueuedErasure](t, queue, "", 1)
 			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {
 				all = append(all, "the search for an erased customer's remains has not finished within a week: "+
 					"look for failures in the server log")
@@ -66,8 +66,8 @@ func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration
 			}
 		}
 
-		var row rows.Scrub
-		t.Get(rows.KeyScrub, &row)
+		var row rows.IntegrityCheck
+		t.Get(rows.KeyIntegrityCheck, &row)
 		if row.After != "" && row.Began != 0 && now.Sub(time.Unix(row.Began, 0)) > scrubEvery {
 			all = append(all, fmt.Sprintf("the integrity check takes longer than scrub-files-every, %s: "+
 				"look for failures in the server log, or raise that setting", scrubEvery))

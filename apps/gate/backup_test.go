@@ -59,7 +59,7 @@ func newBackupScene(t *testing.T) *backupScene {
 	s.receipts = s.listReceipts()
 	s.noError(s.vault.Gate.Close())
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-	s.Stores(&s.vault.Config)
+	s.FillStores(&s.vault.Config)
 	return s
 }
 
@@ -72,7 +72,7 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 	done, err := gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs,
 		gate.RestoreOptions{Journals: files})
 	if err == nil {
-		s.vault.Gate = s.vault.Sibling()
+		s.vault.Gate = s.vault.NewSiblingGate()
 		s.vault.Serve(s.vault.Gate)
 	}
 	return done, err
@@ -189,7 +189,7 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 	})
 }
 
-func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
+func TestGateRefusesToStartOnAnotherProvidersStore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.vault.Config.Provider = s.shop.ID

@@ -174,7 +174,7 @@ func (s *scene) readers(n int) []reader {
 	var shops []gatetest.Organisation
 	for range 100 {
 		p := s.Passport()
-		h := holder{p, p.At(s.vault), p.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path}
+		h := holder{p, p.SessionAt(s.vault), p.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path}
 		s.noError(h.session.Put(s.Context(), h.path, "f.json", textUpload(string(make([]byte, 1000)))))
 		holders = append(holders, h)
 		if len(shops) < 10 {
@@ -185,7 +185,7 @@ func (s *scene) readers(n int) []reader {
 	s.vault.Config.LimitLoopback = true
 	s.vault.Config.Limits.LookupsPerSecond = 1e-6
 	s.vault.Config.Limits.RequestsPerSecond = -1
-	s.vault.Gate = s.vault.Sibling() // the new lookup limit avoids a registry query per deposit
+	s.vault.Gate = s.vault.NewSiblingGate() // the new lookup limit avoids a registry query per deposit
 	s.vault.Serve(s.vault.Gate)
 	all := make([]reader, n)
 	at := s.vault.Client()
@@ -193,7 +193,7 @@ func (s *scene) readers(n int) []reader {
 	rate(n, func(i int) {
 		h := holders[i%len(holders)]
 		shop := shops[i/len(holders)%len(shops)]
-		g := must(s.Draft(s.vault, shop, h.path).Sign(h.Grant))
+		g := must(s.DraftGrant(s.vault, shop, h.path).Sign(h.Grant))
 		must(h.session.Deposit(s.Context(), g))
 		all[i] = reader{s.vault.URL + h.path + "/f.json", must(at.Token(s.Context(), shop.Signer, vault.ScopeOf(g.Name))).AccessToken}
 	})
@@ -278,7 +278,7 @@ func BenchmarkMillionGrants(b *testing.B) {
 	rows = must(boltdb.Open(file))
 	b.Cleanup(func() { rows.Close() })
 	large.vault.Config.Rows = rows
-	large.vault.Serve(large.vault.Sibling())
+	large.vault.Serve(large.vault.NewSiblingGate())
 	large.fetch(many[0].address, many[0].token)
 	b.ReportMetric(time.Since(began).Seconds(), "s-to-first-read")
 

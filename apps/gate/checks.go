@@ -26,7 +26,7 @@ const (
 // should stay in service. The messages are meant for the operator, and can contain internal addresses.
 func (g *Gate) Checks(ctx context.Context) readiness.List {
 	journalWarnings, err := g.guard.Check(ctx)
-	list := readiness.List{readiness.Fail.Check("store", cmp.Or(err, g.Held()))}
+	list := readiness.List{readiness.Fail.Check("store", cmp.Or(err, g.CheckGrantsNotSuspended()))}
 	if list.Err() != nil {
 		return list
 	}

@@ -47,12 +47,12 @@ func withEachFolder(t *testing.T, test func(*claimScene)) {
 }
 
 func (s *claimScene) assign(p gatetest.Passport, folder string) error {
-	return errOf(s.vault.Gate.AddPlace(s.Context(), p.ID, "mail", folder))
+	return errOf(s.vault.Gate.AddFolder(s.Context(), p.ID, "mail", folder))
 }
 
 func (s *claimScene) carolMovesAway() {
-	path := must(s.vault.Gate.AddPlace(s.Context(), s.carol.ID, "mail", s.folder)).Path
-	s.noError(s.carol.At(s.vault).DeleteMoved(s.Context(), "mail", path, []string{"old.txt"}, vault.CopiedAll))
+	path := must(s.vault.Gate.AddFolder(s.Context(), s.carol.ID, "mail", s.folder)).Path
+	s.noError(s.carol.SessionAt(s.vault).DeleteMoved(s.Context(), "mail", path, []string{"old.txt"}, vault.CopiedAll))
 }
 
 func (s *claimScene) erase(id registry.ID) error {
@@ -73,14 +73,14 @@ func (s *claimScene) journalText() string {
 // restoreWith restores the backup as if on a new machine, replays the given journals, and promotes the gate.
 func (s *claimScene) restoreWith(journals ...string) {
 	s.noError(s.vault.Gate.Close())
-	s.Pass(time.Minute)
+	s.Advance(time.Minute)
 	s.vault.Config.Rows = nil
 	s.vault.Config.Revocations = filepath.Join(s.TempDir(), "revocations")
-	s.Stores(&s.vault.Config)
+	s.FillStores(&s.vault.Config)
 	must(s.restore(s.saved.Bytes(), journals...))
 	s.noError(s.vault.Gate.Promote(s.Context()))
-	s.Pass(time.Minute)
-	s.Refresh()
+	s.Advance(time.Minute)
+	s.ExpireCaches()
 }
 
 // wantReserved expects that the folder, its parent and a subfolder cannot be assigned to another passport.
@@ -113,7 +113,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 				s.noError(s.assign(s.Passport(), "accounts/1"))
 				s.contains(fmt.Sprint(must(s.vault.Gate.Orphans(s.Context(), s.carol.ID))), "{"+s.folder+" true}")
 				if moved {
-					s.wantReason(vault.Conflict, s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+					s.wantReason(vault.Conflict, s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 				} else {
 					advice := s.assign(s.Passport(), s.folder).Error()
 					s.contains(advice, "gate place add")
@@ -133,7 +133,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 	}
 }
 
-func TestEraseOfKnownCustomerDeletesLostFolder(t *testing.T) {
+func TestEraseDeletesFolderWhoseAssignmentWasLostInRestore(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.alice, s.folder))
@@ -143,7 +143,7 @@ func TestEraseOfKnownCustomerDeletesLostFolder(t *testing.T) {
 	})
 }
 
-func TestLostAssignmentCanBeRepeatedOrUndone(t *testing.T) {
+func TestFolderAssignmentLostInRestoreCanBeRepeatedOrUndone(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.carol, s.folder))
@@ -154,19 +154,19 @@ func TestLostAssignmentCanBeRepeatedOrUndone(t *testing.T) {
 		s.equal("orphans", len(must(s.vault.Gate.Orphans(s.Context(), s.carol.ID))), 0)
 
 		s.restoreWith(journal)
-		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
-		s.wantReason(vault.NotFound, s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
+		s.wantReason(vault.NotFound, s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 		s.noError(s.erase(s.carol.ID))
 		s.equal("files", s.filesLeft(), 2)
 		s.noError(s.assign(s.alice, s.folder))
 	})
 }
 
-func TestAssignmentUndoneAfterBackupReservesNothing(t *testing.T) {
+func TestRestoreDoesNotReserveUnassignedFolder(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.carol, s.folder))
-		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 		lines := strings.Split(s.journalText(), "\n")
 		slices.Reverse(lines[1:])
 
@@ -201,7 +201,7 @@ func TestReplayedErasureKeepsUndeletedFolderReserved(t *testing.T) {
 	})
 }
 
-func TestEraseReportsLostFolderThatItCannotFind(t *testing.T) {
+func TestEraseReportsFilesMayRemainIfUpstreamCannotList(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.carolMovesAway()
@@ -229,7 +229,7 @@ func TestEraseAfterRestoreWithoutJournalKeepsAssignedFolder(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
-		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 		s.restoreWith()
 
 		for range 2 {
@@ -241,14 +241,14 @@ func TestEraseAfterRestoreWithoutJournalKeepsAssignedFolder(t *testing.T) {
 		s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(s.Context(), s.carol.ID)))
 		s.wantReserved()
 
-		s.noError(s.vault.Gate.UnassignPlace(s.Context(), s.folder))
+		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
 		s.noError(s.erase(s.carol.ID))
 		s.noError(s.assign(s.Passport(), s.folder))
 		s.equal("files", s.filesLeft(), 2)
 	})
 }
 
-func TestEraseAfterRestoreWithoutJournalDeletesFoldersOfKnownOwner(t *testing.T) {
+func TestEraseAfterRestoreDeletesFoldersWhoseOwnerIsCertain(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -261,7 +261,7 @@ func TestEraseAfterRestoreWithoutJournalDeletesFoldersOfKnownOwner(t *testing.T)
 	})
 }
 
-func TestEraseDeletesDoubtedFolderAfterPlaceAdd(t *testing.T) {
+func TestEraseDeletesKeptFolderOnceAddFolderConfirmsOwner(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -275,18 +275,18 @@ func TestEraseDeletesDoubtedFolderAfterPlaceAdd(t *testing.T) {
 }
 
 // The restore brings Carol's deleted folder back into the trash, although the upstream folder has since been assigned to Alice.
-func TestRevivedPlaceDoesNotReachItsFoldersNextOwner(t *testing.T) {
+func TestRestoredTrashItemDoesNotAffectReassignedFolder(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
-		s.noError(s.vault.Gate.RemovePlace(s.Context(), s.folder))
+		s.noError(s.vault.Gate.RemoveFolder(s.Context(), s.folder))
 		s.noError(s.vault.Gate.Customers().Purge(s.Context(), s.carol.ID))
 		s.noError(s.assign(s.alice, s.folder))
 		s.server.with(func() { s.server.files["/"+s.folder+"/alice.txt"] = "x" })
 
 		// Drop the purge entry, because the journal has none if a folder simply expired from the trash.
 		s.restoreWith(regexp.MustCompile(`(?m)^purge .*`).ReplaceAllString(s.journalText(), ""))
-		carol := s.carol.At(s.vault)
+		carol := s.carol.SessionAt(s.vault)
 		deleted := must(carol.Deleted(s.Context()))[0]
 		s.wantReason(vault.Conflict, carol.Undelete(s.Context(), deleted.ID))
 		s.noError(carol.DeletePlace(s.Context(), "mail", deleted.Path))

@@ -36,7 +36,7 @@ func (s *clockScene) trash() []vault.Deleted {
 	return must(s.holder().Deleted(s.Context()))
 }
 
-func TestClockAheadDestroysNothing(t *testing.T) {
+func TestForwardClockJumpDeletesNoData(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newClockScene(t)
@@ -54,40 +54,40 @@ func TestClockAheadDestroysNothing(t *testing.T) {
 		// The clock jumps a year ahead. One gate runs through the jump, and another starts during it, with no cached proofs.
 		s.offset.Store(int64(year))
 		s.noError(s.vault.Gate.Sweep(ctx))
-		s.noError(s.vault.Sibling().Sweep(ctx))
+		s.noError(s.vault.NewSiblingGate().Sweep(ctx))
 		s.equal("a read fails during the jump", s.read(reader) != nil, true)
 
 		s.offset.Store(0)
-		s.Refresh()
+		s.ExpireCaches()
 		s.equal("receipts", s.events(s.holder()), events)
 		s.noError(s.read(s.shopSession(live)))
 		s.equal("versions in the trash", len(s.trash()), 1)
 		s.equal("path of the unused place", must(s.holder().Place(ctx, "unused", "")).Path, unused.Path)
-		must(s.Passport().At(s.vault).Place(ctx, "new", code))
+		must(s.Passport().SessionAt(s.vault).Place(ctx, "new", code))
 
 		// Once the registry confirms that a year has passed, the trash and the receipts expire.
-		s.Pass(year)
+		s.Advance(year)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.equal("versions in the trash after a real year", len(s.trash()), 0)
 		s.equal("receipts after a real year", s.events(s.holder()), "")
 	})
 }
 
-func TestClockBehindDoesNotShortenTrash(t *testing.T) {
+func TestClockBehindDoesNotShortenTrashRetention(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newClockScene(t)
 		s.offset.Store(int64(-year))
-		s.noError(s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.noError(s.vault.Gate.RemoveFolder(t.Context(), s.path))
 
 		s.offset.Store(0)
-		s.Refresh()
+		s.ExpireCaches()
 		s.noError(s.vault.Gate.Sweep(t.Context()))
 		s.equal("places in the trash", len(s.trash()), 1)
 	})
 }
 
 // A background scan records each month's peak of stored bytes. A wrong clock must neither repeat that scan nor postpone it.
-func TestWrongClockChangesNoBill(t *testing.T) {
+func TestWrongClockDoesNotChangeMonthlyUsage(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		const month = 31 * 24 * time.Hour
 		s := newClockScene(t)
@@ -104,7 +104,7 @@ func TestWrongClockChangesNoBill(t *testing.T) {
 
 		first := s.Now()
 		sweepAt(0)
-		s.Pass(month)
+		s.Advance(month)
 		s.noError(s.put("b.txt", "more"))
 		sweepAt(0)
 		sweepAt(-month)
@@ -112,27 +112,27 @@ func TestWrongClockChangesNoBill(t *testing.T) {
 
 		sweepAt(year)
 		s.offset.Store(0)
-		s.Pass(month)
+		s.Advance(month)
 		sweepAt(0)
 		s.equal("peak of a month without traffic", peakIn(s.Now()), int64(len("hellomore")))
 	})
 }
 
-func TestExpiredGrantIsRefusedWithoutRegistry(t *testing.T) {
+func TestExpiredGrantIsRejectedDuringRegistryOutage(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newClockScene(t)
 		g := s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 600 })
 		s.noError(s.read(s.shopSession(g)))
 
 		for _, id := range []registry.ID{s.vault.ID, s.shop.ID, s.alice.ID} {
-			s.World.Fail(id, gatetest.Down)
+			s.World.SetFault(id, gatetest.RegistryDown)
 		}
-		s.Pass(11 * time.Minute)
+		s.Advance(11 * time.Minute)
 		s.wantReason(grant.Expired, s.read(s.shopSession(g)))
 	})
 }
 
-func TestEraseBegunWithClockAheadIsFinished(t *testing.T) {
+func TestSweepFinishesEraseBegunWithClockAhead(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newClockScene(t)
@@ -143,7 +143,7 @@ func TestEraseBegunWithClockAheadIsFinished(t *testing.T) {
 		s.offset.Store(int64(year))
 		s.noError(s.vault.Gate.MarkErasing(ctx, s.alice.ID))
 		s.offset.Store(0)
-		s.Pass(11 * time.Minute)
+		s.Advance(11 * time.Minute)
 		s.noError(s.vault.Gate.Sweep(ctx))
 
 		s.equal("blobs after the erase", blobs(), 0)
@@ -151,13 +151,13 @@ func TestEraseBegunWithClockAheadIsFinished(t *testing.T) {
 	})
 }
 
-func TestEraseDeletesFilesWithoutProof(t *testing.T) {
+func TestEraseDeletesFilesWithoutFreshRegistryProof(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newClockScene(t)
 		s.giveGrant(nil)
 
 		s.offset.Store(int64(year))
-		must(s.vault.Sibling().Customers().BeginErase(t.Context(), s.alice.ID))
+		must(s.vault.NewSiblingGate().Customers().BeginErase(t.Context(), s.alice.ID))
 		s.equal("blobs after the erase", len(s.blobNames()), 0)
 	})
 }
@@ -171,7 +171,7 @@ func (s *clockScene) blobNames() (names []string) {
 	return names
 }
 
-func TestLateSuccessorIsRefused(t *testing.T) {
+func TestSuccessorSignedAfterGrantExpiryIsRejected(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newScene(t, nil)
@@ -183,7 +183,7 @@ func TestLateSuccessorIsRefused(t *testing.T) {
 		}
 		timely := successor()
 
-		s.Pass(2 * time.Hour)
+		s.Advance(2 * time.Hour)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.wantReason(grant.Expired, errOf(s.holder().Deposit(ctx, successor())))
 

@@ -53,7 +53,7 @@ type Config struct {
 	// them.
 	Rows     storage.Rows
 	Blobs    storage.Blobs
-	Upstream *upstream.Vault
+	Upstream *upstream.Client
 
 	// Revocations is the path of the gate's revocation journal, which records each revocation, deletion and block. Put it on a
 	// different disk from Rows, and give each gate its own: New rejects a journal that another gate has open. The gate also
@@ -78,7 +78,7 @@ type Config struct {
 
 	// FindEarlierStore is called if the store is new and the gate itself finds no trace of an earlier store. It returns a
 	// sentence that describes other evidence of an earlier store, or "". It may be nil.
-	SignOfPast func(context.Context) string
+	FindEarlierStore func(context.Context) string
 
 	// NoticeTransport sends notices to the domains of companies. The default is fetch.NewTransport(nil), which allows only
 	// https and public addresses. If provider and company are in test countries, http://localhost:PORT is always allowed.
@@ -98,7 +98,7 @@ type Config struct {
 
 	// OnResponse is called after each request, for metrics. route is one of metadata, token, places, holder, grants, receipts,
 	// news, deleted, data and other. reason is empty on success. OnResponse must not block.
-	OnAnswer func(route string, status int, reason grant.Reason, took time.Duration)
+	OnResponse func(route string, status int, reason grant.Reason, took time.Duration)
 }
 
 // Settings are the part of Config that an operator sets directly.
@@ -106,7 +106,7 @@ type Settings struct {
 	Limits
 
 	// Outage limits how long grants keep allowing reads while a country's registry is unreachable: it is the maximum age of the
-	// last proof. Its upper bound is well below tokens.KeepKeys, so that a holder can always revoke a grant that still allows
+	// last proof. Its upper bound is well below tokens.MaxStaleKeyAge, so that a holder can always revoke a grant that still allows
 	// reads.
 	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
 
@@ -185,7 +185,7 @@ func (c *Config) complete() error {
 	}
 
 	r := &c.Resolver
-	r.MaxStale = tokens.KeepKeys
+	r.MaxStale = tokens.MaxStaleKeyAge
 	r.Backoff = true
 	if r.Timeout == 0 {
 		r.Silence = cmp.Or(r.Silence, 3*time.Second)
@@ -227,5 +227,5 @@ func (s Settings) Validate() error {
 
 // quota returns the limits on what one customer stores.
 func (l Limits) quota() accounts.Limits {
-	return accounts.Limits{Places: l.Places, Files: l.Files, Bytes: l.Bytes}
+	return accounts.Limits{Folders: l.Places, Files: l.Files, Bytes: l.Bytes}
 }

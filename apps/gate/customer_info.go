@@ -19,10 +19,10 @@ type (
 
 // The arguments and results of Customers.InviteAll.
 type (
-	InvitationBatch   = folders.Batch
-	InvitationRequest = accounts.Request
+	InvitationBatch   = folders.InvitationBatch
+	InvitationRequest = accounts.InvitationRequest
 	InvitedFolder     = accounts.Folder
-	Invited           = folders.Invited
+	InvitationResult  = folders.InvitationResult
 )
 
 // MaxInvitedFolders is the maximum number of folders in one invitation.

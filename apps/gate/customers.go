@@ -30,7 +30,7 @@ import (
 type Customers struct {
 	store       rows.Store
 	invitations *accounts.Invitations
-	places      *folders.Set
+	folders     *folders.Set
 	meter       *accounts.Meter
 	parties     *lookups.Resolver
 	trash       *trash.Bin
@@ -44,11 +44,11 @@ type Customers struct {
 
 // InviteAll issues invitations, and returns a result for each request. An invitation may name existing folders at the upstream.
 // The holder who redeems it is assigned those folders, as with Gate.AddFolder.
-func (cs *Customers) InviteAll(ctx context.Context, batch InvitationBatch) ([]Invited, error) {
+func (cs *Customers) InviteAll(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
 	if err := cs.readOnly.Check(); err != nil {
 		return nil, err
 	}
-	return cs.places.Invite(ctx, batch)
+	return cs.folders.Invite(ctx, batch)
 }
 
 // RedeemedBy returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the invitation has
@@ -63,7 +63,7 @@ func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) err
 }
 
 // CancelInvitation removes an open or expired invitation by its id.
-func (cs *Customers) Cancel(ctx context.Context, id string) error {
+func (cs *Customers) CancelInvitation(ctx context.Context, id string) error {
 	return cs.invitations.Cancel(ctx, id)
 }
 
@@ -75,7 +75,7 @@ func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Custom
 		return err
 	}
 
-	departures := accounts.Departures{Store: cs.store, Parties: cs.parties, Now: cs.now}
+	departures := accounts.DepartureChecker{Store: cs.store, Lookups: cs.parties, Now: cs.now}
 	return departures.Each(ctx, after, func(id registry.ID, unchecked bool) error {
 		c, err := cs.read(ctx, id)
 		if errors.Is(err, vault.NotFound) {
@@ -102,7 +102,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 		a := t.Account(passport)
 		row := accounts.ReadCustomer(t, passport)
 		if !a.Customer {
-			return accounts.NoCustomer(passport)
+			return accounts.NotCustomerError(passport)
 		}
 
 		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
@@ -132,7 +132,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 // UpdateProfile calls edit with a customer's profile, and stores the result. Setting a quota below the current usage deletes
 // nothing.
-func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
+func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
 	return accounts.UpdateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
 		row := accounts.ReadCustomer(t, passport)
 		edit(&row.Profile)

@@ -15,14 +15,14 @@ import (
 var ErrFilesMayRemain error = files.ErrMayRemain
 
 // EraseResult is the result of BeginErase.
-type Erased struct {
-	Known     bool  // the gate had data about the customer
-	Searching bool  // a background search for leftover data is pending: see Backlog.Erasures
-	Held      error // why the customer's file contents are not deleted yet, or nil
+type EraseResult struct {
+	Known           bool  // the gate had data about the customer
+	Searching       bool  // a background search for leftover data is pending: see Backlog.Erasures
+	DeletionBlocked error // why the customer's file contents are not deleted yet, or nil
 
 	// GrantsPending says why the customer's grants have not ended yet, or is nil. The customer stays blocked, with the status
 	// "erasing", and the gate finishes the erase once the registry responds.
-	Undecided error
+	GrantsPending error
 }
 
 // Erase ends a customer's grants, and permanently removes their folders, files, trash, grants, receipts, profile and usage. It
@@ -41,55 +41,55 @@ type Erased struct {
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
 	const search = true
 	done, err := cs.runErase(ctx, passport, search)
-	if err == nil && done.Held != nil {
-		err = fmt.Errorf("the customer's files are still in the bucket: %w", done.Held)
+	if err == nil && done.DeletionBlocked != nil {
+		err = fmt.Errorf("the customer's files are still in the bucket: %w", done.DeletionBlocked)
 	}
-	if err == nil && done.Undecided != nil {
-		err = fmt.Errorf("the customer's files are deleted, but their grants have not ended: %w", done.Undecided)
+	if err == nil && done.GrantsPending != nil {
+		err = fmt.Errorf("the customer's files are deleted, but their grants have not ended: %w", done.GrantsPending)
 	}
-	return done.Known, errors.Join(cs.upstream.Remains(ctx, passport), err)
+	return done.Known, errors.Join(cs.upstream.CheckErased(ctx, passport), err)
 }
 
 // BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsSmallVault is true, it leaves the search
 // for the customer's orphans, invitations and other leftover data to a background scan, which handles all pending erasures
 // together.
-func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (Erased, error) {
-	small, _ := cs.SearchesAtOnce(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
+func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
+	small, _ := cs.IsSmallVault(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
 	done, err := cs.runErase(ctx, passport, small)
-	return done, errors.Join(cs.upstream.Remains(ctx, passport), err)
+	return done, errors.Join(cs.upstream.CheckErased(ctx, passport), err)
 }
 
 // ConfirmDeleted records that the provider has deleted the upstream folders that an erase reported with ErrFilesMayRemain. It
 // returns those folders.
 func (cs *Customers) ConfirmDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
-	return cs.upstream.ForgetRemains(ctx, passport)
+	return cs.upstream.ConfirmLeftoversDeleted(ctx, passport)
 }
 
 // IsSmallVault reports whether the vault is small enough to search without a noticeable delay.
-func (cs *Customers) SearchesAtOnce(ctx context.Context) (bool, error) {
+func (cs *Customers) IsSmallVault(ctx context.Context) (bool, error) {
 	return cs.orphans.IsSmall(ctx)
 }
 
 // runErase erases a customer. If search is true, it also searches the whole vault for the customer's leftover data. Otherwise it
 // leaves that search to the background.
-func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search bool) (Erased, error) {
+func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search bool) (EraseResult, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
 	if errors.Is(err, grants.ErrUndecided) { // the erase needs a proof of the passport, but the blobs can be deleted already
-		return Erased{Known: true, Held: cs.eraser.Hold(ctx), Undecided: err}, cs.maintenance.RunJobs(ctx)
+		return EraseResult{Known: true, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx), GrantsPending: err}, cs.maintenance.RunJobs(ctx)
 	}
 	if err == nil && !known {
 		known, err = cs.eraser.EraseUnknown(ctx, passport, search)
 	}
 	if err != nil {
-		return Erased{Known: known}, err
+		return EraseResult{Known: known}, err
 	}
 
-	done := Erased{Known: known, Searching: !search, Held: cs.eraser.Hold(ctx)}
+	done := EraseResult{Known: known, Searching: !search, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx)}
 
 	// Each of these steps is useful even if an earlier one has failed.
 	failures := []error{cs.parties.Forget(passport)}
 	failures = append(failures, cs.maintenance.RunJobs(ctx)) // deletes the blobs
-	if search && done.Held == nil {
+	if search && done.DeletionBlocked == nil {
 		failures = append(failures, cs.eraser.CleanFiles(ctx))
 	}
 	if search {

@@ -32,7 +32,7 @@ import (
 func (s *scene) restart(change func(*gate.Config)) *gate.Customers {
 	s.noError(s.vault.Gate.Close())
 	change(&s.vault.Config)
-	s.vault.Gate = s.vault.Sibling()
+	s.vault.Gate = s.vault.NewSiblingGate()
 	s.vault.Serve(s.vault.Gate)
 	return s.vault.Gate.Customers()
 }
@@ -49,7 +49,7 @@ func (s *scene) customer() gate.Customer {
 	return must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
 }
 
-func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
+func TestInvitationsSetCustomerProfileAndCanBeCancelled(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -60,25 +60,25 @@ func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 
 		// A cancelled invitation cannot be redeemed.
 		cancelled, other := s.invite(gate.Profile{})
-		s.noError(customers.Cancel(ctx, other.ID))
-		s.wantReason(vault.NotFound, customers.Cancel(ctx, other.ID))
-		s.wantReason(vault.InvitationNeeded, errOf(bob.At(s.vault).Place(ctx, "a", cancelled)))
+		s.noError(customers.CancelInvitation(ctx, other.ID))
+		s.wantReason(vault.NotFound, customers.CancelInvitation(ctx, other.ID))
+		s.wantReason(vault.InvitationNeeded, errOf(bob.SessionAt(s.vault).Place(ctx, "a", cancelled)))
 
 		// Bob redeems the first invitation.
-		path := must(bob.At(s.vault).Place(ctx, "a", code)).Path
+		path := must(bob.SessionAt(s.vault).Place(ctx, "a", code)).Path
 		list := s.invitations()
 		s.equal("invitations", len(list), 1)
 		s.equal("status", list[0].Status, "redeemed")
 		s.equal("passport", list[0].Passport, bob.ID)
 		s.equal("profile", list[0].Profile, profile)
-		s.wantReason(vault.Conflict, customers.Cancel(ctx, list[0].ID))
+		s.wantReason(vault.Conflict, customers.CancelInvitation(ctx, list[0].ID))
 
 		// The profile's quota applies to Bob alone, and the provider can change it.
-		s.wantReason(vault.Quota, bob.At(s.vault).Put(ctx, path, "b", textUpload("eleven byte")))
+		s.wantReason(vault.Quota, bob.SessionAt(s.vault).Put(ctx, path, "b", textUpload("eleven byte")))
 		s.noError(s.put("b", "eleven byte"))
-		s.noError(customers.Change(ctx, bob.ID, func(t *gate.Profile) { t.QuotaBytes = 11 }))
-		s.noError(bob.At(s.vault).Put(ctx, path, "b", textUpload("eleven byte")))
-		s.wantReason(vault.Invalid, customers.Change(ctx, bob.ID, func(t *gate.Profile) { t.Label = "two\nlines" }))
+		s.noError(customers.UpdateProfile(ctx, bob.ID, func(t *gate.Profile) { t.QuotaBytes = 11 }))
+		s.noError(bob.SessionAt(s.vault).Put(ctx, path, "b", textUpload("eleven byte")))
+		s.wantReason(vault.Invalid, customers.UpdateProfile(ctx, bob.ID, func(t *gate.Profile) { t.Label = "two\nlines" }))
 		s.equal("label", must(customers.Get(ctx, bob.ID)).Label, "Bob")
 
 		// An invitation stored by an earlier release, which has only an expiry time, still works.
@@ -89,7 +89,7 @@ func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 		s.equal("status", s.invitations()[0].Status, "open")
 
 		carol := s.Passport()
-		s.noError(errOf(carol.At(s.vault).Place(ctx, "a", "earlier")))
+		s.noError(errOf(carol.SessionAt(s.vault).Place(ctx, "a", "earlier")))
 		s.equal("passport", s.invitations()[0].Passport, carol.ID)
 	})
 }
@@ -101,8 +101,8 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 		customers := s.restart(func(c *gate.Config) { c.Invitations = true })
 		cancelled, i := s.invite(gate.Profile{})
 		rollBack := s.snapshot()
-		s.noError(s.vault.Gate.RemovePlace(ctx, s.path))
-		s.noError(customers.Cancel(ctx, i.ID))
+		s.noError(s.vault.Gate.RemoveFolder(ctx, s.path))
+		s.noError(customers.CancelInvitation(ctx, i.ID))
 
 		for range 2 { // the second round runs after a rollback and journal replay
 			s.equal("status", s.customer().Status, "removed")
@@ -111,7 +111,7 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 			s.wantReason(vault.InvitationNeeded, s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
 			rollBack(withReconnect)
 			s.checkForRollback()
-			s.Refresh()
+			s.ExpireCaches()
 		}
 
 		// With a new invitation, the holder can undelete the old folder.
@@ -132,7 +132,7 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 		ten := "0123456789"
 		for range 6 {
 			s.noError(s.put("b", ten))
-			s.Pass(time.Hour)
+			s.Advance(time.Hour)
 		}
 
 		// wait expects a quota error that names a time, and returns its RetryAfter.
@@ -148,7 +148,7 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 		s.equal("wait for 20 bytes", wait(s.put("b", ten+ten)).Round(time.Hour), 4*day-4*time.Hour)
 		unsized := vault.Upload{Body: io.MultiReader(strings.NewReader(ten)), Size: -1}
 		s.equal("wait for an unknown size", wait(s.holder().Put(ctx, s.path, "b", unsized)).Round(time.Hour), 4*day-3*time.Hour)
-		s.Pass(wait(s.put("b", ten)))
+		s.Advance(wait(s.put("b", ten)))
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.noError(s.put("b", ten))
 
@@ -169,7 +169,7 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 	large := strings.Repeat("x", 300_000)
 	months := func() []gate.Usage {
 		s.noError(s.read(s.signedIn(s.holder()))) // adds 5 bytes
-		s.vault.Idle()
+		s.vault.WaitIdle()
 		var all sync.WaitGroup
 		for _, g := range gates {
 			all.Go(func() { s.noError(g.Sweep(ctx)) })
@@ -180,7 +180,7 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 
 	nextMonth := func() string {
 		year, month, _ := s.Now().UTC().Date()
-		s.Pass(time.Date(year, month+1, 2, 0, 0, 0, 0, time.UTC).Sub(s.Now()))
+		s.Advance(time.Date(year, month+1, 2, 0, 0, 0, 0, time.UTC).Sub(s.Now()))
 		return s.Now().UTC().Format("2006-01")
 	}
 
@@ -222,7 +222,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 		holder := s.signedIn(s.holder())
 		s.rows.full.Store(true)
 		s.noError(s.read(holder))
-		s.vault.Idle()
+		s.vault.WaitIdle()
 		s.errorIs(s.vault.Gate.Sweep(t.Context()), storage.ErrFull)
 		s.rows.full.Store(false)
 		s.restart(func(*gate.Config) {})
@@ -248,13 +248,13 @@ func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 			s.equal("shop's receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), events)
 		}
 
-		s.Pass(20 * day)
+		s.Advance(20 * day)
 		wantEvents("granted granted read read revoked")
 		s.restart(func(c *gate.Config) { c.KeepGrants = 30 * day })
 		wantEvents("granted granted read read revoked")
 
 		// Now the old grant expired more than 30 days ago.
-		s.Pass(20 * day)
+		s.Advance(20 * day)
 		wantEvents("granted read revoked")
 		s.equal("grants", len(must(s.holder().Holder(ctx)).Grants), 1)
 		s.wantReason(grant.Expired, errOf(s.holder().Deposit(ctx, old)))
@@ -320,8 +320,8 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 		s.read(s.shopSession(late)),
 		invited,
 		customers.Purge(ctx, s.alice.ID),
-		customers.Change(ctx, s.alice.ID, func(*gate.Profile) {}),
-		errOf(s.vault.Gate.AddPlace(ctx, s.alice.ID, "b", "b")),
+		customers.UpdateProfile(ctx, s.alice.ID, func(*gate.Profile) {}),
+		errOf(s.vault.Gate.AddFolder(ctx, s.alice.ID, "b", "b")),
 	} {
 		s.wantReason(vault.Unavailable, err)
 	}
@@ -337,7 +337,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 		c.Rows = rows
 	})
 
-	s.Refresh()
+	s.ExpireCaches()
 	s.wantReason(grant.Revoked, s.read(s.shopSession(early)))
 	s.wantReason(grant.Revoked, s.read(s.shopSession(late)))
 	s.noError(s.read(s.shopSession(live)))
@@ -348,7 +348,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 
 	// Two gates then share the new database, and serve requests alternately.
 	s.vault.Config.Revocations = filepath.Join(s.dir, "b")
-	gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
+	gates := [2]*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
 	s.roundRobin(gates)
 	s.noError(errOf(gates[1].Customers().Erase(ctx, s.alice.ID)))
 	s.equal("remaining rows", rowsWith(rows, string(s.alice.ID)), "")
@@ -375,17 +375,17 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 		folder := filepath.Join(root, name)
 		s.noError(os.MkdirAll(folder, 0o700))
 		s.noError(os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600))
-		p := must(g.AddPlace(ctx, s.alice.ID, "mail", name))
-		s.equal("repeated AddPlace", must(g.AddPlace(ctx, s.alice.ID, "mail", name)), gate.MappedPlace{Path: p.Path, Folder: name})
+		p := must(g.AddFolder(ctx, s.alice.ID, "mail", name))
+		s.equal("repeated AddFolder", must(g.AddFolder(ctx, s.alice.ID, "mail", name)), gate.MappedFolder{Path: p.Path, Folder: name})
 		s.notContains(p.Path, "annabella")
 
 		for _, taken := range []string{"users", name, name + "/x"} {
-			s.wantReason(vault.Conflict, errOf(g.AddPlace(ctx, s.Passport().ID, "other", taken)))
+			s.wantReason(vault.Conflict, errOf(g.AddFolder(ctx, s.Passport().ID, "other", taken)))
 		}
 		for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
-			s.wantReason(vault.Invalid, errOf(g.AddPlace(ctx, s.Passport().ID, "other", wrong)))
+			s.wantReason(vault.Invalid, errOf(g.AddFolder(ctx, s.Passport().ID, "other", wrong)))
 		}
-		s.contains(must(g.AddPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
+		s.contains(must(g.AddFolder(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder")
 
 		// The mapped folder works like any other.
 		d := must(registry.NewDisclosure(registry.Strand{
@@ -397,7 +397,7 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 		}))
 
 		// Add the strand to the passport. The empty digest means that no strand is replaced.
-		s.alice.Swap("", d.Digest)
+		s.alice.SwapStrand("", d.Digest)
 		s.noError(errOf(s.holder().Disclose(ctx, "mail", d.Text)))
 		s.path = p.Path
 		checkGrantLifecycle(s)
@@ -416,7 +416,7 @@ func TestBillingAndReplayTolerateCorruptCustomerRows(t *testing.T) {
 		ctx := t.Context()
 		g := s.vault.Gate
 		bob := s.Passport()
-		s.noError(errOf(g.AddPlace(ctx, bob.ID, "mail", "accounts/1")))
+		s.noError(errOf(g.AddFolder(ctx, bob.ID, "mail", "accounts/1")))
 
 		// Corrupt Alice's customer row and one of her usage rows.
 		s.noError(s.rows.Update(ctx, func(tx storage.Tx) error {

@@ -160,7 +160,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-cut:size")
 
 		// The integrity check also finds the change in the large file.
-		s.noError(s.vault.Gate.Scrub(ctx))
+		s.noError(s.vault.Gate.CheckIntegrity(ctx))
 		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
 		s.wantReason(vault.Damaged, errOf(s.holder().Get(ctx, s.path, "large-changed")))
 		s.equal("gone is marked as damaged", s.item("gone").Damaged, true)
@@ -172,7 +172,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.noError(s.put("changed", "39"))
 		s.equal("damaged", s.item("changed").Damaged, false)
 		s.noError(s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
-		s.noError(s.vault.Gate.Scrub(ctx))
+		s.noError(s.vault.Gate.CheckIntegrity(ctx))
 		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // the last is the deleted version
 		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
 		s.equal("damaged files", int(s.vault.Gate.DamagedCount()), 3)
@@ -203,10 +203,10 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 
 		// A restored gate reports the same damage, and serves the intact file.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-		s.Stores(&s.vault.Config)
+		s.FillStores(&s.vault.Config)
 		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs,
 			gate.RestoreOptions{})).Damaged, 3)
-		s.vault.Gate = s.vault.Sibling()
+		s.vault.Gate = s.vault.NewSiblingGate()
 		s.vault.Serve(s.vault.Gate)
 		s.equal("damaged files", s.damagedFiles(), want)
 		s.equal("content of z", must(s.get(s.holder(), "z")), "4")
@@ -230,7 +230,7 @@ func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 
 		blobs := s.vault.Config.Blobs
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-		s.Stores(&s.vault.Config)
+		s.FillStores(&s.vault.Config)
 		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs, gate.RestoreOptions{})).Damaged, 1)
 		content := must(blobs.Open(ctx, blob))
 		defer content.Close()
@@ -238,7 +238,7 @@ func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 	})
 }
 
-func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
+func TestIntegrityCheckAddsChecksumsToLegacyRows(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -257,7 +257,7 @@ func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
 		s.equal("sha256", s.item("a.txt").SHA256, "")
 
 		// The integrity check adds the checksums, except for the file whose size is wrong.
-		s.noError(s.vault.Gate.ResumeScrub(ctx))
+		s.noError(s.vault.Gate.ResumeIntegrityCheck(ctx))
 		s.equal("sha256", s.item("a.txt").SHA256, hexSum("hello"))
 		s.equal("sha256", s.item("cut").SHA256, "")
 		s.equal("damaged files", s.damagedFiles(), "cut:size")
@@ -272,10 +272,10 @@ func TestScrubAddsChecksumsToLegacyRows(t *testing.T) {
 
 		// The next integrity check runs a week later, and uses the new digest.
 		s.setBlob(s.blobOf("a.txt"), "hallo")
-		s.noError(s.vault.Gate.ResumeScrub(ctx))
+		s.noError(s.vault.Gate.ResumeIntegrityCheck(ctx))
 		s.equal("damaged files", s.damagedFiles(), "cut:size")
-		s.Pass(8 * 24 * time.Hour)
-		s.noError(s.vault.Gate.ResumeScrub(ctx))
+		s.Advance(8 * 24 * time.Hour)
+		s.noError(s.vault.Gate.ResumeIntegrityCheck(ctx))
 		s.equal("damaged files", s.damagedFiles(), "a.txt:digest cut:size")
 	})
 }
@@ -301,7 +301,7 @@ func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 			for bit := range 8 * len(value) {
 				flipped := bytes.Clone(value)
 				flipped[bit/8] ^= 1 << (bit % 8)
-				if gate.ReadsAsLive(key, flipped) {
+				if gate.DecodesAsLiveGrant(key, flipped) {
 					t.Fatalf("the grant is live with bit %d flipped in %q", bit, value)
 				}
 			}
@@ -316,10 +316,10 @@ func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
 		s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, g)))
 
 		// A blocked account stays blocked if CBOR's true (0xf5) turns into false (0xf4).
-		s.noError(s.vault.Gate.Block(ctx, s.alice.ID, true))
+		s.noError(s.vault.Gate.SetBlocked(ctx, s.alice.ID, true))
 		s.editRow("a/"+string(s.alice.ID), func(b []byte) []byte { return bytes.Replace(b, []byte("Blocked\xf5"), []byte("Blocked\xf4"), 1) })
 		s.equal("read is refused", s.read(s.shopSession(other)) != nil, true)
-		s.noError(s.vault.Gate.Block(ctx, s.alice.ID, false))
+		s.noError(s.vault.Gate.SetBlocked(ctx, s.alice.ID, false))
 		s.noError(s.read(s.shopSession(other)))
 	})
 }

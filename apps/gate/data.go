@@ -39,7 +39,7 @@ type dataHandlers struct {
 // check and the backend must see the same path.
 func (h *dataHandlers) serve(c *call, route string) error {
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
-	b, err := h.tokens.Open(c.r.Context(), c.caller().Authorization)
+	b, err := h.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
 	name, isGrant := b.Grant()
 	switch {
 	case reading && errors.Is(err, grants.ErrNoToken):
@@ -57,7 +57,7 @@ func (h *dataHandlers) serve(c *call, route string) error {
 // ownData handles a holder's request for their own files. The holder may use a folder even before their registry record lists its
 // strand.
 func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 	}
 
-	writable := func() error { return h.moves.Writable(c.r.Context(), at) }
+	writable := func() error { return h.moves.CheckWritable(c.r.Context(), at) }
 	stillAuthorized := func() error {
 		_, err := h.tokens.Verify(c.r.Context(), c.from, tokens.RecentProof, who.Token)
 		return err
@@ -98,10 +98,10 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	switch method := c.r.Method; {
 	case reading:
 		if h.upstream {
-			files.ShowRevision(c.r.Context(), h.store, at, c.w.Header())
+			files.SetRevisionHeader(c.r.Context(), h.store, at, c.w.Header())
 		}
 		return w.result(h.backend.Read(w, c.r, at))
-	case at.Folder() || method == http.MethodPost:
+	case at.IsFolder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")
 		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
 			"send PUT or DELETE to the URL of a file")
@@ -124,14 +124,14 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return writable()
 	})
 	err = h.backend.Write(w, c.r, at, body)
-	return body.Result(w.result(err))
+	return body.UnderlyingError(w.result(err))
 }
 
 // readDeleted handles GET dcann/deleted/{id}. It lets a holder fetch a file from the trash after its folder has moved to another
 // vault.
 func (h *dataHandlers) readDeleted(c *call, id string) error {
 	ctx := c.r.Context()
-	who, err := h.tokens.Client(ctx, c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(ctx, c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 			"and the vault chooses the file's name")
 	}
 
-	fileName, err := files.RecordsName(c.r.URL.Query(), a.Row.Content.Permission)
+	fileName, err := files.NewRecordsFileName(c.r.URL.Query(), a.Row.Content.Permission)
 	if err != nil {
 		return err
 	}

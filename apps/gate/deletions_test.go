@@ -15,33 +15,33 @@ import (
 // serves. Background jobs must not call any of them.
 var deletionsOnRequest = map[string]string{
 	"admin.go RemoveFile":           "the provider removes a file",
-	"admin.go RemovePlace":          "the provider removes a place",
+	"admin.go RemoveFolder":         "the provider removes a place",
 	"customers_erase.go BeginErase": "the provider erases a customer",
 	"customers_erase.go Erase":      "the provider erases a customer",
 	"customers_erase.go runErase":   "the provider erases a customer",
 	"data.go ownData":               "a holder deletes a file",
-	"handlers.go deletePlace":       "a holder deletes a place",
+	"handlers.go deleteFolder":      "a holder deletes a place",
 
-	"internal/erase/eraser.go CleanFiles":           "the provider erases a customer",
-	"internal/erase/eraser.go Erase":                "the provider erases a customer",
-	"internal/erase/eraser.go EraseUnknown":         "the provider erases a customer",
-	"internal/erase/eraser.go Hold":                 "the provider erases a customer",
-	"internal/files/backend_blob.go Write":          "a holder deletes a file",
-	"internal/files/backend_blob.go put":            "a refused upload drops its own blob",
-	"internal/files/backend_upstream.go ClearPlace": "a holder or the provider removes a place",
-	"internal/files/backend_upstream.go Write":      "a holder deletes a file",
-	"internal/files/backend_upstream.go add":        "a refused upload drops its own file",
-	"internal/files/backend_upstream.go delete":     "a holder or the provider deletes a file",
-	"internal/files/backend_upstream.go remove":     "the provider removes a file",
-	"internal/files/files.go Remove":                "the provider removes a file",
-	"internal/folders/admin.go RemoveAt":            "the provider removes a place",
-	"internal/folders/folders.go Delete":            "a holder deletes a place",
-	"internal/folders/folders.go remove":            "a holder or the provider removes a place",
+	"internal/erase/eraser.go CleanFiles":            "the provider erases a customer",
+	"internal/erase/eraser.go Erase":                 "the provider erases a customer",
+	"internal/erase/eraser.go EraseUnknown":          "the provider erases a customer",
+	"internal/erase/eraser.go CheckDeletionAllowed":  "the provider erases a customer",
+	"internal/files/backend_blob.go Write":           "a holder deletes a file",
+	"internal/files/backend_blob.go put":             "a refused upload drops its own blob",
+	"internal/files/backend_upstream.go ClearFolder": "a holder or the provider removes a place",
+	"internal/files/backend_upstream.go Write":       "a holder deletes a file",
+	"internal/files/backend_upstream.go add":         "a refused upload drops its own file",
+	"internal/files/backend_upstream.go delete":      "a holder or the provider deletes a file",
+	"internal/files/backend_upstream.go remove":      "the provider removes a file",
+	"internal/files/files.go Remove":                 "the provider removes a file",
+	"internal/folders/admin.go RemoveAt":             "the provider removes a place",
+	"internal/folders/folders.go Delete":             "a holder deletes a place",
+	"internal/folders/folders.go remove":             "a holder or the provider removes a place",
 }
 
 // A gate that runs on a copy of the store must not delete the original gate's files. So every call that can delete a file must
 // either go through files.Deleter, which checks that this gate may delete, or serve an explicit request.
-func TestOnlyTheDeleterDeletesForJobs(t *testing.T) {
+func TestBackgroundJobsDeleteFilesOnlyThroughDeleter(t *testing.T) {
 	unseen := maps.Clone(deletionsOnRequest)
 	for _, dir := range packageDirs() {
 		for _, name := range sourceFiles(dir) {
@@ -89,7 +89,7 @@ func isDeletion(n ast.Node) bool {
 	}
 
 	switch method.Sel.Name {
-	case "ClearPlace", "OnRequest", "RemoveAt", "RemoveFile", "RemovePlace":
+	case "ClearFolder", "ForOperatorRequest", "RemoveAt", "RemoveFile", "RemoveFolder":
 		return true
 	case "BeginErase", "CleanFiles", "Erase", "EraseUnknown", "runErase":
 		return true

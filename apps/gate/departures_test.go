@@ -25,7 +25,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 		"deletes her last place": {february: deleteFolder, april: nil, bills: leaves},
 		"moves without telling the gate": {
 			// Swapping the strand for nothing removes it from the passport.
-			february: func(s *journalScene) { s.alice.Swap(s.strand.Digest, "") },
+			february: func(s *journalScene) { s.alice.SwapStrand(s.strand.Digest, "") },
 			april:    nil,
 			bills:    leaves,
 		},
@@ -50,7 +50,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 			bills: stays,
 		},
 		"has an unreachable home": {
-			february: func(s *journalScene) { s.World.Fail(s.alice.ID, gatetest.Down) },
+			february: func(s *journalScene) { s.World.SetFault(s.alice.ID, gatetest.RegistryDown) },
 			april:    nil,
 			bills:    stays,
 		},
@@ -81,11 +81,11 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 				s := newJournalScene(t, nil)
 
 				// Day 40 is in February, and day 100 is in April.
-				s.Pass(40 * day)
+				s.Advance(40 * day)
 				c.february(s)
-				s.Pass(5 * day)
+				s.Advance(5 * day)
 				s.noError(s.vault.Gate.Sweep(t.Context()))
-				s.Pass(55 * day)
+				s.Advance(55 * day)
 				if c.april != nil {
 					c.april(s)
 				}

@@ -107,16 +107,16 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(s.put("her-own-diary.txt", "her last diary"))
 		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
 		s.noError(os.Remove(data + damagedBlob))
-		s.World.Fail(s.alice.ID, gatetest.Down)
-		s.Pass(2 * time.Hour) // must follow Fail, or background work could refresh Alice's cached record
+		s.World.SetFault(s.alice.ID, gatetest.RegistryDown)
+		s.Advance(2 * time.Hour) // must follow Fail, or background work could refresh Alice's cached record
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 
-		s.World.Fail(s.alice.ID, nil)
-		s.Refresh()
-		s.noError(g.Scrub(ctx))
+		s.World.SetFault(s.alice.ID, nil)
+		s.ExpireCaches()
+		s.noError(g.CheckIntegrity(ctx))
 		s.noError(g.Sweep(ctx))
 		s.noError(g.Backup(ctx, &before, true))
-		s.noError(g.Block(ctx, s.alice.ID, true))
+		s.noError(g.SetBlocked(ctx, s.alice.ID, true))
 
 		// Before the erase, the search finds each trace.
 		traces := []string{string(s.alice.ID)[len("did:dcann:xz:"):], "Alice Andersson", "her-own-diary",
@@ -177,7 +177,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(s.put("b", "b"))
 		for _, rest := range []time.Duration{31 * day, 61 * day} {
 			s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, live)))
-			s.Pass(rest)
+			s.Advance(rest)
 			s.noError(s.vault.Gate.Sweep(ctx))
 			s.equal("'granted' receipts", strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted"), 1)
 		}
@@ -185,7 +185,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 	})
 }
 
-func TestSweepFinishesAnErase(t *testing.T) {
+func TestSweepFinishesInterruptedErase(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
 		ctx := t.Context()
@@ -210,7 +210,7 @@ func TestSweepFinishesAnErase(t *testing.T) {
 
 		// A later sweep completes it.
 		down.Store(false)
-		s.Pass(time.Hour)
+		s.Advance(time.Hour)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.equal("remaining rows", rowsWith(s.rows, string(s.alice.ID)), "")
 		s.equal("traces on disk", filesWith(root, "hello"), "")
@@ -219,32 +219,32 @@ func TestSweepFinishesAnErase(t *testing.T) {
 
 // An erase removes the holder's folders before the trash. If it is interrupted in between, a folder's path may be assigned to
 // another customer.
-func TestPurgeSparesReassignedPath(t *testing.T) {
+func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
 		rows := s.vault.Config.Rows
 		bob := s.Passport()
-		s.noError(errOf(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1")))
-		s.noError(g.RemovePlace(ctx, "accounts/1"))
+		s.noError(errOf(g.AddFolder(ctx, s.alice.ID, "mail", "accounts/1")))
+		s.noError(g.RemoveFolder(ctx, "accounts/1"))
 
 		// Simulate the interruption by deleting only the folder's two rows.
 		s.noError(rows.Update(ctx, func(tx storage.Tx) error {
 			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 		}))
-		s.noError(errOf(g.AddPlace(ctx, bob.ID, "mail", "accounts/1")))
+		s.noError(errOf(g.AddFolder(ctx, bob.ID, "mail", "accounts/1")))
 		s.noError(g.Customers().Purge(ctx, s.alice.ID))
 		s.equal("places", must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
 	})
 }
 
-func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
+func TestErasingCompanyAddedAsCustomerKeepsItsReceipts(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		deposited := s.giveGrant(nil)
-		s.noError(s.vault.Gate.AddUnprovedPlace(ctx, s.shop.ID, "accounts/1"))
+		s.noError(s.vault.Gate.AddUnverifiedFolder(ctx, s.shop.ID, "accounts/1"))
 		s.noError(errOf(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)))
 		s.noError(s.read(s.shopSession(deposited)))
 		s.equal("receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")
@@ -254,7 +254,7 @@ func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
 
 // An erase strips the paths and links from a grant's row. The grant's company must still be able to learn how the grant ended,
 // but no one else may.
-func TestGranteeLearnsEndOfErasedCustomersGrant(t *testing.T) {
+func TestCompanyLearnsHowErasedCustomersGrantEnded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()

@@ -101,6 +101,6 @@ func exampleProvider(endpoint string, key jws.Signer) (_ registry.ID, _ *registr
 	country.Accredit(provider, registry.OrgActive, 1)
 
 	node := rogue.NewNode()
-	node.Show(country.Seal())
-	return provider, record, fmt.Appendf(nil, "log %s %s\nquorum none\n", country.Key(), node.URL), node
+	node.SetHandler(country.Seal())
+	return provider, record, fmt.Appendf(nil, "log %s %s\nquorum none\n", country.VerifierKey(), node.URL), node
 }

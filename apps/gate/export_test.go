@@ -26,9 +26,9 @@ import (
 // This file gives the tests in package gate_test access to the gate's internals.
 
 const (
-	TokenLife   = tokens.Life
-	KeepKeys    = tokens.KeepKeys
-	KeepDeleted = accounts.KeepDeleted
+	TokenLife   = tokens.Lifetime
+	KeepKeys    = tokens.MaxStaleKeyAge
+	KeepDeleted = accounts.TrashRetention
 )
 
 var ErrBucketInUse = ownership.ErrBucketInUse
@@ -46,26 +46,26 @@ func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Pr
 
 // bearer decodes the access token of a request.
 func (g *Gate) bearer(c *call) (tokens.Bearer, error) {
-	return g.tokens.Open(c.r.Context(), c.caller().Authorization)
+	return g.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
 }
 
 // ResumeIntegrityCheck runs the step that the background integrity check runs each minute.
-func (g *Gate) ResumeScrub(ctx context.Context) error {
-	return damage.NewBackgroundScrub(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume(ctx)
+func (g *Gate) ResumeIntegrityCheck(ctx context.Context) error {
+	return damage.NewBackgroundIntegrityCheck(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume(ctx)
 }
 
 // StopBackground stops the gate's background work, and resets the integrity check's progress. The gate keeps serving requests.
 func (g *Gate) StopBackground(ctx context.Context) error {
 	g.stop()
 	g.stopped.Wait()
-	return g.store.Update(ctx, rows.KeyScrub, func(t *rows.Txn) error {
-		t.Delete(rows.KeyScrub)
+	return g.store.Update(ctx, rows.KeyIntegrityCheck, func(t *rows.Txn) error {
+		t.Delete(rows.KeyIntegrityCheck)
 		return nil
 	})
 }
 
 // AddLegacyFolderRow writes the rows.PrefixFolderSeen row that an earlier release leaves behind when it deletes a folder.
-func (g *Gate) NoteFolder(ctx context.Context, path string) error {
+func (g *Gate) AddLegacyFolderRow(ctx context.Context, path string) error {
 	return g.store.Update(ctx, "", func(t *rows.Txn) error {
 		t.Put(rows.PrefixFolderSeen+path, g.now().Unix())
 		return nil
@@ -73,13 +73,13 @@ func (g *Gate) NoteFolder(ctx context.Context, path string) error {
 }
 
 // AddUnverifiedFolder adds a folder for any identifier, without verifying the passport, as releases up to 0.21.0 did.
-func (g *Gate) AddUnprovedPlace(ctx context.Context, id registry.ID, folder string) error {
-	_, err := g.places.AddAt(ctx, id, "mail", folder)
+func (g *Gate) AddUnverifiedFolder(ctx context.Context, id registry.ID, folder string) error {
+	_, err := g.folders.AddAt(ctx, id, "mail", folder)
 	return err
 }
 
 // DecodesAsLiveGrant reports whether the gate would decode value as the row of a grant that is live or can be confirmed.
-func ReadsAsLive(key string, value []byte) bool {
+func DecodesAsLiveGrant(key string, value []byte) bool {
 	var row rows.Grant
 	err := rows.InTx(storage.Discard{}, func(t *rows.Txn) error {
 		t.Decode(key, value, &row)
@@ -110,7 +110,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	}
 
 	// Decoding and signing tokens read the store, so prepare both before the update transactions.
-	secret, err := g.secrets.Signing(ctx)
+	secret, err := g.secrets.SigningKey(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				b.Scope = vault.ScopeOf(grant.Name(names[i]))
 				b.Expires = b.Expires + 3600
 				if i < sample {
-					sealed[i] = b.Seal(secret)
+					sealed[i] = b.Sign(secret)
 				}
 			}
 			return nil
@@ -164,26 +164,26 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 }
 
 // CountChanges counts the pending file changes for the grant feed, except those whose access checks cannot be decided yet.
-func (g *Gate) CountChanges(ctx context.Context) error { return g.news.CountAll(ctx) }
+func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.CountAllPending(ctx) }
 
 // CustomerID returns the passport of the i-th customer that AddCustomers creates.
 func CustomerID(i int) registry.ID {
 	return registry.ID("did:dcann:xz:" + jws.FormatName(sha256.Sum256(fmt.Append(nil, i))))
 }
 
-func placeOfCustomer(i int) rows.Place {
-	return rows.Place{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
+func folderOfCustomer(i int) rows.Folder {
+	return rows.Folder{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
 }
 
 // AddCustomers fills the store with n customers. Each has a folder with filesEach empty files, named "0", "1" and so on. It calls
 // blob with the name of each file's blob, so that the caller can store the blob if needed.
 func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(name string)) error {
-	add := func(t *rows.Txn, p rows.Place) {
+	add := func(t *rows.Txn, p rows.Folder) {
 		p.Usage = rows.Usage{Places: 1, Files: int64(filesEach)}
 		t.PutAccount(p.Holder, rows.Account{Customer: true, Live: p.Usage, Held: p.Usage})
 		t.Put(rows.PrefixCustomer+string(p.Holder), accounts.CustomerRow{Since: 1})
-		t.Put(rows.PrefixPlace+p.Path, p)
-		t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
+		t.Put(rows.PrefixStrandFolder+p.Path, p)
+		t.Put(rows.PrefixHolderFolder+string(p.Holder)+"/"+p.Path, p.ID)
 
 		origin := files.OriginFor(t, g.config.Provider, p.Holder)
 		for i := range filesEach {
@@ -197,7 +197,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(nam
 	for first := 0; first < n; first += batch {
 		err := g.store.Update(ctx, "", func(t *rows.Txn) error {
 			for i := first; i < min(first+batch, n); i++ {
-				add(t, placeOfCustomer(i))
+				add(t, folderOfCustomer(i))
 			}
 			return nil
 		})
@@ -210,14 +210,14 @@ func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(nam
 }
 
 // DeletionJournalLine returns the journal line that records a file's deletion by a customer from AddCustomers.
-func DeletionLine(customer int, name string) string {
-	e := journal.NewEntry(placeOfCustomer(customer), journal.EntryDelete, name)
+func DeletionJournalLine(customer int, name string) string {
+	e := journal.NewEntry(folderOfCustomer(customer), journal.EntryDelete, name)
 	e.Version = rows.RandomName()
 	return lineOf(e)
 }
 
 // EraseJournalLine returns the journal line that records the erasure of a customer from AddCustomers.
-func EraseLine(customer int) string {
+func EraseJournalLine(customer int) string {
 	return lineOf(journal.Entry{Kind: journal.EntryErase, Subject: accounts.CustomerRow{Since: 1}.Alias(CustomerID(customer))})
 }
 

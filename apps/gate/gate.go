@@ -64,15 +64,15 @@ type Gate struct {
 	orphans     *files.Orphans
 	customers   *Customers
 	meter       *accounts.Meter
-	places      *folders.Set
-	news        *grantfeed.Feed
+	folders     *folders.Set
+	feed        *grantfeed.Feed
 	maintenance *maintenance.Sweeper
 	reacceptor  *folders.Reacceptor
 	handler     http.Handler
 	health      storeHealth
 
-	consent consent               // the data losses that the operator accepted for this start
-	held    atomic.Pointer[error] // see SuspendGrants
+	consent   consent               // the data losses that the operator accepted for this start
+	suspended atomic.Pointer[error] // see SuspendGrants
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
@@ -88,7 +88,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	}
 
 	g := &Gate{config: c, now: c.Resolver.Now, store: rows.NewStore(c.Rows)}
-	g.store.LogTo(c.Log)
+	g.store.SetLogger(c.Log)
 	lastIdentity, err := g.openStore(ctx)
 	if err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 
 	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
 	// serving: the gate never accepts a permanent secret anyway, and retries this step in the background.
-	if err := g.secrets.Share(ctx); err != nil {
+	if err := g.secrets.SyncToStore(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}
 
@@ -133,7 +133,7 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 
 	// The marker file identifies the store that the gate used last. A different store is accepted only if it has all of that
 	// store's data.
-	marker, err := rollback.MarkerOf(j)
+	marker, err := rollback.MarkerFileOf(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)
@@ -171,9 +171,9 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 // replayJournal is the guard's rollback.ReplayFunc.
 func (g *Gate) replayJournal(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (int, error) {
 	r := replay.New(s, g.now, g.config.TempDir)
-	r.Stored = stored
+	r.AlreadyStored = stored
 	err := r.Run(ctx, lines)
-	return r.Endings + r.Others, err // the number of changes
+	return r.AppliedEndings + r.AppliedOthers, err // the number of changes
 }
 
 // Close stops the background work. Call it after the last request has finished.

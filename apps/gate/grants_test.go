@@ -25,7 +25,7 @@ const day = 24 * time.Hour
 
 // A grant lets a shop read Alice's folder until she revokes it, and both can list a receipt for each event. The scene's folder
 // starts with the file a.txt, which s.read fetches.
-func TestGrantReadRevoke(t *testing.T) {
+func TestGrantAllowsReadsUntilRevoked(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -66,7 +66,7 @@ func TestDepositCanBeRepeated(t *testing.T) {
 	})
 }
 
-func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
+func TestFrequencyLimitUsesSlidingWindow(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
@@ -77,11 +77,11 @@ func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
 
 		// The grant allows two accesses in 30 days. Reads within an hour count as one.
 		s.noError(s.read(s.shopSession(g)))
-		s.Pass(50 * time.Minute)
+		s.Advance(50 * time.Minute)
 		s.noError(s.read(s.shopSession(g))) // counts as the same access
-		s.Pass(10 * day)
+		s.Advance(10 * day)
 		s.noError(s.read(s.shopSession(g)))
-		s.Pass(day)
+		s.Advance(day)
 		err := s.read(s.shopSession(g))
 		s.wantReason(grant.TooFrequent, err)
 
@@ -92,15 +92,15 @@ func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
 		}
 
 		s.noError(errOf(s.shopSession(g).List(t.Context(), other, ""))) // each strand has its own count
-		s.Pass(19 * day)
+		s.Advance(19 * day)
 		s.noError(s.read(s.shopSession(g)))
-		s.Pass(2 * time.Hour)
+		s.Advance(2 * time.Hour)
 		s.wantReason(grant.TooFrequent, s.read(s.shopSession(g)))
 		s.equal("receipts", s.events(s.holder()), "granted read read read read")
 	})
 }
 
-func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
+func TestConcurrentFirstReadsCountAsOneAccess(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 1} }))
@@ -118,7 +118,7 @@ func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
 }
 
 // An append grant lets a company add new files within a quota, and nothing else.
-func TestAppend(t *testing.T) {
+func TestAppendGrantAllowsOnlyNewFilesWithinQuota(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {
 			c.Limits.AppendFiles = 2
@@ -148,12 +148,12 @@ func TestAppend(t *testing.T) {
 }
 
 // An open grant lets anybody read a public strand without a token, under a licence.
-func TestOpenGrant(t *testing.T) {
+func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		const licence = "https://creativecommons.org/licenses/by/4.0/"
 		open := func(path string) grant.Content {
-			c := s.Draft(s.vault, s.shop, path)
+			c := s.DraftGrant(s.vault, s.shop, path)
 			c.Grantee = grant.Grantee{ID: grant.Anyone}
 			c.Nonce = ""
 			c.Purpose = ""
@@ -170,7 +170,7 @@ func TestOpenGrant(t *testing.T) {
 		}
 		s.equal("status before the grant", status(public.Strand.Path), 401) // without a grant, only the strand's address is public
 
-		g := s.alice.Give(s.vault, open(public.Strand.Path))
+		g := s.alice.GiveGrant(s.vault, open(public.Strand.Path))
 		answer, body := s.send(nil, "GET", public.Strand.Path+"/a.txt", "")
 		s.equal("content", body, "hello")
 		s.equal("Link", answer.Header.Get("Link"), "<"+licence+`>; rel="license"`)
@@ -180,7 +180,7 @@ func TestOpenGrant(t *testing.T) {
 		// A strand can have eight open grants.
 		var more []*grant.Grant
 		for range 7 {
-			more = append(more, s.alice.Give(s.vault, open(public.Strand.Path)))
+			more = append(more, s.alice.GiveGrant(s.vault, open(public.Strand.Path)))
 		}
 		s.wantReason(vault.Quota, errOf(s.holder().Deposit(t.Context(), must(open(public.Strand.Path).Sign(s.alice.Grant)))))
 
@@ -193,8 +193,8 @@ func TestOpenGrant(t *testing.T) {
 		private.Visibility = registry.Granted
 		d := must(registry.NewDisclosure(private))
 		must(s.holder().Disclose(t.Context(), "public", d.Text))
-		s.alice.Swap(public.Digest, d.Digest)
-		s.Refresh()
+		s.alice.SwapStrand(public.Digest, d.Digest)
+		s.ExpireCaches()
 		s.equal("status once the strand is private", status(public.Strand.Path), 403)
 		must(s.holder().Revoke(t.Context(), g.Name))
 		s.equal("status after the revocation", status(public.Strand.Path), 401)
@@ -202,7 +202,7 @@ func TestOpenGrant(t *testing.T) {
 }
 
 // Only the holder can replace a grant, and only with a deposited grant that names it as its predecessor.
-func TestSuccessors(t *testing.T) {
+func TestOnlyHolderCanReplaceGrantWithDepositedSuccessor(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 })
 		ctx := t.Context()
@@ -221,20 +221,20 @@ func TestSuccessors(t *testing.T) {
 		s.noError(s.read(s.shopSession(next)))
 		s.wantReason(vault.Quota, errOf(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant)))))
 
-		s.Pass(91 * day)
+		s.Advance(91 * day)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.wantReason(grant.Expired, s.read(s.shopSession(next)))
 		s.giveGrant(nil) // expired grants do not count towards the quota
 	})
 }
 
-func TestOnlyHolderAndGranteeEndAGrant(t *testing.T) {
+func TestOnlyHolderAndCompanyCanRevokeGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 
 		// Another holder and another company cannot revoke. Neither can the shop with its read token for the grant.
-		s.wantReason(vault.NotFound, errOf(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
+		s.wantReason(vault.NotFound, errOf(s.Passport().SessionAt(s.vault).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.WrongScope, errOf(s.shopSession(g).Revoke(t.Context(), g.Name)))
 
@@ -247,11 +247,11 @@ func TestOnlyHolderAndGranteeEndAGrant(t *testing.T) {
 // addSiblingGate starts a second gate on the same store, and alternates requests between the two.
 func (s *scene) addSiblingGate() {
 	var turn atomic.Int64
-	gates := []*gate.Gate{s.vault.Gate, s.vault.Sibling()}
+	gates := []*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
 }
 
-func TestNoReadSucceedsAfterARevocationIsAnswered(t *testing.T) {
+func TestNoReadSucceedsAfterRevocationIsAcknowledged(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.addSiblingGate()
@@ -292,7 +292,7 @@ func TestNoReadSucceedsAfterARevocationIsAnswered(t *testing.T) {
 	})
 }
 
-func TestRevocationCutsTransfers(t *testing.T) {
+func TestRevocationAbortsRunningTransfers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -311,7 +311,7 @@ func TestRevocationCutsTransfers(t *testing.T) {
 		synctest.Wait() // until the gate is reading the upload
 
 		// Revoke at another gate on the same store.
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 		must(s.holder().Revoke(ctx, g.Name))
 		if n, err := io.Copy(io.Discard, download.Body); err == nil || n == size {
 			t.Fatalf("got %d bytes, and %v, want a transfer that breaks off", n, err)
@@ -355,7 +355,7 @@ func TestRevocationAbortsDownloadWithinOneChunk(t *testing.T) {
 func TestSiblingGatesShareVerifiedRecords(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		sibling := s.vault.Sibling()
+		sibling := s.vault.NewSiblingGate()
 		thief := s.holder()
 		s.vault.Serve(sibling)
 		s.noError(s.read(thief))

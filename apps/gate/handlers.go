@@ -25,7 +25,7 @@ import (
 
 // handlers serve the HTTP routes under dcann/. Each parses and authenticates its request, calls one component, and replies.
 //
-// tokens.Service.Client authenticates a request against the client's registry record. Its third argument sets how fresh the proof
+// tokens.Service.Authenticate authenticates a request against the client's registry record. Its third argument sets how fresh the proof
 // of that record must be. tokens.LastProof accepts an old proof, so that revoking and listing work while a registry is down.
 // tokens.RecentProof needs a recent proof, and tokens.NewProof always queries the registry.
 type handlers struct {
@@ -33,10 +33,10 @@ type handlers struct {
 	issuers  *lookups.Issuers
 	tokens   *tokens.Service
 	receipts *grants.Receipts
-	news     *grantfeed.Feed
+	feed     *grantfeed.Feed
 	grants   *grants.Set
 	trash    *trash.Bin
-	places   *folders.Set
+	folders  *folders.Set
 	moves    *folders.Moves
 	now      func() time.Time
 	features []vault.Feature
@@ -65,18 +65,18 @@ func (h *handlers) metadata(c *call) error {
 }
 
 // folder handles PUT, POST and DELETE of dcann/places/{id}.
-func (h *handlers) place(c *call, id string) error {
+func (h *handlers) folder(c *call, id string) error {
 	if err := folders.CheckID(id); err != nil {
 		return err
 	}
 	if c.r.Method == http.MethodDelete {
-		return h.deletePlace(c, id)
+		return h.deleteFolder(c, id)
 	}
 	if c.r.Method == http.MethodPost {
 		return h.removeCopied(c, id)
 	}
 
-	if _, err := h.tokens.Open(c.r.Context(), c.caller().Authorization); err != nil { // reject a bad token before reading the body
+	if _, err := h.tokens.ParseToken(c.r.Context(), c.caller().Authorization); err != nil { // reject a bad token before reading the body
 		return err
 	}
 	body, err := c.body(wire.TypeJSON, grant.MaxText)
@@ -98,12 +98,12 @@ func (h *handlers) place(c *call, id string) error {
 	case request.Path != "":
 		return h.moveStep(c, id, request)
 	}
-	return h.newPlace(c, id, request)
+	return h.newFolder(c, id, request)
 }
 
 // moveStep handles a PUT that advances or cancels the move of a strand between vaults.
 func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -116,13 +116,13 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 }
 
 // newFolder handles a PUT that creates a folder. It returns the existing folder if the holder already has one with this id.
-func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+func (h *handlers) newFolder(c *call, id string, request vault.PlaceRequest) error {
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
 
-	p, created, err := h.places.Create(c.r.Context(), who.Resolved, id, request)
+	p, created, err := h.folders.Create(c.r.Context(), who.Resolved, id, request)
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) erro
 
 // redeem handles POST dcann/invitation.
 func (h *handlers) redeem(c *call) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (h *handlers) redeem(c *call) error {
 		return err
 	}
 
-	redeemed, err := h.places.Redeem(c.r.Context(), who.Resolved, request)
+	redeemed, err := h.folders.Redeem(c.r.Context(), who.Resolved, request)
 	if err != nil {
 		return err
 	}
@@ -167,20 +167,20 @@ func (h *handlers) disclose(c *call, id, text string) error {
 			"the provider of this vault", d.Strand.Provider, h.provider.ID)
 	}
 
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
 
-	p, err := h.places.Disclose(c.r.Context(), who.Resolved, id, d, text)
+	p, err := h.folders.Disclose(c.r.Context(), who.Resolved, id, d, text)
 	if err != nil {
 		return err
 	}
 	return c.writeJSON(http.StatusOK, p)
 }
 
-func (h *handlers) deletePlace(c *call, id string) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+func (h *handlers) deleteFolder(c *call, id string) error {
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func (h *handlers) deletePlace(c *call, id string) error {
 		return grant.Errorf(vault.Invalid, "the query parameter 'copied' is invalid: expected all or some")
 	}
 
-	if err := h.places.Delete(c.r.Context(), who.ID, id, path, copied); err != nil {
+	if err := h.folders.Delete(c.r.Context(), who.ID, id, path, copied); err != nil {
 		return err
 	}
 	return c.writeStatus(http.StatusNoContent)
@@ -204,7 +204,7 @@ func (h *handlers) deletePlace(c *call, id string) error {
 
 // removeCopied handles a POST that deletes files which have already been copied to another vault during a move.
 func (h *handlers) removeCopied(c *call, id string) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ func (h *handlers) removeCopied(c *call, id string) error {
 
 // listHolder handles GET dcann/holder.
 func (h *handlers) listHolder(c *call) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (h *handlers) listHolder(c *call) error {
 		return err
 	}
 
-	all, err := h.places.Holdings(c.r.Context(), who.Resolved, after)
+	all, err := h.folders.ListFoldersAndGrants(c.r.Context(), who.Resolved, after)
 	if err != nil {
 		return err
 	}
@@ -247,7 +247,7 @@ func (h *handlers) listHolder(c *call) error {
 
 // deposit handles POST dcann/grants, with which a holder uploads a signed grant.
 func (h *handlers) deposit(c *call) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -275,7 +275,7 @@ func (h *handlers) deposit(c *call) error {
 
 // deleteGrant handles DELETE dcann/grants/{name}. It revokes the grant, or marks it as replaced if the query names a successor.
 func (h *handlers) deleteGrant(c *call, text string) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {
 		return err
 	}
@@ -285,7 +285,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 		return err
 	}
 	q := c.r.URL.Query()
-	ending := journal.Ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
+	ending := journal.GrantEnding{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
 	replace := q.Has("provider") || q.Has("successor")
 	receipt, err := h.grants.Revoke(c.r.Context(), who.ID, who.Holder, ending, replace)
@@ -297,7 +297,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 
 // listReceipts handles GET dcann/receipts, and returns one page. An empty page marks the end of the list.
 func (h *handlers) listReceipts(c *call) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {
 		return err
 	}
@@ -337,7 +337,7 @@ func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
 	}
 
 	// A cursor is a time in 14 hexadecimal digits, which are 56 bits. An empty "before" starts at the newest receipt.
-	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), grants.AfterAllTimes), 16, 56)
+	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), grants.MaxTimeKey), 16, 56)
 	if err != nil || query.Has("before") && after != "" {
 		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
 			"and cannot be combined with 'after'")
@@ -347,8 +347,8 @@ func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
 
 // listGrantFeed handles GET dcann/news, the grant feed. It returns a company's new receipts, and the file changes under its
 // grants.
-func (h *handlers) listNews(c *call) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeGrantee)
+func (h *handlers) listGrantFeed(c *call) error {
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.LastProof, vault.ScopeGrantee)
 	if err != nil {
 		return err
 	}
@@ -363,7 +363,7 @@ func (h *handlers) listNews(c *call) error {
 		return grant.Errorf(vault.Invalid, "the query parameter 'rewind' is invalid: expected 'short', or no such parameter")
 	}
 
-	news, err := h.news.List(c.r.Context(), who.ID, after, rewind == "short")
+	news, err := h.feed.List(c.r.Context(), who.ID, after, rewind == "short")
 	if err != nil {
 		return err
 	}
@@ -372,7 +372,7 @@ func (h *handlers) listNews(c *call) error {
 
 // listDeleted handles GET dcann/deleted.
 func (h *handlers) listDeleted(c *call) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
@@ -391,7 +391,7 @@ func (h *handlers) listDeleted(c *call) error {
 
 // undelete handles POST dcann/deleted/{id}.
 func (h *handlers) undelete(c *call, id string) error {
-	who, err := h.tokens.Client(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
+	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}

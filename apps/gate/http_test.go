@@ -23,7 +23,7 @@ import (
 
 // Each error response carries the header that HTTP or OAuth prescribes for it. A case whose field "as" is nil sends no session
 // token. Alice's a.txt has five bytes, and her quota is ten.
-func TestHeadersOfRefusals(t *testing.T) {
+func TestErrorResponsesCarryRequiredHeaders(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
 		shop := s.shopSession(s.giveGrant(nil))
@@ -178,12 +178,12 @@ func TestBucketOutageGivesWarningAnd503(t *testing.T) {
 		log := must(os.Create(filepath.Join(t.TempDir(), "log")))
 		defer log.Close()
 		s.vault.Config.Log = slog.New(slog.NewTextHandler(log, nil))
-		g := s.vault.Sibling()
+		g := s.vault.NewSiblingGate()
 		s.vault.Serve(g)
 
 		warns := func(of string) {
 			t.Helper()
-			s.Pass(11 * time.Second) // until the gate checks the bucket again
+			s.Advance(11 * time.Second) // until the gate checks the bucket again
 			if got := strings.Join(warningsOf(g.Checks(t.Context())), "\n"); !strings.Contains(got, of) {
 				t.Errorf("the warnings are %q, want %q", got, of)
 			}

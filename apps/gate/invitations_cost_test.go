@@ -40,7 +40,7 @@ func newCostScene(t *testing.T, format string) *costScene {
 }
 
 // run resets the request counters, and invites all accounts in the list.
-func (s *costScene) run() []gate.Invited {
+func (s *costScene) run() []gate.InvitationResult {
 	s.requests.Store(0)
 	s.listings.Store(0)
 	results := s.inviteList(s.list...)
@@ -50,7 +50,7 @@ func (s *costScene) run() []gate.Invited {
 	return results
 }
 
-func TestInvitationBatchChecksEachParentOnce(t *testing.T) {
+func TestInvitationBatchChecksEachParentFolderOnce(t *testing.T) {
 	for _, c := range []struct {
 		format               string
 		perAccount, listings int64
@@ -79,13 +79,13 @@ func TestInvitationRerunChecksOnlyNewAccounts(t *testing.T) {
 		s.run()
 		s.equal("requests of a rerun", s.requests.Load(), int64(0))
 
-		s.noError(s.vault.Gate.Customers().Cancel(s.Context(), first[0].ID))
+		s.noError(s.vault.Gate.Customers().CancelInvitation(s.Context(), first[0].ID))
 		s.equal("the cancelled account gets a code", s.run()[0].Code != "", true)
 		s.equal("requests for the root and its folder", s.requests.Load(), int64(2))
 	})
 }
 
-func TestInvitationThatEndsDuringRerunIsNotReplacedUnchecked(t *testing.T) {
+func TestInvitationCancelledDuringRerunIsNotReissued(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var duringCheck atomic.Pointer[func()]
 		server := webDAV(foldersWithFile(t, "1", "2"))
@@ -96,7 +96,7 @@ func TestInvitationThatEndsDuringRerunIsNotReplacedUnchecked(t *testing.T) {
 			server.ServeHTTP(w, r)
 		}))
 		earlier := s.inviteTo("1", "1")
-		duringCheck.Store(new(func() { s.noError(s.vault.Gate.Customers().Cancel(s.Context(), earlier.ID)) }))
+		duringCheck.Store(new(func() { s.noError(s.vault.Gate.Customers().CancelInvitation(s.Context(), earlier.ID)) }))
 
 		results := s.inviteList(requestFor("1", "missing"), requestFor("2", "2"))
 		s.equal("code for the unchecked folder", results[0].Code, "")

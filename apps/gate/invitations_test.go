@@ -43,12 +43,12 @@ func requestFor(account string, folders ...string) gate.InvitationRequest {
 }
 
 // inviteList sends the requests as one batch, with a new run ID.
-func (s *scene) inviteList(requests ...gate.InvitationRequest) []gate.Invited {
+func (s *scene) inviteList(requests ...gate.InvitationRequest) []gate.InvitationResult {
 	batch := gate.InvitationBatch{Requests: requests, Valid: day, Run: rows.RandomName()}
 	return must(s.vault.Gate.Customers().InviteAll(s.Context(), batch))
 }
 
-func (s *scene) inviteTo(account string, folders ...string) gate.Invited {
+func (s *scene) inviteTo(account string, folders ...string) gate.InvitationResult {
 	s.Helper()
 	invited := s.inviteList(requestFor(account, folders...))[0]
 	s.noError(invited.Refusal)
@@ -56,13 +56,13 @@ func (s *scene) inviteTo(account string, folders ...string) gate.Invited {
 }
 
 func (s *scene) redeem(p gatetest.Passport, code string, taken ...string) ([]vault.InvitedPlace, error) {
-	return p.At(s.vault).Redeem(s.Context(), vault.Redemption{Invitation: code, Taken: taken})
+	return p.SessionAt(s.vault).Redeem(s.Context(), vault.Redemption{Invitation: code, Taken: taken})
 }
 
 func TestInvitationListIsCheckedRowByRow(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1/x", "a/10", "a/2/x", "a/3", "b/1")
-		must(s.vault.Gate.AddPlace(t.Context(), s.alice.ID, "mail", "b/1"))
+		must(s.vault.Gate.AddFolder(t.Context(), s.alice.ID, "mail", "b/1"))
 		noClass := requestFor("no class", "a/3")
 		noClass.Folders[0].Class = nil
 		wrongClass := requestFor("wrong class", "a/3")
@@ -113,14 +113,14 @@ func TestFolderIsFreeOnceItsInvitationHasEnded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		cancelled := s.inviteTo("anna", "a/1")
-		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddPlace(t.Context(), s.alice.ID, "mail", "a")))
-		s.noError(s.vault.Gate.Customers().Cancel(t.Context(), cancelled.ID))
+		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddFolder(t.Context(), s.alice.ID, "mail", "a")))
+		s.noError(s.vault.Gate.Customers().CancelInvitation(t.Context(), cancelled.ID))
 
 		expired := s.inviteTo("anna", "a/1")
-		s.Pass(day)
-		s.Refresh()
+		s.Advance(day)
+		s.ExpireCaches()
 		valid := s.inviteTo("anna", "a/1")
-		s.noError(s.vault.Gate.Customers().Cancel(t.Context(), expired.ID))
+		s.noError(s.vault.Gate.Customers().CancelInvitation(t.Context(), expired.ID))
 		s.wantReason(vault.Conflict, s.inviteList(requestFor("bob", "a/1"))[0].Refusal)
 
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.alice, cancelled.Code)))
@@ -130,7 +130,7 @@ func TestFolderIsFreeOnceItsInvitationHasEnded(t *testing.T) {
 	})
 }
 
-func TestRecoveryOfBatchIssuesNothing(t *testing.T) {
+func TestRecoveringInvitationBatchIssuesNoNewCodes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		issued, lost := requestFor("1", "a/1"), requestFor("2", "a/2")
@@ -148,12 +148,12 @@ func TestRecoveryOfBatchIssuesNothing(t *testing.T) {
 	})
 }
 
-func TestRedeemedFoldersHaveTheirFiles(t *testing.T) {
+func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		folders := []string{"a/1", "anna@example.org"}
 		s := newFolderScene(t, folders...)
 		customers := s.vault.Gate.Customers()
-		s.noError(customers.Change(t.Context(), s.alice.ID, func(p *gate.Profile) { p.Plan = "plus" }))
+		s.noError(customers.UpdateProfile(t.Context(), s.alice.ID, func(p *gate.Profile) { p.Plan = "plus" }))
 		code := s.inviteTo("Anna Berg", folders...).Code
 
 		// Alice is already a customer, and her passport already uses the strand id "files".
@@ -168,7 +168,7 @@ func TestRedeemedFoldersHaveTheirFiles(t *testing.T) {
 
 		// Only Alice can redeem the code again, and doing so does not undo the provider's later changes.
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.Passport(), code)))
-		s.noError(s.vault.Gate.UnassignPlace(t.Context(), "a/1"))
+		s.noError(s.vault.Gate.UnassignFolder(t.Context(), "a/1"))
 		again := must(s.redeem(s.alice, code, "files", "files-3"))
 		s.equal("the remaining place", len(again) == 1 && again[0].ID == "files-3", true)
 
@@ -182,12 +182,12 @@ func TestRedeemedFoldersHaveTheirFiles(t *testing.T) {
 
 // A 0.21.0 wallet sends any invitation code with its request to create a folder. The gate must reject a code that carries folders
 // there, even though this gate does not require invitations.
-func TestCodeWithFoldersIsNeverIgnored(t *testing.T) {
+func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		code := s.inviteTo("anna", "a/1").Code
 		bob := s.Passport()
-		for _, session := range []*vault.Session{s.holder(), bob.At(s.vault)} {
+		for _, session := range []*vault.Session{s.holder(), bob.SessionAt(s.vault)} {
 			for _, id := range []string{"purchases", "new"} {
 				answer, text := s.send(session, http.MethodPut, vault.PathPlaces+id, `{"invitation":"`+code+`"}`,
 					"Content-Type", "application/json")
@@ -201,14 +201,14 @@ func TestCodeWithFoldersIsNeverIgnored(t *testing.T) {
 
 		// A current wallet does not send the code to a different vault.
 		other := s.Vault(nil)
-		session := bob.At(other)
+		session := bob.SessionAt(other)
 		other.Serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another vault has got a request") }))
 		s.wantReason(vault.Invalid, errOf(session.Place(t.Context(), "new", code)))
 		s.noError(errOf(s.redeem(bob, code)))
 	})
 }
 
-func TestRedemptionOverQuotaUsesNothing(t *testing.T) {
+func TestRedemptionOverQuotaDoesNotConsumeInvitation(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		s.restart(func(c *gate.Config) { c.Limits.Places = 2 })
@@ -218,7 +218,7 @@ func TestRedemptionOverQuotaUsesNothing(t *testing.T) {
 	})
 }
 
-func TestCodeWorksOnceAtTwoGates(t *testing.T) {
+func TestInvitationIsRedeemedOnceAcrossTwoGates(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		first := s.vault.Gate
@@ -234,7 +234,7 @@ func checkCodeWorksOnce(s *scene, folder string) {
 	codes := make(chan string, 8)
 	var sessions []*vault.Session
 	for range cap(codes) {
-		sessions = append(sessions, s.signedIn(s.Passport().At(s.vault)))
+		sessions = append(sessions, s.signedIn(s.Passport().SessionAt(s.vault)))
 	}
 	for range cap(codes) {
 		all.Go(func() {
@@ -261,7 +261,7 @@ func checkCodeWorksOnce(s *scene, folder string) {
 	s.equal("redemptions", redeemed.Load(), int32(1))
 }
 
-func TestUsedCodeStaysUsedAfterLoss(t *testing.T) {
+func TestInvitationCannotBeReusedAfterRollbackOrRestore(t *testing.T) {
 	for _, loss := range []string{"rollback", "restore", "restore without journal"} {
 		t.Run(loss, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) { testUsedCodeAfter(t, loss) })
@@ -281,7 +281,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 	s.noError(s.vault.Gate.Backup(ctx, &backup, true))
 	rollBack := s.snapshot()
 	must(s.redeem(s.Passport(), used.Code))
-	must(s.Passport().At(s.vault).Place(ctx, "a", plain))
+	must(s.Passport().SessionAt(s.vault).Place(ctx, "a", plain))
 
 	if loss == "rollback" {
 		rollBack(withReconnect)
@@ -295,11 +295,11 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 			s.vault.Config.Revocations = filepath.Join(t.TempDir(), "new")
 		}
 		s.vault.Config.Rows = nil
-		s.Stores(&s.vault.Config)
+		s.FillStores(&s.vault.Config)
 		must((&backupScene{scene: s.scene}).restore(backup.Bytes(), journals...))
-		s.Pass(3 * time.Second)
+		s.Advance(3 * time.Second)
 	}
-	s.Refresh()
+	s.ExpireCaches()
 
 	thief := s.Passport()
 	s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
@@ -309,17 +309,17 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, open.Code)))
 		open = s.inviteTo("2", "a/2")
 	} else {
-		s.wantReason(vault.InvitationNeeded, errOf(thief.At(s.vault).Place(ctx, "a", plain)))
+		s.wantReason(vault.InvitationNeeded, errOf(thief.SessionAt(s.vault).Place(ctx, "a", plain)))
 
 		// The folder stays reserved for its passport, until the provider releases it for a new code.
 		s.wantReason(vault.Conflict, s.inviteList(requestFor("1", "a/1"))[0].Refusal)
-		s.noError(s.vault.Gate.UnassignPlace(ctx, "a/1"))
+		s.noError(s.vault.Gate.UnassignFolder(ctx, "a/1"))
 		s.noError(errOf(s.redeem(s.Passport(), s.inviteTo("1", "a/1").Code)))
 	}
 	s.noError(errOf(s.redeem(s.Passport(), open.Code)))
 }
 
-func TestCodeWithFoldersWaitsForEachJournal(t *testing.T) {
+func TestRedemptionAfterRollbackWaitsForAllJournals(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		used, open := s.inviteTo("1", "a/1"), s.inviteTo("2", "a/2")
@@ -335,7 +335,7 @@ func TestCodeWithFoldersWaitsForEachJournal(t *testing.T) {
 		s.noError(s.put("b.txt", "lost"))
 		rollBack(withReconnect)
 		s.checkForRollback()
-		s.Refresh()
+		s.ExpireCaches()
 		thief := s.Passport()
 		s.wantReason(vault.Unavailable, errOf(s.redeem(thief, used.Code)))
 

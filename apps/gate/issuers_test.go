@@ -33,10 +33,10 @@ type movingVault struct {
 }
 
 func newMovingVault(t *testing.T, endpoint string) *movingVault {
-	s := &movingVault{scene: sceneIn(gatetest.Public(t), nil)}
+	s := &movingVault{scene: sceneIn(gatetest.NewWithHTTPS(t), nil)}
 	s.given = s.giveGrant(nil)
 	for _, host := range []string{"old.example", "new.example", "dav.example"} {
-		s.Site(host, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.ServeDomain(host, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Date", s.Now().UTC().Format(http.TimeFormat)) // clients set their clocks from this header
 			s.vault.Gate.ServeHTTP(w, r)
 		}))
@@ -92,7 +92,7 @@ func (s *movingVault) tokenStatus(endpoint, audience string) int {
 	return answer.StatusCode
 }
 
-func TestNewURLRefusesNobody(t *testing.T) {
+func TestGateServesOldAndNewURLAfterEndpointChange(t *testing.T) {
 	moves := map[string]struct{ from, to string }{
 		"another host":   {oldURL, newURL},
 		"another path":   {oldURL + "a/", oldURL + "b/"},
@@ -106,7 +106,7 @@ func TestNewURLRefusesNobody(t *testing.T) {
 		"token":    func(s *movingVault, to string) { s.equal("status", s.tokenStatus(to, to), http.StatusOK) },
 		"data with a sibling's token": func(s *movingVault, to string) {
 			unaware := s.vault.Gate
-			s.vault.Gate = s.vault.Sibling()
+			s.vault.Gate = s.vault.NewSiblingGate()
 			session := must(s.sessionAt(to))
 			s.noError(s.read(session))
 			s.vault.Gate = unaware
@@ -129,9 +129,9 @@ func TestNewURLRefusesNobody(t *testing.T) {
 	}
 }
 
-func TestFormerURLEnds(t *testing.T) {
+func TestFormerGateURLStopsWorkingAfterGracePeriod(t *testing.T) {
 	endings := map[string]func(*movingVault){
-		"after a day":        func(s *movingVault) { s.Pass(2 * time.Hour) },
+		"after a day":        func(s *movingVault) { s.Advance(2 * time.Hour) },
 		"when it is removed": func(s *movingVault) { s.list(newURL) },
 		"at the next move":   func(s *movingVault) { s.list(otherURL, newURL, oldURL) },
 		"for good": func(s *movingVault) {
@@ -144,12 +144,12 @@ func TestFormerURLEnds(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s := newMovingVault(t, oldURL)
 				s.list(newURL, oldURL)
-				s.Pass(23 * time.Hour)
+				s.Advance(23 * time.Hour)
 				s.list(newURL, otherURL, oldURL) // does not restart the old URL's one-day grace period
 				s.noError(s.readAt(oldURL))
 
 				end(s)
-				s.Refresh()
+				s.ExpireCaches()
 				s.wantReason(vault.WrongGate, s.readAt(oldURL))
 				s.equal("status", s.tokenStatus(oldURL, oldURL), http.StatusUnauthorized)
 			})
@@ -168,7 +168,7 @@ func TestAssertionForAnotherListedURLIsRefused(t *testing.T) {
 	})
 }
 
-func TestUnknownURLsShareLookups(t *testing.T) {
+func TestRequestsForUnknownURLsShareRegistryLookups(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newMovingVault(t, oldURL)
 		before := s.Lookups(s.vault.ID)
@@ -188,7 +188,7 @@ func TestUnknownURLsShareLookups(t *testing.T) {
 	})
 }
 
-func TestGateLogsChangesOfItsProvider(t *testing.T) {
+func TestGateLogsProviderURLAndStatusChanges(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "log")
 		file := must(os.Create(path))
@@ -216,8 +216,8 @@ func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
 		s := newScene(t, nil)
 		expect := func(after time.Duration, want bool) {
 			t.Helper()
-			s.Pass(after)
-			s.Refresh()
+			s.Advance(after)
+			s.ExpireCaches()
 			time.Sleep(10 * time.Second) // virtual time: the gate checks its provider's record every 5 s
 			s.wantWarning(s.vault.Gate, "rotation keys have changed", want)
 		}

@@ -37,7 +37,7 @@ type faultyRows struct {
 	full  atomic.Bool
 }
 
-func (u *faultyRows) Epoch() uint64 { return u.epoch.Load() }
+func (u *faultyRows) Generation() uint64 { return u.epoch.Load() }
 
 func (u *faultyRows) View(ctx context.Context, fn func(storage.Reader) error) error {
 	u.mu.RLock()
@@ -68,11 +68,11 @@ type journalScene struct {
 }
 
 // newJournalScene returns a journalScene that runs on synctest's clock. behind is the upstream that stores the files, or nil.
-func newJournalScene(t *testing.T, behind *upstream.Vault) *journalScene {
-	return journalSceneIn(gatetest.InBubble(t), behind)
+func newJournalScene(t *testing.T, behind *upstream.Client) *journalScene {
+	return journalSceneIn(gatetest.NewInBubble(t), behind)
 }
 
-func journalSceneIn(w *gatetest.World, behind *upstream.Vault) *journalScene {
+func journalSceneIn(w *gatetest.World, behind *upstream.Client) *journalScene {
 	t := w.T
 	s := &journalScene{dir: t.TempDir(), rows: &faultyRows{Rows: must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))}}
 	t.Cleanup(func() { s.rows.Close() })
@@ -87,7 +87,7 @@ func journalSceneIn(w *gatetest.World, behind *upstream.Vault) *journalScene {
 // start starts a gate with the named journal, and routes all requests to it.
 func (s *journalScene) start(journal string) *gate.Gate {
 	s.vault.Config.Revocations = filepath.Join(s.dir, journal)
-	return s.routeTo(s.vault.Sibling())
+	return s.routeTo(s.vault.NewSiblingGate())
 }
 
 func (s *journalScene) routeTo(g *gate.Gate) *gate.Gate {
@@ -142,7 +142,7 @@ func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 func (s *journalScene) checkForRollback() {
 	s.Helper()
 	s.noError(s.vault.Gate.Checks(s.Context()).Err())
-	s.Pass(3 * time.Second)
+	s.Advance(3 * time.Second)
 }
 
 // signedIn makes the session fetch its token, and returns the session.
@@ -192,7 +192,7 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 	bob, carol := s.Passport(), s.Passport()
 	bob.AddStrand(s.vault, "his", registry.Granted)
 	carol.AddStrand(s.vault, "hers", registry.Granted)
-	s.noError(s.vault.Gate.Block(ctx, carol.ID, true))
+	s.noError(s.vault.Gate.SetBlocked(ctx, carol.ID, true))
 
 	act = func() {
 		must(s.holder().Revoke(ctx, revoked.Name))
@@ -206,8 +206,8 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 		s.noError(s.holder().DeletePlace(ctx, gone.ID, gone.Path))
 		g := s.vault.Gate
 		s.noError(g.RemoveFile(ctx, s.path+"/unlawful"))
-		s.noError(g.Block(ctx, bob.ID, true))
-		s.noError(g.Block(ctx, carol.ID, false))
+		s.noError(g.SetBlocked(ctx, bob.ID, true))
+		s.noError(g.SetBlocked(ctx, carol.ID, false))
 
 		// The journal outlives an erase, so it must not name files or passports.
 		journal := string(must(os.ReadFile(s.vault.Config.Revocations)))
@@ -223,9 +223,9 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 		s.wantReason(grant.Replaced, s.read(s.shopSession(old)))
 		s.noError(s.read(s.shopSession(live)))
 		s.equal("file names", s.fileNames(), "a.txt again undeleted")
-		s.wantReason(vault.Blocked, errOf(bob.At(s.vault).Place(ctx, "more", "")))
+		s.wantReason(vault.Blocked, errOf(bob.SessionAt(s.vault).Place(ctx, "more", "")))
 
-		s.noError(errOf(carol.At(s.vault).Place(ctx, "more", "")))
+		s.noError(errOf(carol.SessionAt(s.vault).Place(ctx, "more", "")))
 		s.noError(s.holder().Put(ctx, back.Path, "b", textUpload("b")))
 		s.wantReason(grant.NotYours, s.holder().Put(ctx, gone.Path, "b", textUpload("b")))
 		s.noError(s.vault.Gate.Sweep(ctx))
@@ -254,9 +254,9 @@ func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
 				s.noError(os.Remove(filepath.Join(s.dir, without)))
 			}
 
-			s.Pass(gate.KeepDeleted - time.Hour)
+			s.Advance(gate.KeepDeleted - time.Hour)
 			s.start("a")
-			s.Pass(2 * time.Hour) // replaying a delete restarts its four days in the trash
+			s.Advance(2 * time.Hour) // replaying a delete restarts its four days in the trash
 			check()
 		}
 	})
@@ -272,7 +272,7 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s.noError(s.vault.Gate.Close())
 		c := &s.vault.Config
 		c.Rows, c.Blobs = nil, nil
-		s.Stores(c)
+		s.FillStores(c)
 		journal := must(os.ReadFile(c.Revocations))
 
 		// The journal is passed twice, and each entry must be counted once. act has ended two grants, and made eight other
@@ -313,12 +313,12 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 
 // Uploads are not in the journal, so a rollback loses them. The holder is told the period of the loss, whether the gate
 // was running or stopped.
-func TestLostFilesAreReported(t *testing.T) {
+func TestUploadsLostInRollbackAreReportedToHolder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {
 			s := newJournalScene(t, nil)
 			g := s.giveGrant(nil)
-			s.Pass(time.Minute)
+			s.Advance(time.Minute)
 			s.checkForRollback()
 			rollBack := s.snapshot()
 			written := s.Now()
@@ -423,8 +423,8 @@ func TestLatestEntryWinsAcrossJournals(t *testing.T) {
 			remove("back")
 			remove("gone")
 			s.noError(gates['a'].RemoveFile(ctx, s.path+"/unlawful"))
-			s.noError(gates['a'].Block(ctx, s.alice.ID, true))
-			s.noError(s.routeTo(gates['b']).Block(ctx, s.alice.ID, false))
+			s.noError(gates['a'].SetBlocked(ctx, s.alice.ID, true))
+			s.noError(s.routeTo(gates['b']).SetBlocked(ctx, s.alice.ID, false))
 			s.undelete("back")
 			s.undelete("gone")
 			s.noError(s.put("unlawful", "another"))
@@ -447,7 +447,7 @@ func TestLatestEntryWinsAcrossJournals(t *testing.T) {
 	})
 }
 
-func TestRevocationHoldsInAFullStore(t *testing.T) {
+func TestRevocationTakesEffectWhenStoreIsFull(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			s := newJournalScene(t, nil)
@@ -520,7 +520,7 @@ func TestReplayDeletesNothingAtUpstream(t *testing.T) {
 	})
 }
 
-func TestRevocationReceiptOfRetiredKeyIsSignedAgain(t *testing.T) {
+func TestRevocationReceiptIsSignedAgainAfterKeyIsRetired(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -530,14 +530,14 @@ func TestRevocationReceiptOfRetiredKeyIsSignedAgain(t *testing.T) {
 		next := s.vault.AddKey("next", registry.UseSign, jws.ES256)
 		s.vault.Keys[0].Retired = new(s.Now().Unix())
 		s.vault.Update()
-		s.Refresh()
+		s.ExpireCaches()
 		for _, g := range []*grant.Grant{asked, listed} {
 			s.wantReason(grant.KeyGone, must(s.holder().Revoke(ctx, g.Name)).Verify(&s.vault.Record.Record))
 		}
 
 		// With the new key, the gate re-signs the receipts when a revocation is repeated, or when it lists the grants.
 		s.vault.Config.Key = next.Key
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 		again := must(s.holder().Revoke(ctx, asked.Name))
 		s.noError(again.Verify(&s.vault.Record.Record))
 		s.equal("name", must(s.holder().Revoke(ctx, asked.Name)).Name, again.Name)

@@ -13,7 +13,7 @@ import (
 
 // A second gate knows the passport and the company only from the shared store. It queries a registry node that has not seen them
 // yet, and must not conclude that they no longer exist.
-func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
+func TestRecordMissingAtLaggingNodeIsNotTreatedAsGone(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		catchesUp bool
@@ -25,22 +25,22 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				w := gatetest.InBubble(t)
+				w := gatetest.NewInBubble(t)
 
 				// The lagging node keeps the registry's present state, from before Alice and the shop are registered.
-				lagging := w.Lagging(c.catchesUp)
+				lagging := w.LaggingNode(c.catchesUp)
 				s := sceneIn(w, nil)
 				g := s.giveGrant(nil)
 
 				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
 					// The lagging node serves only this record. The new gate starts with an empty cache.
-					w.Fail(id, lagging)
+					w.SetFault(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
-					sibling := s.vault.Sibling()
+					sibling := s.vault.NewSiblingGate()
 					s.vault.Serve(sibling)
 					s.wantReason(c.want, s.read(s.shopSession(g)))
 
-					err := sibling.Places(t.Context(), gate.PlaceFilter{Gone: true}, func(p gate.PlaceInfo) error {
+					err := sibling.EachFolder(t.Context(), gate.FolderFilter{Gone: true}, func(p gate.FolderInfo) error {
 						t.Errorf("the active passport %s is listed as gone, want no such place", p.Passport)
 						return nil
 					})
@@ -51,7 +51,7 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 					}
 
 					// Once an up-to-date node responds, the grant works again.
-					w.Fail(id, nil)
+					w.SetFault(id, nil)
 					s.noError(s.read(s.shopSession(g)))
 				}
 			})
@@ -61,27 +61,27 @@ func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
 
 // After a company is sold, a wallet signs a grant for its new epoch, while a gate still has the company's old record in its
 // cache.
-func TestCachedEpochDoesNotRefuseNewGrant(t *testing.T) {
+func TestGrantForNewEpochIsAcceptedDespiteCachedRecord(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		old := s.giveGrant(nil)
 		s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
-		sibling := s.vault.Sibling()
+		sibling := s.vault.NewSiblingGate()
 		s.vault.Serve(sibling)
 		s.noError(s.read(s.shopSession(old)))
 		s.vault.Serve(s.vault.Gate)
 
-		lagging := s.Lagging(true)
+		lagging := s.LaggingNode(true)
 		s.shop.Accredit(registry.OrgActive, 2)
 		content := s.draft()
 		content.Grantee.Epoch = 2
 		g := must(content.Sign(s.alice.Grant))
 
-		s.World.Fail(s.shop.ID, gatetest.Down)
+		s.World.SetFault(s.shop.ID, gatetest.RegistryDown)
 		s.wantReason(grant.CountryUnreachable, errOf(s.holder().Deposit(t.Context(), g)))
 
-		s.World.Fail(s.shop.ID, lagging)
-		s.Pass(5 * time.Second)
+		s.World.SetFault(s.shop.ID, lagging)
+		s.Advance(5 * time.Second)
 		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
 
 		s.vault.Serve(sibling)

@@ -79,11 +79,11 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	journal := must(os.OpenFile(s.vault.Config.Revocations, os.O_WRONLY|os.O_APPEND, 0))
 	out := bufio.NewWriter(journal)
 	for i := range deletions {
-		must(out.WriteString(gate.DeletionLine(i%customers, fmt.Sprint("old-", i))))
+		must(out.WriteString(gate.DeletionJournalLine(i%customers, fmt.Sprint("old-", i))))
 	}
 	erased := 0
 	for i := 0; i < customers; i += 1000 {
-		must(out.WriteString(gate.EraseLine(i)))
+		must(out.WriteString(gate.EraseJournalLine(i)))
 		erased++
 	}
 	s.noError(out.Flush())

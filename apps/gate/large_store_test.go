@@ -53,8 +53,8 @@ func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal
 
 // onDirectory returns a scene with a journal, whose gate stores files in a directory.
 func onDirectory(t *testing.T) storeScene {
-	w := gatetest.InBubble(t)
-	return storeSceneIn(w, w.Stores)
+	w := gatetest.NewInBubble(t)
+	return storeSceneIn(w, w.FillStores)
 }
 
 // scansAtStart starts the gate, and returns how many times it scanned the accounts.
@@ -67,7 +67,7 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 
 // Replaying a deletion costs one scan of all accounts. The first start skips that if the restore has already replayed
 // the gate's whole journal. In every case, the deleted file stays deleted.
-func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
+func TestFirstStartSkipsJournalAlreadyReplayedByRestore(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		copyOf func(journal string) string // returns the journal that the restore is given
@@ -116,8 +116,8 @@ func TestLongJournalScansAccountsOnce(t *testing.T) {
 		s.noError(s.vault.Gate.AddCustomers(t.Context(), 3, 2, func(string) {}))
 		backup := s.backup(false)
 		to := s.configWith(noRows)
-		journal := string(must(os.ReadFile(to.Revocations))) + gate.EraseLine(1) + gate.DeletionLine(0, "0") +
-			strings.Repeat(gate.DeletionLine(0, "gone"), 100_000) + gate.DeletionLine(0, "1") + gate.DeletionLine(2, "0")
+		journal := string(must(os.ReadFile(to.Revocations))) + gate.EraseJournalLine(1) + gate.DeletionJournalLine(0, "0") +
+			strings.Repeat(gate.DeletionJournalLine(0, "gone"), 100_000) + gate.DeletionJournalLine(0, "1") + gate.DeletionJournalLine(2, "0")
 
 		// Of the three customers' six files, the journal leaves one.
 		counter := &scanCounter{Rows: to.Rows}
@@ -156,14 +156,14 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 		// Erase three passports, each with an orphan: a blob that no row refers to. A fourth orphan must stay.
 		bob := s.Passport()
 		code, _ := s.invite(gate.Profile{Label: "Bob Berg"})
-		must(bob.At(s.vault).Place(ctx, "bob", code))
-		s.noError(bob.At(s.vault).Delete(ctx, s.addPlaceWithFile(bob, "bob"), "bob"))
+		must(bob.SessionAt(s.vault).Place(ctx, "bob", code))
+		s.noError(bob.SessionAt(s.vault).Delete(ctx, s.addFolderWithFile(bob, "bob"), "bob"))
 		s.noError(blobs.Put(ctx, g.OrphanName(gate.CustomerID(0)), strings.NewReader("another's")))
 		unknown := gate.CustomerID(-1)
 
 		for _, id := range []registry.ID{s.alice.ID, bob.ID, unknown} {
 			s.noError(blobs.Put(ctx, g.OrphanName(id), strings.NewReader("orphan")))
-			s.equal("BeginErase", must(customers.BeginErase(ctx, id)), gate.Erased{Known: id != unknown, Searching: true})
+			s.equal("BeginErase", must(customers.BeginErase(ctx, id)), gate.EraseResult{Known: id != unknown, Searching: true})
 		}
 
 		s.equal("blob listings", blobs.listings.Load(), int64(0))
@@ -172,7 +172,7 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 
 		// Alice joins again before the background scan.
 		blobs.listings.Store(0) // do not count the listing made by storedFiles
-		s.noError(s.holder().Delete(ctx, s.addPlaceWithFile(s.alice, "again"), "again"))
+		s.noError(s.holder().Delete(ctx, s.addFolderWithFile(s.alice, "again"), "again"))
 		time.Sleep(2 * time.Minute)
 		s.equal("blob listings", blobs.listings.Load(), int64(1))
 		s.equal("stored files", s.storedFiles(), "again another's")
@@ -212,7 +212,7 @@ func (b slowBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser, er
 }
 
 // The vault has 122 files: a.txt, cut, and 120 more. Each takes a second to open, so 64 workers need two seconds.
-func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
+func TestIntegrityCheckOfLargeVaultReadsInParallel(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()
@@ -227,7 +227,7 @@ func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
 		s.noError(g.SetHeldFiles(ctx, s.alice.ID, 1e9))
 
 		began := time.Now()
-		s.noError(g.ResumeScrub(ctx))
+		s.noError(g.ResumeIntegrityCheck(ctx))
 		if took := time.Since(began); took > 3*time.Second {
 			t.Errorf("122 files took %s on the virtual clock, want two rounds of 64", took)
 		}

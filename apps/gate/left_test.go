@@ -23,7 +23,7 @@ func (s *scene) leave() {
 	s.alice.Update()
 }
 
-func TestEraseDoesNotRevokeGrantsThatWereLeftBehind(t *testing.T) {
+func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		ctx := t.Context()
 		journal := filepath.Join(t.TempDir(), "revocations")
@@ -52,7 +52,7 @@ func TestEraseDoesNotRevokeGrantsThatWereLeftBehind(t *testing.T) {
 		s.noError(s.vault.Gate.Close())
 		s.vault.Config.Rows = nil
 		s.vault.Config.Blobs = nil
-		s.Stores(&s.vault.Config)
+		s.FillStores(&s.vault.Config)
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
 		check()
 
@@ -66,7 +66,7 @@ func TestEraseDoesNotRevokeGrantsThatWereLeftBehind(t *testing.T) {
 
 // removals lists the ways in which a provider can remove Alice's folder.
 var removals = map[string]func(*scene) error{
-	"place remove":   func(s *scene) error { return s.vault.Gate.RemovePlace(s.Context(), s.path) },
+	"place remove":   func(s *scene) error { return s.vault.Gate.RemoveFolder(s.Context(), s.path) },
 	"customer erase": func(s *scene) error { return errOf(s.vault.Gate.Customers().Erase(s.Context(), s.alice.ID)) },
 }
 
@@ -84,7 +84,7 @@ var whereabouts = map[string]struct {
 	}, grant.Revoked},
 }
 
-func TestRemovalRevokesUnlessTheHolderHasLeft(t *testing.T) {
+func TestFolderRemovalRevokesGrantsUnlessHolderHasMoved(t *testing.T) {
 	for removal, remove := range removals {
 		for name, c := range whereabouts {
 			t.Run(removal+", "+name, func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestRemovalRevokesUnlessTheHolderHasLeft(t *testing.T) {
 	}
 }
 
-func TestRemovalOfLeftPlaceKeepsGrantOnOtherStrand(t *testing.T) {
+func TestRemovingMovedFolderKeepsGrantOnOtherStrand(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases)
@@ -109,24 +109,24 @@ func TestRemovalOfLeftPlaceKeepsGrantOnOtherStrand(t *testing.T) {
 		s.alice.Strands = []registry.Digest{other.Digest}
 		s.alice.Update()
 
-		s.noError(s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.noError(s.vault.Gate.RemoveFolder(t.Context(), s.path))
 		s.noError(errOf(s.shopSession(g).Token(t.Context())))
-		s.noError(s.vault.Gate.RemovePlace(t.Context(), other.Strand.Path))
+		s.noError(s.vault.Gate.RemoveFolder(t.Context(), other.Strand.Path))
 		s.wantReason(grant.Revoked, errOf(s.shopSession(g).Token(t.Context())))
 	})
 }
 
-func TestRemovalOfPlaceNeedsProofOnlyForLiveGrants(t *testing.T) {
+func TestRemoveFolderNeedsRegistryOnlyIfGrantsAreLive(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
-		s.World.Fail(s.alice.ID, gatetest.Down)
+		s.World.SetFault(s.alice.ID, gatetest.RegistryDown)
 
-		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemoveFolder(t.Context(), s.path))
 		s.noError(s.read(s.shopSession(g)))
 
 		must(s.holder().Revoke(t.Context(), g.Name))
-		s.noError(s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.noError(s.vault.Gate.RemoveFolder(t.Context(), s.path))
 	})
 }
 
@@ -153,7 +153,7 @@ func countBlobs(s *scene) (n int) {
 	return n
 }
 
-func TestEraseDuringOutageDecidesOnceTheRegistryIsBack(t *testing.T) {
+func TestEraseDuringOutageEndsGrantsOnceRegistryIsBack(t *testing.T) {
 	for _, restored := range []string{"never", "from before the erase", "from during the erase"} {
 		for name, c := range whereabouts {
 			t.Run(name+", restored "+restored, func(t *testing.T) {
@@ -167,9 +167,9 @@ func TestEraseDuringOutageDecidesOnceTheRegistryIsBack(t *testing.T) {
 					s.noError(s.vault.Gate.Backup(ctx, &before, true))
 
 					c.act(s.scene)
-					s.World.Fail(s.alice.ID, gatetest.Down)
-					if done := must(s.vault.Gate.Customers().BeginErase(ctx, s.alice.ID)); done.Undecided == nil {
-						t.Errorf("got %+v, want Undecided", done)
+					s.World.SetFault(s.alice.ID, gatetest.RegistryDown)
+					if done := must(s.vault.Gate.Customers().BeginErase(ctx, s.alice.ID)); done.GrantsPending == nil {
+						t.Errorf("got %+v, want GrantsPending", done)
 					}
 					s.wantErasing(g)
 					s.noError(s.vault.Gate.Backup(ctx, &during, true))
@@ -179,14 +179,14 @@ func TestEraseDuringOutageDecidesOnceTheRegistryIsBack(t *testing.T) {
 						s.noError(s.vault.Gate.Close())
 						s.vault.Config.Rows = nil
 						s.vault.Config.Blobs = nil
-						s.Stores(&s.vault.Config)
+						s.FillStores(&s.vault.Config)
 						must(s.restore(backup, string(must(os.ReadFile(journal)))))
 					}
-					s.Pass(2 * time.Minute)
+					s.Advance(2 * time.Minute)
 					s.wantErasing(g)
 
-					s.World.Fail(s.alice.ID, nil)
-					s.Pass(time.Minute)
+					s.World.SetFault(s.alice.ID, nil)
+					s.Advance(time.Minute)
 					s.noError(s.vault.Gate.Sweep(ctx))
 					s.wantReason(c.want, errOf(s.shopSession(g).Token(ctx)))
 					s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.alice.ID)))
@@ -210,7 +210,7 @@ func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
 		trust := s.vault.Config.Trust
 
 		customers := s.restart(func(c *gate.Config) { c.Trust = noCountry{trust} })
-		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemovePlace(t.Context(), s.path))
+		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemoveFolder(t.Context(), s.path))
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 		s.wantReason(vault.NotFound, errOf(customers.Get(t.Context(), s.alice.ID)))
 
@@ -221,7 +221,7 @@ func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
 
 // An erase waits only while the registry is unreachable. If the registry responds without a valid proof, the erase stops the
 // grants instead of revoking them, because a revocation would make companies delete their data.
-func TestEraseEndsOnceTheRegistryResponds(t *testing.T) {
+func TestEraseFinishesIfRegistryRespondsWithoutValidProof(t *testing.T) {
 	loseChange := func(s *scene) {
 		backup := s.Backup()
 		s.alice.AddStrand(s.vault, "travel", registry.Granted, gatetest.Purchases)
@@ -231,16 +231,16 @@ func TestEraseEndsOnceTheRegistryResponds(t *testing.T) {
 		world func(testing.TB) *gatetest.World
 		fault func(*scene)
 	}{
-		"a restore has lost a change":  {gatetest.Restorable, loseChange},
-		"the trust file lacks the log": {gatetest.InBubble, loseChange},
-		"a wrong proof":                {gatetest.InBubble, func(s *scene) { s.World.Fail(s.alice.ID, gatetest.Lying) }},
+		"a restore has lost a change":  {gatetest.NewRestorable, loseChange},
+		"the trust file lacks the log": {gatetest.NewInBubble, loseChange},
+		"a wrong proof":                {gatetest.NewInBubble, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RegistryLying) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s := sceneIn(c.world(t), nil)
 				g := s.giveGrant(nil)
 				c.fault(s)
-				s.Refresh()
+				s.ExpireCaches()
 
 				customers := s.vault.Gate.Customers()
 				s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))

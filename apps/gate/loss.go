@@ -61,7 +61,7 @@ func (c *consent) check(now time.Time, losses []rollback.Loss) error {
 
 	uncovered := func(l rollback.Loss) bool { return !slices.Contains(c.parts, l.Part) || l.LastWrite > c.at.Unix() }
 	if slices.ContainsFunc(losses, uncovered) {
-		return rollback.WrongStore(now, losses...)
+		return rollback.WrongStoreError(now, losses...)
 	}
 	return nil
 }
@@ -97,16 +97,16 @@ func (g *Gate) AcceptedJournalLoss(ctx context.Context) (time.Time, error) {
 
 // SuspendGrants makes Checks fail and rejects every access under a grant, until the gate is restarted. Call it if the gate may
 // have lost revocations. Holders are still served.
-func (g *Gate) HoldGrants(cause string) {
+func (g *Gate) SuspendGrants(cause string) {
 	const refusal = "this vault may have lost revocations, and waits for its provider: try again later"
-	g.access.Held.Store(new(error(grant.Errorf(vault.Unavailable, refusal))))
-	g.held.Store(new(rollback.WrongStore(g.now(), rollback.Loss{Part: PartJournal, Cause: cause})))
+	g.access.BlockErr.Store(new(error(grant.Errorf(vault.Unavailable, refusal))))
+	g.suspended.Store(new(rollback.WrongStoreError(g.now(), rollback.Loss{Part: PartJournal, Cause: cause})))
 }
 
 // CheckGrantsNotSuspended returns nil unless SuspendGrants was called. The error gives the cause, and the flag that accepts the
 // loss.
-func (g *Gate) Held() error {
-	if held := g.held.Load(); held != nil {
+func (g *Gate) CheckGrantsNotSuspended() error {
+	if held := g.suspended.Load(); held != nil {
 		return *held
 	}
 	return nil

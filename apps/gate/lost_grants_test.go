@@ -16,7 +16,7 @@ import (
 
 // A restore loses the grants that are newer than its backup. For those that have ended, the journal records only their names. A
 // grant's company must still be able to learn that it has ended, but no one else may.
-func TestGranteeLearnsEndOfLostGrant(t *testing.T) {
+func TestCompanyLearnsThatGrantLostInRestoreHasEnded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		ctx := t.Context()
 		journal := filepath.Join(t.TempDir(), "revocations")
@@ -48,7 +48,7 @@ func TestGranteeLearnsEndOfLostGrant(t *testing.T) {
 		s.noError(s.vault.Gate.Close())
 		s.vault.Config.Rows = nil
 		s.vault.Config.Blobs = nil
-		s.Stores(&s.vault.Config)
+		s.FillStores(&s.vault.Config)
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
 
 		s.editRow("g/"+string(damaged.Name), func(row []byte) []byte { return row[1:] })

@@ -31,7 +31,7 @@ func (f lastByte) Read(p []byte) (int, error) {
 
 // While a folder is frozen for a move, reads work, but all writes fail, even uploads that have already begun. Only the initial
 // file a.txt remains.
-func TestFrozenPlaceTakesNoWrites(t *testing.T) {
+func TestFolderFrozenForMoveRejectsWrites(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		ctx := s.Context()
 		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))
@@ -77,7 +77,7 @@ func (zeroes) Read(p []byte) (int, error) {
 }
 
 // The gate that receives a move checks beforehand that the announced files fit the holder's quota.
-func TestMoveTargetChecksQuotaAndRequest(t *testing.T) {
+func TestMoveDestinationChecksQuotaAndValidatesRequest(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {
 			c.Limits.Files = 10
@@ -98,7 +98,7 @@ func TestMoveTargetChecksQuotaAndRequest(t *testing.T) {
 
 		// A move that just fits gets a folder, which Sweep keeps even though it stays empty.
 		place := must(ask(vault.Room{Files: 9, Bytes: 95, Largest: 50}))
-		s.Pass(30 * 24 * time.Hour)
+		s.Advance(30 * 24 * time.Hour)
 		s.noError(s.vault.Gate.Sweep(t.Context()))
 		s.equal("from", must(s.holder().Move(t.Context(), "health", vault.PlaceRequest{Path: place.Path, Arrived: true})).From, from)
 
@@ -118,11 +118,11 @@ func TestMoveTargetChecksQuotaAndRequest(t *testing.T) {
 
 		// A request is rejected if its path belongs to another folder, or to another holder.
 		s.wantReason(grant.NotYours, errOf(s.move(vault.PlaceRequest{Path: place.Path, Cancel: true})))
-		s.wantReason(grant.NotYours, errOf(s.Passport().At(s.vault).Move(t.Context(), "purchases", vault.PlaceRequest{Path: s.path, To: from})))
+		s.wantReason(grant.NotYours, errOf(s.Passport().SessionAt(s.vault).Move(t.Context(), "purchases", vault.PlaceRequest{Path: s.path, To: from})))
 	})
 }
 
-func TestOnlyItsHolderReadsADeletedFile(t *testing.T) {
+func TestOnlyHolderCanReadDeletedFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -130,7 +130,7 @@ func TestOnlyItsHolderReadsADeletedFile(t *testing.T) {
 		s.noError(s.holder().Delete(ctx, s.path, "a.txt"))
 		id := must(s.holder().Deleted(ctx))[0].ID
 		s.wantReason(vault.WrongScope, errOf(shop.GetDeleted(ctx, id)))
-		s.wantReason(vault.NotFound, errOf(s.Passport().At(s.vault).GetDeleted(ctx, id)))
+		s.wantReason(vault.NotFound, errOf(s.Passport().SessionAt(s.vault).GetDeleted(ctx, id)))
 
 		// The file stays readable after its folder is deleted. The deleted folder itself has no content.
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))

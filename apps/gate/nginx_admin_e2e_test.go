@@ -43,7 +43,7 @@ func selfSigned(t *testing.T, dir, certFile, keyFile string) tls.Certificate {
 }
 
 // The nginx configuration from the manual must forward the five calls in docs/apps/gate-admin.md, and nothing else.
-func TestSupportedAdminCallsBehindNginx(t *testing.T) {
+func TestNginxForwardsOnlySupportedAdminCalls(t *testing.T) {
 	storage := httptest.NewServer(webDAV(foldersWithFile(t, "accounts/4711")))
 	defer storage.Close()
 	s := sceneIn(gatetest.New(t), func(c *gate.Config) { c.Upstream = must(upstream.New(storage.URL, upstream.Options{})) })
@@ -61,7 +61,7 @@ func TestSupportedAdminCallsBehindNginx(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(selfSigned(t, dir, "cert.pem", "key.pem").Leaf)
 	identity := []tls.Certificate{selfSigned(t, dir, "sign-up.pem", "sign-up.key")}
-	address := "127.0.0.1:" + testkit.Port(t)
+	address := "127.0.0.1:" + testkit.FreePort(t)
 	local := strings.NewReplacer("listen 7432", "listen "+address, "/etc/dcann/tls", dir, "/var/lib/dcann-gate", dir)
 	storagetest.NginxProxy(t, address, local.Replace(string(must(os.ReadFile("../../docs/deploy/gate/nginx-admin.conf")))))
 
@@ -100,7 +100,7 @@ func TestSupportedAdminCallsBehindNginx(t *testing.T) {
 	call(404, "/v1/customers/show", `{"passport":%q}`, bob.ID)
 
 	arrived.Store(0)
-	for _, path := range []string{admin.PathBackup, admin.PathCustomers, admin.PathInviteList, admin.PathAddPlace, admin.PathPurge,
+	for _, path := range []string{admin.PathBackup, admin.PathCustomers, admin.PathInviteList, admin.PathAddFolder, admin.PathPurge,
 		"/v1/invite/", "/v1/invite/../backup", "/v1/invite%2F..%2Fbackup", "/v1/backup?/v1/invite"} {
 		call(404, path, "{}")
 	}

@@ -52,11 +52,11 @@ func nginxOfTheManual(t *testing.T, address, gate string) (string, *tls.Config) 
 }
 
 // A quota error in the middle of an upload must reach the client through nginx, and not turn into a 502.
-func TestBehindNginx(t *testing.T) {
+func TestUploadsAndQuotaErrorsPassThroughNginx(t *testing.T) {
 	for _, manual := range []bool{false, true} {
 		t.Run(fmt.Sprint("as in the manual: ", manual), func(t *testing.T) {
 			s := sceneIn(gatetest.New(t), func(c *gate.Config) { c.Limits.Bytes = 3 << 20 })
-			address := "127.0.0.1:" + testkit.Port(t)
+			address := "127.0.0.1:" + testkit.FreePort(t)
 			gate := "127.0.0.1:" + must(url.Parse(s.vault.URL)).Port()
 
 			// Start nginx with a minimal configuration, or with that of the manual.

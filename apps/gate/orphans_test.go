@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// An orphan is stored content that no row refers to, for example after the rows are restored from an older backup. TestStoreRules
+// An orphan is stored content that no row refers to, for example after the rows are restored from an older backup. TestWrongStoreDetectionAndErasureOnEachBackend
 // runs this file's check functions on each kind of store.
 
 // storedFiles lists what is really stored, regardless of the rows: the contents of blobs, or the file names at an upstream. It
@@ -42,16 +42,16 @@ func (s storeScene) storedFiles() string {
 
 // addFolderWithFile creates a folder with one file for a passport. word is used as the folder's id, the file's name and its
 // content.
-func (s storeScene) addPlaceWithFile(p gatetest.Passport, word string) (path string) {
-	path = must(p.At(s.vault).Place(s.Context(), word, "")).Path
-	s.noError(p.At(s.vault).Put(s.Context(), path, word, textUpload(word)))
+func (s storeScene) addFolderWithFile(p gatetest.Passport, word string) (path string) {
+	path = must(p.SessionAt(s.vault).Place(s.Context(), word, "")).Path
+	s.noError(p.SessionAt(s.vault).Put(s.Context(), path, word, textUpload(word)))
 	return path
 }
 
 // checkPurgeSurvivesRestore checks that a restore brings back nothing that was purged after the backup.
 func checkPurgeSurvivesRestore(s storeScene) {
 	ctx := s.Context()
-	place := s.addPlaceWithFile(s.alice, "place")
+	place := s.addFolderWithFile(s.alice, "place")
 	for _, name := range []string{"early", "late", "overwritten", "unpurged"} {
 		s.noError(s.put(name, name))
 	}
@@ -98,14 +98,14 @@ func checkEraseRemovesOrphans(s storeScene) {
 	bob := s.Passport()
 	carol := s.Passport()
 	c := s.vault.Config
-	s.addPlaceWithFile(bob, "bob")
+	s.addFolderWithFile(bob, "bob")
 	backup := s.backup(false)
 
 	// The restore will turn all of these into orphans.
 	s.noError(s.put("alice-file", "alice-file"))
-	s.addPlaceWithFile(s.alice, "alice-place")
-	s.addPlaceWithFile(bob, "bob-later")
-	s.addPlaceWithFile(carol, "carol") // Carol is not in the backup at all
+	s.addFolderWithFile(s.alice, "alice-place")
+	s.addFolderWithFile(bob, "bob-later")
+	s.addFolderWithFile(carol, "carol") // Carol is not in the backup at all
 	if random := strings.Repeat("2", 26); c.Blobs != nil {
 		s.noError(c.Blobs.Put(ctx, random, strings.NewReader("unknown")))
 	} else {
@@ -119,7 +119,7 @@ func checkEraseRemovesOrphans(s storeScene) {
 	for _, id := range []registry.ID{s.alice.ID, carol.ID} {
 		s.equal("Erase found the customer", must(g.Customers().Erase(ctx, id)), true)
 	}
-	s.noError(g.Scrub(ctx))
+	s.noError(g.CheckIntegrity(ctx))
 	s.noError(g.Sweep(ctx))
 	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
 
@@ -142,8 +142,8 @@ func checkReplayedEraseRemovesOrphans(s storeScene) {
 	s.noError(s.put("erased", "erased"))
 	answer, _ := s.send(s.holder(), "HEAD", s.path+"/erased", "")
 	must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
-	s.Refresh()
-	s.addPlaceWithFile(s.alice, "again")
+	s.ExpireCaches()
+	s.addFolderWithFile(s.alice, "again")
 	if blobs != nil {
 		s.noError(blobs.Put(ctx, strings.Trim(answer.Header.Get("Etag"), `"`), strings.NewReader("erased")))
 	}

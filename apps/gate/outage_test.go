@@ -87,7 +87,7 @@ func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 	for name, fault := range map[string]transportFault{
 		"the auditor is away": func(w http.ResponseWriter, present, _ []byte) { _, _ = w.Write(present) },
 		"only old proofs":     func(w http.ResponseWriter, _, last []byte) { _, _ = w.Write(last) },
-		"the country is down": func(w http.ResponseWriter, _, _ []byte) { gatetest.Down(w, nil) },
+		"the country is down": func(w http.ResponseWriter, _, _ []byte) { gatetest.RegistryDown(w, nil) },
 		"a proxy's page":      func(w http.ResponseWriter, _, _ []byte) { http.Error(w, "blocked", http.StatusForbidden) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -106,32 +106,32 @@ func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 				transport.fail(s.alice.ID, fault)
 
 				// After 3 minutes, everything works.
-				s.Pass(3 * time.Minute)
+				s.Advance(3 * time.Minute)
 				s.noError(s.read(s.holder()))
 				s.noError(errOf(deposit("after 3 minutes")))
 
 				// After 6 minutes, and until an hour, existing grants can still be used.
-				s.Pass(3 * time.Minute)
+				s.Advance(3 * time.Minute)
 				s.wantReason(grant.CountryUnreachable, s.read(s.holder()))
 				s.wantReason(grant.CountryUnreachable, errOf(deposit("after 6 minutes")))
 				s.wantReason(grant.CountryUnreachable, errOf(s.holder().Place(s.Context(), "another", "")))
 				s.noError(s.read(s.shopSession(read)))
 
-				s.Pass(50 * time.Minute)
+				s.Advance(50 * time.Minute)
 				s.noError(s.read(s.shopSession(read)))
 
 				// After an hour, the holder can only revoke.
-				s.Pass(10 * time.Minute)
+				s.Advance(10 * time.Minute)
 				s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(read)))
-				s.Pass(22 * time.Hour)
+				s.Advance(22 * time.Hour)
 				s.noError(errOf(s.holder().Revoke(s.Context(), early.Name)))
 
 				// After a day, revoking fails too.
-				s.Pass(2 * time.Hour)
+				s.Advance(2 * time.Hour)
 				s.wantReason(grant.CountryUnreachable, errOf(s.holder().Revoke(s.Context(), late.Name)))
 
 				transport.fail("", nil)
-				s.Pass(6 * time.Minute) // the gate's maximum backoff between lookups
+				s.Advance(6 * time.Minute) // the gate's maximum backoff between lookups
 				s.noError(s.read(s.shopSession(read)))
 			})
 		})
@@ -146,7 +146,7 @@ func TestForgedBundleStopsReadsDuringAuditorOutage(t *testing.T) {
 		transport.fail(s.alice.ID, func(w http.ResponseWriter, present, _ []byte) {
 			_, _ = w.Write(bytes.Replace(present, []byte(`"jws":"e`), []byte(`"jws":"f`), 1))
 		})
-		s.Refresh()
+		s.ExpireCaches()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 		s.noError(errOf(s.holder().Revoke(s.Context(), g.Name)))
 	})

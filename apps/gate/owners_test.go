@@ -45,12 +45,12 @@ func (s storeScene) withoutOwners(c gate.Config) gate.Config {
 }
 
 func (s storeScene) timelineOf(g *gate.Gate) string {
-	id, err := g.History(s.Context())
+	id, err := g.Timeline(s.Context())
 	s.noError(err)
 	return id
 }
 
-func TestDumpLosesNoFile(t *testing.T) {
+func TestGateOnDatabaseDumpDeletesNoFilesUntilPromoted(t *testing.T) {
 	for name, dump := range map[string]func(storeScene) gate.Config{
 		"new journal":     func(s storeScene) gate.Config { return s.withNewJournal(s.dump()) },
 		"earlier release": func(s storeScene) gate.Config { return s.withoutOwners(s.withNewJournal(s.dump())) },
@@ -62,7 +62,7 @@ func TestDumpLosesNoFile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				s := onMarkedDir(t)
+				s := onHeartbeatDir(t)
 				checkDumpLosesNoFile(s, func() gate.Config { return dump(s) })
 			})
 		})
@@ -77,7 +77,7 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	s.noError(s.holder().Delete(ctx, s.path, "undeleted"))
 	c := dump()
 	s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-	s.Pass(gate.KeepDeleted + day)
+	s.Advance(gate.KeepDeleted + day)
 
 	// Neither restarting nor adding a second gate makes the copy an owner of the bucket.
 	s.noError(s.startIdleGate(c).Close())
@@ -108,8 +108,8 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 
 func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
-		s := storeSceneIn(w, w.Stores)
+		w := gatetest.NewInBubble(t)
+		s := storeSceneIn(w, w.FillStores)
 		restored := s.withNewJournal(s.configWith(noRows))
 		must(gate.Restore(t.Context(), bytes.NewReader(s.backup(false)), restored.Rows, nil, gate.RestoreOptions{}))
 		s.start(restored)
@@ -120,19 +120,19 @@ func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
 	})
 }
 
-func TestDumpFinishesNoEraseAtUpstream(t *testing.T) {
+func TestGateOnDatabaseDumpDefersUpstreamEraseUntilPromoted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
+		w := gatetest.NewInBubble(t)
 		behind := upstreamOf(t, webDAV(t.TempDir()))
 		s := storeSceneIn(w, func(c *gate.Config) {
 			c.Upstream = behind
-			w.Stores(c)
+			w.FillStores(c)
 		})
 		s.noError(s.put("hers", "hers"))
 		s.noError(s.vault.Gate.MarkErasing(t.Context(), s.alice.ID))
 		s.start(s.withNewJournal(s.dump()))
 
-		s.Pass(day)
+		s.Advance(day)
 		s.noError(s.vault.Gate.Sweep(t.Context()))
 		s.equal("stored files", s.storedFiles(), "hers")
 		s.noError(s.vault.Gate.Promote(t.Context()))
@@ -141,7 +141,7 @@ func TestDumpFinishesNoEraseAtUpstream(t *testing.T) {
 	})
 }
 
-func TestRoutineChangesNeedNoPromotion(t *testing.T) {
+func TestUpgradingMovingOrAddingGateNeedsNoPromotion(t *testing.T) {
 	// Each change starts from a stopped gate, and returns the Config of the next gate.
 	for name, change := range map[string]func(storeScene) gate.Config{
 		"upgrade":                              func(s storeScene) gate.Config { return s.withoutOwners(s.vault.Config) },
@@ -164,14 +164,14 @@ func TestRoutineChangesNeedNoPromotion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				s := onMarkedDir(t)
+				s := onHeartbeatDir(t)
 				s.noError(s.put("deleted", "deleted"))
 				s.noError(s.holder().Delete(t.Context(), s.path, "deleted"))
 				s.stop()
 
 				s.start(change(s))
 				s.wantWarning(s.vault.Gate, "promote", false)
-				s.Pass(gate.KeepDeleted + day)
+				s.Advance(gate.KeepDeleted + day)
 				s.noError(s.vault.Gate.Sweep(t.Context()))
 				s.equal("stored files", s.storedFiles(), "")
 			})
@@ -181,12 +181,12 @@ func TestRoutineChangesNeedNoPromotion(t *testing.T) {
 
 // prunedDir counts the attempts to remove old versions of the heartbeat.
 type prunedDir struct {
-	*markedDir
+	*heartbeatDir
 	attempts atomic.Int64
 	denied   atomic.Bool
 }
 
-func (d *prunedDir) PruneMark(context.Context, string) (int, error) {
+func (d *prunedDir) PruneHeartbeat(context.Context, string) (int, error) {
 	d.attempts.Add(1)
 	if d.denied.Load() {
 		return 0, errors.New("access denied")
@@ -194,11 +194,11 @@ func (d *prunedDir) PruneMark(context.Context, string) (int, error) {
 	return 1, nil
 }
 
-func TestMarkPruningSlowsDownWhenDenied(t *testing.T) {
+func TestHeartbeatPruningBacksOffWhenAccessIsDenied(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := onMarkedDir(t)
+		s := onHeartbeatDir(t)
 		c := s.vault.Config
-		bucket := &prunedDir{markedDir: c.Blobs.(*markedDir)}
+		bucket := &prunedDir{heartbeatDir: c.Blobs.(*heartbeatDir)}
 		c.Blobs = bucket
 		s.start(c)
 		s.startIdleGate(s.withNewJournal(s.dump())) // a gate on a copy of the store does not prune

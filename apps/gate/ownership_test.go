@@ -25,29 +25,29 @@ import (
 // is treated as a copy, and deletes nothing until the operator promotes it. A running gate writes a heartbeat to its bucket.
 
 // heartbeatDir is a files directory that stores heartbeats as a bucket does. The e2e tests use a real bucket.
-type markedDir struct {
+type heartbeatDir struct {
 	*dir.Store
-	marks sync.Map
+	heartbeats sync.Map
 }
 
-func (d *markedDir) ReadMark(_ context.Context, owner string) (string, error) {
-	if text, ok := d.marks.Load(owner); ok {
+func (d *heartbeatDir) ReadHeartbeat(_ context.Context, owner string) (string, error) {
+	if text, ok := d.heartbeats.Load(owner); ok {
 		return text.(string), nil
 	}
 	return "", storage.ErrNotFound
 }
 
-func (d *markedDir) WriteMark(_ context.Context, owner, text string) error {
-	d.marks.Store(owner, text)
+func (d *heartbeatDir) WriteHeartbeat(_ context.Context, owner, text string) error {
+	d.heartbeats.Store(owner, text)
 	return nil
 }
 
-func onMarkedDir(t *testing.T) storeScene {
-	w := gatetest.InBubble(t)
+func onHeartbeatDir(t *testing.T) storeScene {
+	w := gatetest.NewInBubble(t)
 	return storeSceneIn(w, func(c *gate.Config) {
-		w.Stores(c)
+		w.FillStores(c)
 		if own, ok := c.Blobs.(*dir.Store); ok {
-			c.Blobs = &markedDir{Store: own}
+			c.Blobs = &heartbeatDir{Store: own}
 		}
 	})
 }
@@ -79,7 +79,7 @@ func (s storeScene) startIdleGate(c gate.Config) *gate.Gate {
 	own := s.vault.Config
 	defer func() { s.vault.Config = own }()
 	s.vault.Config = c
-	return s.vault.Sibling()
+	return s.vault.NewSiblingGate()
 }
 
 // backupDuringUpload makes a backup while the file "late" is being uploaded.
@@ -98,8 +98,8 @@ func (s storeScene) backupDuringUpload() []byte {
 	return backup
 }
 
-func TestRestoredCopyLosesNoFile(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) { checkCopyLosesNoFile(onMarkedDir(t)) })
+func TestRestoredGateDeletesNoFilesUntilPromoted(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) { checkCopyLosesNoFile(onHeartbeatDir(t)) })
 }
 
 // checkCopyLosesNoFile runs a restored copy on the original's bucket. The copy's store lists one live file as an unfinished
@@ -122,13 +122,13 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.start(s.vault.Config)
 
 	// Both gates run. The copy's sweeps delete neither file.
-	s.Pass(day + time.Hour)
+	s.Advance(day + time.Hour)
 	restored := s.startIdleGate(c)
 	for range 2 {
 		s.noError(restored.Sweep(ctx))
 		s.equal("content of late", must(s.get(s.holder(), "late")), "late")
 		s.equal("content of undeleted", must(s.get(s.holder(), "undeleted")), "undeleted")
-		s.Pass(gate.KeepDeleted)
+		s.Advance(gate.KeepDeleted)
 	}
 
 	s.wantWarning(restored, "dcann gate promote", true)
@@ -146,9 +146,9 @@ func checkCopyLosesNoFile(s storeScene) {
 }
 
 // A copy accepts an erase, but deletes the files only once it is promoted. It warns when the erase is overdue.
-func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
+func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := onMarkedDir(t)
+		s := onHeartbeatDir(t)
 		s.noError(s.put("hers", "hers"))
 		backup := s.backup(false)
 		s.noError(s.put("orphan", "orphan"))
@@ -157,12 +157,12 @@ func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 		s.noError(s.restoreInto(backup, c))
 		s.start(c)
 
-		if done := must(s.vault.Gate.Customers().BeginErase(t.Context(), s.alice.ID)); done.Held == nil {
-			t.Errorf("BeginErase at a copy: got %+v, want Held to be set", done)
+		if done := must(s.vault.Gate.Customers().BeginErase(t.Context(), s.alice.ID)); done.DeletionBlocked == nil {
+			t.Errorf("BeginErase at a copy: got %+v, want DeletionBlocked to be set", done)
 		}
 		time.Sleep(2 * time.Minute)
 		s.equal("stored files", s.storedFiles(), "hers orphan")
-		s.Pass(8 * day)
+		s.Advance(8 * day)
 		s.wantWarning(s.vault.Gate, "within a week", true)
 
 		// Any gate on the same store can promote the copy.
@@ -175,13 +175,13 @@ func TestEraseAtCopyWaitsForPromotion(t *testing.T) {
 }
 
 // The backup has an unfinished erase. The copy leaves the files at the upstream server until it is promoted.
-func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
+func TestRestoredGateDefersUpstreamEraseUntilPromoted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
+		w := gatetest.NewInBubble(t)
 		behind := upstreamOf(t, webDAV(t.TempDir()))
 		s := storeSceneIn(w, func(c *gate.Config) {
 			c.Upstream = behind
-			w.Stores(c)
+			w.FillStores(c)
 		})
 
 		s.noError(s.put("hers", "hers"))
@@ -190,7 +190,7 @@ func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
 		s.noError(s.restoreInto(s.backup(false), c))
 		s.start(c)
 
-		s.Pass(day)
+		s.Advance(day)
 		s.noError(s.vault.Gate.Sweep(t.Context()))
 		s.equal("stored files", s.storedFiles(), "hers")
 		s.noError(s.vault.Gate.Promote(t.Context()))
@@ -200,14 +200,14 @@ func TestCopyFinishesNoEraseAtUpstream(t *testing.T) {
 }
 
 // If the original starts again after its copy was promoted, it deletes nothing, and both gates warn until one stops.
-func TestReturnedOriginalIsNoticed(t *testing.T) {
+func TestBothGatesWarnIfOriginalRestartsAfterPromotion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := onMarkedDir(t)
+		s := onHeartbeatDir(t)
 		original := s.vault.Config
 		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.restore(s.backup(false), s.configOfCopy())
 		s.noError(s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
-		s.Pass(5 * day)
+		s.Advance(5 * day)
 		time.Sleep(13 * time.Second)
 
 		// The original starts again. In its store, a.txt is due to be purged.
@@ -225,7 +225,7 @@ func TestReturnedOriginalIsNoticed(t *testing.T) {
 
 func TestMigrationNeedsNoPromotion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := onMarkedDir(t)
+		s := onHeartbeatDir(t)
 		c := s.configWith(noRows)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
 		must(gate.Migrate(t.Context(), bytes.NewReader(s.backup(false)), c.Rows, c.Blobs, c.Revocations))
@@ -235,15 +235,15 @@ func TestMigrationNeedsNoPromotion(t *testing.T) {
 }
 
 // A restore skips the files that were erased, purged or removed since the backup, and those of an unfinished erase.
-func TestRestoreWritesNoErasedFile(t *testing.T) {
+func TestRestoreSkipsErasedFiles(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := onMarkedDir(t)
+		s := onHeartbeatDir(t)
 		ctx := t.Context()
 		g := s.vault.Gate
 		erased := s.Passport()
 		erasing := s.Passport()
-		s.addPlaceWithFile(erased, "erased")
-		s.addPlaceWithFile(erasing, "erasing")
+		s.addFolderWithFile(erased, "erased")
+		s.addFolderWithFile(erasing, "erasing")
 		for _, name := range []string{"kept", "purged", "removed"} {
 			s.noError(s.put(name, name))
 		}
@@ -261,9 +261,9 @@ func TestRestoreWritesNoErasedFile(t *testing.T) {
 	})
 }
 
-func TestRestoreOverwritesOnlyWithCheckedContent(t *testing.T) {
+func TestRestoreOverwritesBlobOnlyWithVerifiedContent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := onMarkedDir(t)
+		s := onHeartbeatDir(t)
 		s.noError(s.put("b", "precious"))
 		blob := s.blobOf("b")
 		backup := s.backup(true)

@@ -23,14 +23,14 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 	for _, name := range []string{"same gate", "sibling"} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				s := sceneIn(gatetest.Restorable(t), nil)
+				s := sceneIn(gatetest.NewRestorable(t), nil)
 				test(s, func() func() {
 					backup := s.Backup()
 					return func() {
 						s.Restore(backup)
-						s.Refresh()
+						s.ExpireCaches()
 						if name == "sibling" {
-							s.vault.Serve(s.vault.Sibling())
+							s.vault.Serve(s.vault.NewSiblingGate())
 						}
 					}
 				})
@@ -41,7 +41,7 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 
 // A restore of the registry must not give a stolen key its access back. The gate distrusts the passport until the holder signs a
 // new update.
-func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
+func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		live := s.giveGrant(nil)
 		revoked := s.giveGrant(func(c *grant.Content) { c.Nonce = "other" })
@@ -72,14 +72,14 @@ func TestRemovedKeyStaysOutAfterRegistryRestore(t *testing.T) {
 		// An update by Alice restores the gate's trust.
 		s.alice.Record.Record = own
 		s.alice.Update()
-		s.Refresh()
+		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(live)))
 	})
 }
 
 // The gate trusts a record again once its holder has signed a new update, even if the record's history is shorter than before the
 // restore.
-func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
+func TestShorterHistoryIsTrustedOnceHolderUpdatesAfterRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)
 		restore := backUp()
@@ -92,51 +92,51 @@ func TestShorterRepairIsTakenAfterRegistryRestore(t *testing.T) {
 
 		// One new update by the holder makes up for the three that were lost.
 		s.alice.Update()
-		s.Refresh()
+		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 		s.noError(s.read(s.holder()))
 	})
 }
 
 // If the registry loses a company's suspension, the gate refuses the company until it is accredited again.
-func TestSuspensionHoldsAfterRegistryRestore(t *testing.T) {
+func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)
 		restore := backUp()
-		s.Pass(time.Minute)
+		s.Advance(time.Minute)
 		s.shop.Accredit(registry.OrgSuspended, 1)
-		s.Refresh()
+		s.ExpireCaches()
 		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
 		restore()
 
 		// An update by the company itself does not lift the lost suspension.
 		s.shop.Update()
-		s.Refresh()
+		s.ExpireCaches()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
 		// A new accreditation lifts the suspension.
 		s.shop.Accredit(registry.OrgActive, 1)
-		s.Refresh()
+		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 	})
 }
 
 // Unresponsive nodes use up a lookup's whole timeout. The gate must then fall back to its last proof, as it does if the registry
 // was never restored.
-func TestSilentRegistryStopsNoReadAfterItsRestore(t *testing.T) {
+func TestReadsContinueWhileRestoredRegistryTimesOut(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.Restorable(t)
+		w := gatetest.NewRestorable(t)
 		s := sceneIn(w, func(c *gate.Config) {
 			c.Trust = must(resolver.Pinned([]byte(w.TrustFile), w.Node, w.AddNode(), w.AddNode()))
 			c.Resolver.Timeout = 0 // the gate's defaults
 		})
 		g := s.giveGrant(nil)
 		s.Restore(s.Backup())
-		s.Refresh()
+		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 
-		w.Fail(s.alice.ID, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-		s.Refresh()
+		w.SetFault(s.alice.ID, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 	})
 }

@@ -65,10 +65,10 @@ func (r rowCountingReader) Scan(prefix, after string, fn func(string, []byte) bo
 
 // countedScene returns a scene whose gate does no background work, and the counter of its store.
 func countedScene(t *testing.T) (*scene, *rowCounter) {
-	w := gatetest.InBubble(t)
+	w := gatetest.NewInBubble(t)
 	counter := new(rowCounter)
 	s := sceneIn(w, func(c *gate.Config) {
-		w.Stores(c)
+		w.FillStores(c)
 		counter.Rows = c.Rows
 		c.Rows = counter
 	})
@@ -84,13 +84,13 @@ func (s *scene) atMost(what string, got, most int64) {
 }
 
 // Two concurrent listings share one rate limit of 100 lookups a second. They write nothing for customers who have not changed.
-func TestCustomerListsShareOnePace(t *testing.T) {
+func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, counter := countedScene(t)
 		passports := []registry.ID{s.alice.ID}
 		for i := range 19 {
 			id := s.Passport().ID
-			s.noError(errOf(s.vault.Gate.AddPlace(t.Context(), id, "mail", fmt.Sprint("accounts/", i))))
+			s.noError(errOf(s.vault.Gate.AddFolder(t.Context(), id, "mail", fmt.Sprint("accounts/", i))))
 			passports = append(passports, id)
 		}
 
@@ -105,7 +105,7 @@ func TestCustomerListsShareOnePace(t *testing.T) {
 		}
 
 		list()
-		s.Pass(time.Hour) // so the stored proofs are old
+		s.Advance(time.Hour) // so the stored proofs are old
 		before := lookups()
 		counter.reset()
 		began := time.Now()
@@ -124,7 +124,7 @@ func TestCustomerListsShareOnePace(t *testing.T) {
 
 // Customers.Each delivers the first customer after reading only one page of rows. If a registry is down, it is not queried for
 // every customer.
-func TestCustomerListHoldsOnePageAndResumes(t *testing.T) {
+func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		const n = 2500
 		s, counter := countedScene(t)
@@ -137,9 +137,9 @@ func TestCustomerListHoldsOnePageAndResumes(t *testing.T) {
 			want = append(want, gate.CustomerID(i))
 		}
 		for _, id := range want {
-			s.World.Fail(id, func(w http.ResponseWriter, r *http.Request) {
+			s.World.SetFault(id, func(w http.ResponseWriter, r *http.Request) {
 				lookups.Add(1)
-				gatetest.Down(w, r)
+				gatetest.RegistryDown(w, r)
 			})
 		}
 		slices.Sort(want)
@@ -214,7 +214,7 @@ func TestInvitationsAreListedByPages(t *testing.T) {
 	})
 }
 
-func TestCancelLooksUpOneInvitation(t *testing.T) {
+func TestCancelInvitationReadsOnlyOneRow(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, counter := countedScene(t)
 		ctx := t.Context()
@@ -223,17 +223,17 @@ func TestCancelLooksUpOneInvitation(t *testing.T) {
 		_, invitation := s.invite(gate.Profile{})
 
 		counter.reset()
-		s.noError(customers.Cancel(ctx, " "+strings.ToUpper(invitation.ID)))
-		s.wantReason(vault.NotFound, customers.Cancel(ctx, "no id"))
+		s.noError(customers.CancelInvitation(ctx, " "+strings.ToUpper(invitation.ID)))
+		s.wantReason(vault.NotFound, customers.CancelInvitation(ctx, "no id"))
 		s.equal("rows read", counter.read.Load(), int64(1))
 		s.notContains(rowsWith(counter, "zi/"), invitation.ID)
 
 		// Invitations from earlier releases, which have no index row, are found too.
 		for _, i := range s.invitations() {
 			if i.Status == "open" {
-				s.noError(customers.Cancel(ctx, i.ID))
+				s.noError(customers.CancelInvitation(ctx, i.ID))
 			} else {
-				s.wantReason(vault.Conflict, customers.Cancel(ctx, i.ID))
+				s.wantReason(vault.Conflict, customers.CancelInvitation(ctx, i.ID))
 			}
 		}
 		s.equal("remaining invitations", len(s.invitations()), 10)

@@ -15,13 +15,13 @@ import (
 
 // With the parameter "before", the gate lists receipts newest first, and an empty value starts at the newest. Any page size must
 // yield each receipt once. Each of Alice's grants leaves one receipt.
-func TestReceiptsNewestFirst(t *testing.T) {
+func TestReceiptsCanBePagedNewestFirst(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		answer, body := s.send(s.holder(), "GET", "dcann/receipts?before=", "")
 		s.equal("empty listing", answer.Status+body, "200 OK")
 		for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts of grants, with long gaps between them
-			s.Pass(gap)
+			s.Advance(gap)
 			for range 8 {
 				s.giveGrant(nil)
 			}

@@ -27,7 +27,7 @@ func (r *replicatedRows) Update(ctx context.Context, fn func(storage.Tx) error) 
 	return storage.ErrUnavailable
 }
 
-func TestRepeatedRevocationWaitsForStandby(t *testing.T) {
+func TestRetriedRevocationFailsWhileStandbyIsDown(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		file := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { file.Close() })

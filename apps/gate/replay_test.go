@@ -128,7 +128,7 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 			ctx := t.Context()
 			s.noError(s.put("back", "x"))
 			s.noError(s.holder().Delete(ctx, s.path, "back"))
-			s.Pass(gate.KeepDeleted - time.Hour)
+			s.Advance(gate.KeepDeleted - time.Hour)
 			var backup bytes.Buffer
 			s.noError(s.vault.Gate.Backup(ctx, &backup, true))
 			s.noError(s.vault.Gate.Close())
@@ -136,8 +136,8 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 			// Restore when the deleted file is due to be purged.
 			c := &s.vault.Config
 			c.Rows, c.Blobs = nil, nil
-			s.Stores(c)
-			s.Pass(2 * time.Hour)
+			s.FillStores(c)
+			s.Advance(2 * time.Hour)
 			if withJournal {
 				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs,
 					gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
@@ -152,7 +152,7 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 				if len(deleted) != 1 || deleted[0].Until.Sub(s.Now()) < gate.KeepDeleted-3*time.Hour {
 					t.Fatalf("deleted: %v; want one file for four more days", deleted)
 				}
-				s.Pass(gate.KeepDeleted)
+				s.Advance(gate.KeepDeleted)
 				s.noError(s.vault.Gate.Sweep(ctx))
 			}
 			s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
@@ -179,7 +179,7 @@ func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 		} {
 			s := newJournalScene(t, nil)
 			ctx := t.Context()
-			s.Pass(10 * time.Minute) // an offset this large makes clients use the gate's clock
+			s.Advance(10 * time.Minute) // an offset this large makes clients use the gate's clock
 			a := s.vault.Gate
 			revoked := s.giveGrant(nil)
 			kept := s.giveGrant(nil)

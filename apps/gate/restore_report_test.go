@@ -37,13 +37,13 @@ func journalStates(r gate.Restored) string {
 	return strings.Join(states, " ")
 }
 
-func TestRestorePausesUnlessJournalsAreWhole(t *testing.T) {
+func TestRestorePausesGrantsUnlessJournalsAreComplete(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
-		s := storeSceneIn(w, w.Stores)
+		w := gatetest.NewInBubble(t)
+		s := storeSceneIn(w, w.FillStores)
 		retired := s.journalAfterRevocation()
 		s.start(s.withNewJournal(s.vault.Config))
-		s.Pass(2 * time.Hour)
+		s.Advance(2 * time.Hour)
 
 		// The backup has two live grants. No heartbeat has recorded the journal's last entries.
 		s.giveGrant(nil)
@@ -81,10 +81,10 @@ func TestRestorePausesUnlessJournalsAreWhole(t *testing.T) {
 	})
 }
 
-func TestRestoreFindsShortJournalOfSibling(t *testing.T) {
+func TestRestoreReportsTruncatedJournalOfAnotherGate(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
-		s := storeSceneIn(w, w.Stores)
+		w := gatetest.NewInBubble(t)
+		s := storeSceneIn(w, w.FillStores)
 		short := s.journalAfterRevocation()
 		whole := s.journalAfterRevocation()
 		s.start(s.withNewJournal(s.vault.Config))
@@ -101,9 +101,9 @@ func TestRestoreFindsShortJournalOfSibling(t *testing.T) {
 	})
 }
 
-func TestMigrationRefusesShortJournal(t *testing.T) {
+func TestMigrationRejectsTruncatedJournal(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := onMarkedDir(t)
+		s := onHeartbeatDir(t)
 		short := s.journalAfterRevocation()
 		s.journalAfterRevocation()
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })

@@ -15,7 +15,7 @@ import (
 
 // Each gate keeps a journal outside the shared store, and replays it after a rollback. Here only the journal of the stopped gate
 // b records that a file was undeleted, so gate a must postpone purging that file.
-func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
+func TestPurgeWaitsForStoppedGatesJournalAfterRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
 			s := newJournalScene(t, nil)
@@ -27,11 +27,11 @@ func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 			rollBack := s.snapshot()
 			s.undelete("back")
 			s.noError(b.Close())
-			s.noError(s.routeTo(a).Block(ctx, s.alice.ID, false))
+			s.noError(s.routeTo(a).SetBlocked(ctx, s.alice.ID, false))
 			s.noError(a.Close())
 
 			// Roll back when the file is due to be purged, and start only gate a.
-			s.Pass(gate.KeepDeleted + time.Hour)
+			s.Advance(gate.KeepDeleted + time.Hour)
 			rollBack(withoutReconnect)
 			s.noError(s.start("a").Sweep(ctx))
 			s.checkForRollback()
@@ -42,7 +42,7 @@ func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 			}
 
 			// If b never returns, the file is purged after another KeepDeleted.
-			s.Pass(gate.KeepDeleted)
+			s.Advance(gate.KeepDeleted)
 			s.noError(s.vault.Gate.Sweep(ctx))
 			s.checkForRollback()
 			s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
@@ -50,7 +50,7 @@ func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 	})
 }
 
-func TestUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
+func TestReplayedUndeleteOfLostVersionKeepsOlderVersion(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
@@ -95,7 +95,7 @@ func TestUncommittedLegacyRevocationIsNotMistakenForRollback(t *testing.T) {
 
 // loseAFile uploads a file, rolls the store back to before the upload, and makes the gate detect the rollback.
 func (s *journalScene) loseAFile() {
-	s.Pass(time.Minute)
+	s.Advance(time.Minute)
 	s.checkForRollback()
 	rollBack := s.snapshot()
 	s.noError(s.put("lost", "x"))
@@ -104,7 +104,7 @@ func (s *journalScene) loseAFile() {
 }
 
 // Gate b is stopped during the first rollback, and runs alone during the second. Each rollback must be reported as a lost period.
-func TestGateThatMissedARollbackNoticesTheNext(t *testing.T) {
+func TestGateStoppedDuringRollbackDetectsNextRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		a := s.vault.Gate
@@ -140,13 +140,13 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 
 		// Bob has no folder, but the rollback may have lost one, so he is told of the loss. Once he joins as a new customer, the
 		// loss does not concern him.
-		s.equal("Bob's lost spans before he joins", len(must(bob.At(s.vault).Holder(ctx)).Lost), 1)
+		s.equal("Bob's lost spans before he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 1)
 		bob.AddStrand(s.vault, "his", registry.Granted)
-		s.equal("Bob's lost spans after he joins", len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
+		s.equal("Bob's lost spans after he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 0)
 		s.equal("Alice's lost spans", len(s.lostSpans()), 1)
 
 		// The loss is reported for only 90 days.
-		s.Pass(91 * 24 * time.Hour)
+		s.Advance(91 * 24 * time.Hour)
 		s.checkForRollback()
 		s.equal("Alice's lost spans after 91 days", len(s.lostSpans()), 0)
 	})

@@ -29,17 +29,17 @@ const requestBurstSeconds = 2
 
 // router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
 type router struct {
-	provider *lookups.Provider
-	issuers  *lookups.Issuers
-	handlers *handlers
-	data     *dataHandlers
-	meter    *accounts.Meter
-	readOnly rows.ReadOnly
-	clients  limit.Clients
-	requests *limit.Rates // per client address
-	now      func() time.Time
-	log      *slog.Logger
-	onAnswer func(route string, status int, reason grant.Reason, took time.Duration) // may be nil
+	provider   *lookups.Provider
+	issuers    *lookups.Issuers
+	handlers   *handlers
+	data       *dataHandlers
+	meter      *accounts.Meter
+	readOnly   rows.ReadOnly
+	clients    limit.Clients
+	requests   *limit.Rates // per client address
+	now        func() time.Time
+	log        *slog.Logger
+	onResponse func(route string, status int, reason grant.Reason, took time.Duration) // may be nil
 }
 
 func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
@@ -49,7 +49,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 
 	err := rt.route(c)
 	// Meter the file traffic, and attribute it to the customer who owns the data.
-	if received := c.upload.Received(); c.sent+received > 0 {
+	if received := c.upload.BytesReceived(); c.sent+received > 0 {
 		rt.meter.Add(c.holder, c.sent, received)
 	}
 	if err == nil {
@@ -76,8 +76,8 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 
 // report passes the outcome of a request to Config.OnResponse.
 func (rt *router) report(c *call, reason grant.Reason, began time.Time) {
-	if rt.onAnswer != nil {
-		rt.onAnswer(c.route, c.status, reason, time.Since(began))
+	if rt.onResponse != nil {
+		rt.onResponse(c.route, c.status, reason, time.Since(began))
 	}
 }
 
@@ -93,7 +93,7 @@ func (rt *router) route(c *call) error {
 	if rt.provider.Identity() == nil {
 		if err := rt.provider.RequireIdentity(c.r.Context()); err != nil {
 			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
-				RetryAfter: 5 * time.Second, Cause: cause.Among(err)}
+				RetryAfter: 5 * time.Second, Cause: cause.FromArgs(err)}
 		}
 	}
 	c.issuer = rt.issuers.ForRequest(c.r)
@@ -137,13 +137,13 @@ func (rt *router) route(c *call) error {
 	case route == vault.PathReceipts:
 		return c.dispatch("receipts", rt.handlers.listReceipts, http.MethodGet)
 	case route == vault.PathNews:
-		return c.dispatch("news", rt.handlers.listNews, http.MethodGet)
+		return c.dispatch("news", rt.handlers.listGrantFeed, http.MethodGet)
 	case route == vault.PathDeleted:
 		return c.dispatch("deleted", rt.handlers.listDeleted, http.MethodGet)
 	}
 
 	if id, ok := strings.CutPrefix(route, vault.PathPlaces); ok {
-		return c.dispatch("places", func(c *call) error { return rt.handlers.place(c, id) },
+		return c.dispatch("places", func(c *call) error { return rt.handlers.folder(c, id) },
 			http.MethodPut, http.MethodPost, http.MethodDelete)
 	}
 	if id, ok := strings.CutPrefix(route, vault.PathDeleted+"/"); ok {
@@ -193,7 +193,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 		return grant.Errorf(vault.Invalid, "the connection closed before the request was complete: send it again")
 	}
 
-	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.Claim(c.w), "error", err)
+	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.ClaimFailure(c.w), "error", err)
 
 	// A database or an upstream that fails to respond may still have stored a write.
 	why := cause.Of(err)

@@ -99,7 +99,7 @@ func newRulesScene(t *testing.T) *rulesScene {
 
 	s.sessions = map[string]*vault.Session{
 		"alice":   s.holder(),
-		"bob":     bob.At(s.vault),
+		"bob":     bob.SessionAt(s.vault),
 		"shop":    s.shopSession(s.deposited),
 		"grantee": s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee),
 	}
@@ -207,7 +207,7 @@ func (s *rulesScene) request(r rule) (*http.Response, string) {
 }
 
 // Each case in testdata/rules.json is sent to one gate, and must get the expected status, error code and text.
-func TestRules(t *testing.T) {
+func TestDepositTokenAndRequestValidation(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var all struct{ Deposits, Tokens, Requests []rule }
 		table := json.NewDecoder(strings.NewReader(string(must(os.ReadFile("testdata/rules.json")))))

@@ -33,7 +33,7 @@ type scene struct {
 
 // newScene returns a scene that runs on synctest's clock. Call it inside gatetest.Bubble. configure may be nil.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
-	return sceneIn(gatetest.InBubble(t), configure)
+	return sceneIn(gatetest.NewInBubble(t), configure)
 }
 
 func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {
@@ -47,7 +47,7 @@ func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {
 }
 
 // upstreamOf serves h on the in-memory network of a synctest bubble, and returns it as an upstream.
-func upstreamOf(t testing.TB, h http.Handler) *upstream.Vault {
+func upstreamOf(t testing.TB, h http.Handler) *upstream.Client {
 	return must(upstream.New(memnet.Serve(t, h).URL, upstream.Options{Transport: memnet.Transport()}))
 }
 
@@ -98,7 +98,7 @@ func (s *scene) wantReason(reason grant.Reason, err error) {
 }
 
 // draft returns the default grant, unsigned: the shop may read Alice's purchases.
-func (s *scene) draft() grant.Content { return s.Draft(s.vault, s.shop, s.path) }
+func (s *scene) draft() grant.Content { return s.DraftGrant(s.vault, s.shop, s.path) }
 
 // giveGrant applies edit, which may be nil, to the default grant, and deposits the result.
 func (s *scene) giveGrant(edit func(*grant.Content)) *grant.Grant {
@@ -107,11 +107,11 @@ func (s *scene) giveGrant(edit func(*grant.Content)) *grant.Grant {
 	if edit != nil {
 		edit(&c)
 	}
-	return s.alice.Give(s.vault, c)
+	return s.alice.GiveGrant(s.vault, c)
 }
 
 // holder returns a new session for Alice.
-func (s *scene) holder() *vault.Session { return s.alice.At(s.vault) }
+func (s *scene) holder() *vault.Session { return s.alice.SessionAt(s.vault) }
 
 // shopSession returns a new session for the shop under a grant.
 func (s *scene) shopSession(g *grant.Grant) *vault.Session {

@@ -40,7 +40,7 @@ func namesOf(items []vault.Item, err error) string {
 	return strings.Join(all, " ")
 }
 
-func TestShapes(t *testing.T) { withEachStore(t, checkShapes) }
+func TestGrantWithShapesExposesOnlyMatchingFiles(t *testing.T) { withEachStore(t, checkShapes) }
 
 // checkShapes checks that a grant limited to shapes exposes only the files of those shapes. The e2e tests run it on real servers
 // too.
@@ -185,7 +185,7 @@ func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 	})
 }
 
-func TestListingsByPrefixAndInPages(t *testing.T) {
+func TestListingsFilterByPrefixAndPaginate(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.noError(s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
@@ -220,7 +220,7 @@ func TestListingsByPrefixAndInPages(t *testing.T) {
 }
 
 // An open grant needs no token, but is still limited to its shapes and months.
-func TestOpenGrantWithShapes(t *testing.T) {
+func TestOpenGrantIsLimitedToItsShapes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
@@ -249,7 +249,7 @@ func TestSuccessorNeverWidensShapes(t *testing.T) {
 			c := old.Successor(s.Now())
 			c.Shapes = shapes
 			c.Since = since
-			return errOf(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
+			return errOf(s.holder().Replace(t.Context(), old.Name, s.alice.GiveGrant(s.vault, c)))
 		}
 
 		// A successor is rejected if it has no limits, no first month, an earlier first month, or a new shape. A later first
@@ -278,7 +278,7 @@ func TestGrantWithShapesSurvivesRestart(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(limitToShapes)
 
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 		s.wantReason(vault.NotFound, s.read(s.shopSession(g)))
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")

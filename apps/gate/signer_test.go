@@ -40,7 +40,7 @@ func (m *hardwareModule) configure(c *gate.Config) {
 
 func allowReadAndAppend(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }
 
-func TestRevocationHoldsWhileSignerIsDown(t *testing.T) {
+func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var module hardwareModule
 		s := newScene(t, module.configure)
@@ -55,7 +55,7 @@ func TestRevocationHoldsWhileSignerIsDown(t *testing.T) {
 		s.equal("the refusal says that it has ended", err.(*grant.Error).Ended, true)
 		s.wantReason(grant.Revoked, s.read(shop))
 
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 		s.wantReason(grant.Revoked, s.read(shop))
 
 		time.Sleep(time.Minute) // virtual time, during which the retries to sign the receipt fail
@@ -65,7 +65,7 @@ func TestRevocationHoldsWhileSignerIsDown(t *testing.T) {
 	})
 }
 
-func TestNothingPassesWithoutReceiptWhileSignerIsDown(t *testing.T) {
+func TestCompanyAccessFailsWhileReceiptsCannotBeSigned(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var module hardwareModule
 		root := t.TempDir()
@@ -88,7 +88,7 @@ func TestNothingPassesWithoutReceiptWhileSignerIsDown(t *testing.T) {
 }
 
 // The signer's hook writes to the store, which would deadlock if the gate signed inside a transaction.
-func TestSlowSignerHoldsUpNoOtherWrite(t *testing.T) {
+func TestSlowSignerDoesNotBlockOtherWrites(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var module hardwareModule
 		s := newScene(t, module.configure)
@@ -115,13 +115,13 @@ func TestSlowSignerHoldsUpNoOtherWrite(t *testing.T) {
 
 // Forty reads of two strands start at once, under one grant. Together they must cause one signature for each strand, or a single
 // failed attempt while the signer is down.
-func TestParallelReadsShareASignature(t *testing.T) {
+func TestParallelReadsShareOneReceiptSignature(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var module hardwareModule
 		s := newScene(t, module.configure)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
 		paths := []string{s.path, other}
-		shop := s.shopSession(s.alice.Give(s.vault, s.Draft(s.vault, s.shop, paths...)))
+		shop := s.shopSession(s.alice.GiveGrant(s.vault, s.DraftGrant(s.vault, s.shop, paths...)))
 		must(shop.Token(s.Context()))
 
 		var signatures atomic.Int64
@@ -170,7 +170,7 @@ func TestRevocationWaitsForABusySigner(t *testing.T) {
 	})
 }
 
-func TestReloadedKeySignsOnceTheRecordListsIt(t *testing.T) {
+func TestReloadedKeyIsUsedOnlyAfterProviderRecordListsIt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		var inFile atomic.Pointer[jws.Signer]
 		s := newScene(t, func(c *gate.Config) {
@@ -179,7 +179,7 @@ func TestReloadedKeySignsOnceTheRecordListsIt(t *testing.T) {
 		})
 		expectValidReceipt := func(warnings int) {
 			t.Helper()
-			s.Refresh()
+			s.ExpireCaches()
 			s.noError(must(s.holder().Revoke(t.Context(), s.giveGrant(nil).Name)).Verify(&s.vault.Record.Record))
 			s.equal("warnings", len(s.vault.Gate.KeyWarnings()), warnings)
 		}

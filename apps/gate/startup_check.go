@@ -77,7 +77,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 type filesLocation struct {
 	Store     string // rows.Gate.StoreID, so that a restore invalidates the row
 	Journal   string
-	Directory string // storage.Local.ID; empty for a bucket or an upstream
+	Directory string // storage.LocalBlobs.ID; empty for a bucket or an upstream
 }
 
 // claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because each would find
@@ -88,7 +88,7 @@ func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	}
 
 	own := filesLocation{Store: g.guard.StoreID(), Journal: g.journal.ID()}
-	if local, ok := g.config.Blobs.(storage.Local); ok {
+	if local, ok := g.config.Blobs.(storage.LocalBlobs); ok {
 		if own.Directory, err = local.ID(ctx); err != nil {
 			return err
 		}
@@ -135,7 +135,7 @@ func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, e
 func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.Gate, last rows.Identity, _ error) {
 	// Read the heartbeat before the store. Otherwise a running gate could write a heartbeat with a stamp that the transaction
 	// does not see yet.
-	lastHeartbeat, err := markAtStartup(ctx, c)
+	lastHeartbeat, err := heartbeatAtStartup(ctx, c)
 	if err != nil {
 		return storeRow, last, err
 	}
@@ -154,7 +154,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 			rollback.AddOwners(t, storeRow.StoreID(), journal, rollback.OwnersBranch(t, storeRow.StoreID()))
 		}
 
-		ownership.Inherit(t, storeRow.StoreID(), journal)
+		ownership.PromoteIfMigrated(t, storeRow.StoreID(), journal)
 		ownership.DemoteIfBehind(t, storeRow.StoreID(), journal, lastHeartbeat)
 		t.Get(rows.KeyIdentity, &last)
 		return nil
@@ -164,15 +164,15 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 
 // heartbeatAtStartup returns the heartbeat in the gate's bucket, if there is one. Like lostFiles, it fails only if the bucket is
 // down. After any other failure the gate starts, and Checks warns.
-func markAtStartup(ctx context.Context, c Config) (ownership.Mark, error) {
-	bucket, ok := c.Blobs.(storage.Marker)
+func heartbeatAtStartup(ctx context.Context, c Config) (ownership.Heartbeat, error) {
+	bucket, ok := c.Blobs.(storage.HeartbeatStore)
 	if !ok {
-		return ownership.Mark{}, nil
+		return ownership.Heartbeat{}, nil
 	}
 
-	found, err := ownership.ReadMark(ctx, bucket, c.Provider)
+	found, err := ownership.ReadHeartbeat(ctx, bucket, c.Provider)
 	if errors.Is(err, storage.ErrUnavailable) {
-		return ownership.Mark{}, err
+		return ownership.Heartbeat{}, err
 	}
 	return found, nil
 }
@@ -196,7 +196,7 @@ func checkStoreRow(storeRow rows.Gate, c Config) error {
 }
 
 // lostStore returns the check that compares the store with the marker file of the gate's last run.
-func lostStore(marker rollback.Marker) lossCheck {
+func lostStore(marker rollback.MarkerFile) lossCheck {
 	return func(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
 		storeRow := rows.Gate{Format: rows.FormatNewest, Provider: c.Provider}
 		used, err := s.Read(ctx, rows.KeyGate, &storeRow)
@@ -207,7 +207,7 @@ func lostStore(marker rollback.Marker) lossCheck {
 		// A restore leaves Secret empty, and the first start sets it. Missing writes are expected then, because the provider
 		// chose that backup.
 		firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
-		lacksWrites := marker.MissingFrom(storeRow) && !firstStartAfterRestore
+		lacksWrites := marker.DataMissingFrom(storeRow) && !firstStartAfterRestore
 
 		var cause string
 		switch {
@@ -251,8 +251,8 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 		}
 	}
 
-	if sign == "" && c.SignOfPast != nil {
-		sign = c.SignOfPast(ctx)
+	if sign == "" && c.FindEarlierStore != nil {
+		sign = c.FindEarlierStore(ctx)
 	}
 	if sign == "" {
 		return "", nil

@@ -37,7 +37,7 @@ var storeRules = map[string]func(storeScene){
 	"wrong store":     checkWrongStoreRefused,
 	"wrong files":     checkWrongFilesRefused,
 	"accepted loss":   checkAcceptLoss,
-	"lost journal":    checkConsentCoversOnlyItsLosses,
+	"lost journal":    checkAcceptLossIsScoped,
 	"stale migration": checkStaleMigrationRefused,
 	"emptied store":   checkEmptiedStoreRefused,
 	"purge":           checkPurgeSurvivesRestore,
@@ -47,18 +47,18 @@ var storeRules = map[string]func(storeScene){
 
 // A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore never brings back erased
 // data. Each rule runs twice: with the files in a directory, and with the files at an upstream WebDAV server.
-func TestStoreRules(t *testing.T) {
+func TestWrongStoreDetectionAndErasureOnEachBackend(t *testing.T) {
 	t.Parallel()
 	for name, rule := range storeRules {
 		for _, files := range []string{"directory", "upstream"} {
 			t.Run(name+"/"+files, func(t *testing.T) {
 				gatetest.Bubble(t, func(t *testing.T) {
-					w := gatetest.InBubble(t)
+					w := gatetest.NewInBubble(t)
 					rule(storeSceneIn(w, func(c *gate.Config) {
 						if files == "upstream" && c.Upstream == nil {
 							c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
 						}
-						w.Stores(c)
+						w.FillStores(c)
 					}))
 				})
 			})
@@ -66,11 +66,11 @@ func TestStoreRules(t *testing.T) {
 	}
 }
 
-func TestWrongFilesAreRefusedOnSharedStore(t *testing.T) {
+func TestWrongFileStorageIsRefusedWithSharedDatabase(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
+		w := gatetest.NewInBubble(t)
 		checkWrongFilesRefused(storeSceneIn(w, func(c *gate.Config) {
-			w.Stores(c)
+			w.FillStores(c)
 			c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.Exclusive
 		}))
 	})
@@ -99,9 +99,9 @@ func (s storeScene) start(c gate.Config) {
 	s.Helper()
 	s.stop()
 	s.vault.Config = c
-	s.vault.Gate = s.vault.Sibling()
+	s.vault.Gate = s.vault.NewSiblingGate()
 	s.vault.Serve(s.vault.Gate)
-	s.Refresh()
+	s.ExpireCaches()
 }
 
 // wantStartRefused stops the gate, and expects that a start with c fails with ErrWrongStore and this text.
@@ -189,7 +189,7 @@ func checkWrongFilesRefused(s storeScene) {
 		s.wantStartRefused(other, "would hide")
 		s.wantStartRefused(s.configWith(noFiles), "not in the bucket or the files directory")
 	} else {
-		s.Stores(&other)
+		s.FillStores(&other)
 		s.wantStartRefused(other, "at an upstream")
 		s.start(s.configWith(noFiles))
 		checkUpstreamDataLoss(s.scene)
@@ -201,7 +201,7 @@ func checkWrongFilesRefused(s storeScene) {
 
 	// The gate must not mistake file storage that the holder has emptied for the wrong storage.
 	s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
-	s.noError(s.vault.Gate.NoteFolder(ctx, s.path))
+	s.noError(s.vault.Gate.AddLegacyFolderRow(ctx, s.path))
 	s.start(right)
 	s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(ctx))), 0)
 	s.alice.AddStrand(s.vault, "next", registry.Granted)
@@ -251,7 +251,7 @@ func checkAcceptLoss(s storeScene) {
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
 	// Go back to the first stores, which lack the file b. The time in between is reported as lost.
-	s.Pass(time.Second) // this store has already consumed an AcceptLoss with the current time
+	s.Advance(time.Second) // this store has already consumed an AcceptLoss with the current time
 	first.AcceptLoss, first.LostParts = s.Now(), []string{gate.PartStore, gate.PartFiles}
 	s.start(first)
 	s.noError(s.read(s.shopSession(live)))
@@ -260,13 +260,13 @@ func checkAcceptLoss(s storeScene) {
 
 // checkAcceptLossIsScoped checks that accepting the loss of the revocation journal does not also accept a loss of the files,
 // whether at the same time or later.
-func checkConsentCoversOnlyItsLosses(s storeScene) {
+func checkAcceptLossIsScoped(s storeScene) {
 	withFiles := s.vault.Config
 	withFiles.SoleJournal = true
 	withFiles.Revocations += "-lost"
 	withoutFiles := withFiles
 	noFiles(&withoutFiles)
-	s.Stores(&withoutFiles)
+	s.FillStores(&withoutFiles)
 
 	s.wantStartRefused(withFiles, "Z/journal")
 	s.wantStartRefused(withoutFiles, "Z/journal+files")
@@ -347,8 +347,8 @@ func checkEmptiedStoreRefused(s storeScene) {
 // Without customers there is nothing to lose, so a start on new, empty stores succeeds.
 func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
-		s := storeScene{&scene{TB: t, World: w}, w.Stores}
+		w := gatetest.NewInBubble(t)
+		s := storeScene{&scene{TB: t, World: w}, w.FillStores}
 		s.vault = w.Vault(func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
 		s.start(s.configWith(noStores))
 	})
@@ -356,12 +356,12 @@ func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
 
 // Two gates that share a database but not their file storage would report each other's uploads as damaged. The second gate must
 // refuse to start, even before any file is stored.
-func TestSecondGateNeedsTheSameFiles(t *testing.T) {
+func TestSecondGateMustShareFileStorage(t *testing.T) {
 	newJournal := func(w *gatetest.World, c *gate.Config) { c.Revocations = filepath.Join(w.T.TempDir(), "journal") }
 	newFiles := func(w *gatetest.World, c *gate.Config) {
 		c.Blobs = nil
 		c.Upstream = nil
-		w.Stores(c)
+		w.FillStores(c)
 	}
 	for name, test := range map[string]struct {
 		atUpstream, ownJournal, ownFiles, acceptsLoss bool
@@ -376,12 +376,12 @@ func TestSecondGateNeedsTheSameFiles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				w := gatetest.InBubble(t)
+				w := gatetest.NewInBubble(t)
 				first := w.Vault(func(c *gate.Config) {
 					if test.atUpstream {
 						c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
 					}
-					w.Stores(c)
+					w.FillStores(c)
 					newJournal(w, c)
 					c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.Exclusive
 				})

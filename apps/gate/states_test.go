@@ -37,7 +37,7 @@ func (z *suspendable) Registry(ctx context.Context, c registry.Country) (resolve
 // outcomes holds the rejection reason for each action. An empty reason means success.
 type outcomes struct {
 	token, read, add  grant.Reason // the company gets a token, reads and appends
-	deposit, place    grant.Reason // the holder deposits a grant, and creates a folder
+	deposit, folder   grant.Reason // the holder deposits a grant, and creates a folder
 	own, list, revoke grant.Reason // the holder reads a file, lists the grants, and revokes one
 }
 
@@ -47,15 +47,15 @@ func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, 
 // and returns o, overridden by the refusals in more.
 func (o outcomes) and(more outcomes) outcomes {
 	return outcomes{cmp.Or(more.token, o.token), cmp.Or(more.read, o.read), cmp.Or(more.add, o.add), cmp.Or(more.deposit, o.deposit),
-		cmp.Or(more.place, o.place), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
+		cmp.Or(more.folder, o.folder), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
 }
 
 // allButRevoking returns the outcomes in which every action fails with r, except listing and revoking grants.
-func allButRevoking(r grant.Reason) outcomes { return grantRefused(r).and(outcomes{place: r, own: r}) }
+func allButRevoking(r grant.Reason) outcomes { return grantRefused(r).and(outcomes{folder: r, own: r}) }
 
 // lockedOut returns the outcomes in which all the holder's actions fail with r.
 func lockedOut(r grant.Reason) outcomes {
-	return outcomes{deposit: r, place: r, own: r, list: r, revoke: r}
+	return outcomes{deposit: r, folder: r, own: r, list: r, revoke: r}
 }
 
 // editStrand changes Alice's strand, at the gate and in her passport.
@@ -64,7 +64,7 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	change(&strand)
 	d := must(registry.NewDisclosure(strand))
 	must(s.holder().Disclose(s.Context(), strand.ID, d.Text))
-	s.alice.Swap(s.strand.Digest, d.Digest)
+	s.alice.SwapStrand(s.strand.Digest, d.Digest)
 	s.strand = d
 }
 
@@ -77,8 +77,8 @@ func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 // down returns a step that takes the registry of the given ID offline, and advances the clock by lasting.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
-		s.World.Fail(id(s), gatetest.Down)
-		s.Pass(lasting)
+		s.World.SetFault(id(s), gatetest.RegistryDown)
+		s.Advance(lasting)
 	}
 }
 
@@ -120,7 +120,7 @@ var states = []struct {
 		outcomes{token: unauthorised, read: grant.KeyGone, add: grant.KeyGone}},
 
 	// SwapStrand replaces one strand of the passport by another, or by none if the second digest is empty.
-	{"strand removed", func(s *scene) { s.alice.Swap(s.strand.Digest, "") },
+	{"strand removed", func(s *scene) { s.alice.SwapStrand(s.strand.Digest, "") },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: grant.NotYours})},
 	{"strand with a new tag", func(s *scene) { s.editStrand(func(d *registry.Strand) { d.Tags = []string{"new"} }) }, outcomes{}},
 	{"strand with one more class", func(s *scene) {
@@ -129,19 +129,19 @@ var states = []struct {
 	{"edit undone", func(s *scene) {
 		before := s.strand
 		s.editStrand(func(d *registry.Strand) { d.Class = nil })
-		s.alice.Swap(s.strand.Digest, before.Digest)
+		s.alice.SwapStrand(s.strand.Digest, before.Digest)
 	}, outcomes{}},
-	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.Block(s.Context(), s.alice.ID, true)) },
-		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, place: vault.Blocked})},
+	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.SetBlocked(s.Context(), s.alice.ID, true)) },
+		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, folder: vault.Blocked})},
 
 	{"provider suspended", func(s *scene) { s.vault.Accredit(registry.OrgSuspended, 1) },
-		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
 	{"provider revoked", func(s *scene) { s.vault.Accredit(registry.OrgRevoked, 1) },
-		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
 	{"provider deactivated", func(s *scene) { s.vault.Deactivate() },
-		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
 	{"provider's key retired", func(s *scene) { s.retire(s.vault.Record, 0, 0) },
-		grantRefused(grant.ProviderInactive).and(outcomes{place: grant.ProviderInactive})},
+		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
 
 	{"grantee suspended", func(s *scene) { s.shop.Accredit(registry.OrgSuspended, 1) }, grantRefused(grant.GranteeInactive)},
 	{"grantee revoked", func(s *scene) { s.shop.Accredit(registry.OrgRevoked, 1) }, grantRefused(grant.GranteeInactive)},
@@ -161,27 +161,27 @@ var states = []struct {
 	// grant, and a day for revocations.
 	{"holder's country away for 2 minutes", down(alice, time.Minute), outcomes{}},
 	{"holder's country away for 10 minutes", down(alice, 10*time.Minute),
-		outcomes{add: unreachable, deposit: unreachable, place: unreachable, own: unreachable}},
+		outcomes{add: unreachable, deposit: unreachable, folder: unreachable, own: unreachable}},
 	{"holder's country away for 2 hours", down(alice, 2*time.Hour), allButRevoking(unreachable)},
 	{"holder's country away for 25 hours", down(alice, 25*time.Hour), grantRefused(unreachable).and(lockedOut(unreachable))},
 	{"grantee's country away for 10 minutes", down(shop, 10*time.Minute), outcomes{add: unreachable, deposit: unreachable}},
 	{"grantee's country away for 2 hours", down(shop, 2*time.Hour), grantRefused(unreachable)},
 	{"provider's country away for 10 minutes", down(provider, 10*time.Minute),
-		outcomes{add: unreachable, deposit: unreachable, place: unreachable}},
-	{"provider's country away for 2 hours", down(provider, 2*time.Hour), grantRefused(unreachable).and(outcomes{place: unreachable})},
-	{"holder's country lies", func(s *scene) { s.World.Fail(s.alice.ID, gatetest.Lying) }, allButRevoking(grant.Unverifiable)},
+		outcomes{add: unreachable, deposit: unreachable, folder: unreachable}},
+	{"provider's country away for 2 hours", down(provider, 2*time.Hour), grantRefused(unreachable).and(outcomes{folder: unreachable})},
+	{"holder's country lies", func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RegistryLying) }, allButRevoking(grant.Unverifiable)},
 	{"country suspended", func(s *scene) { s.vault.Config.Trust.(*suspendable).suspended.Store(true) },
 		allButRevoking(grant.CountrySuspended)},
 	{"a restart while all countries are away", func(s *scene) {
 		for _, id := range []registry.ID{s.alice.ID, s.shop.ID, s.vault.ID} {
-			s.World.Fail(id, gatetest.Down)
+			s.World.SetFault(id, gatetest.RegistryDown)
 		}
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 	}, allButRevoking(unreachable)},
 }
 
 // Alice has given a shop a grant to read and append. In each state, all eight actions must have the listed outcomes.
-func TestEveryStateAgainstEveryAction(t *testing.T) {
+func TestAccessDecisionForEveryStateAndAction(t *testing.T) {
 	t.Parallel()
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
@@ -195,7 +195,7 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 
 				// Enter the state, and try each action.
 				state.enter(s)
-				s.Refresh()
+				s.ExpireCaches()
 				if s.Now().Sub(began) > gate.TokenLife { // otherwise keep the token that was issued before the state changed
 					shop = s.shopSession(g)
 				}
@@ -212,7 +212,7 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 					read:    reason(s.read(shop)),
 					add:     reason(errOf(shop.Append(ctx, s.path, textUpload("more")))),
 					deposit: reason(errOf(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant))))),
-					place:   reason(errOf(s.holder().Place(ctx, "new", ""))),
+					folder:  reason(errOf(s.holder().Place(ctx, "new", ""))),
 					own:     reason(s.read(s.holder())),
 					list:    reason(errOf(s.holder().Holder(ctx))),
 					revoke:  reason(errOf(s.holder().Revoke(ctx, g.Name))),
@@ -228,7 +228,7 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 
 // A thief with the holder's phone replaces the passport's keys, and destroys the files. A recovery of the passport makes the
 // grants work again, and the gate's trash has the files.
-func TestTheftAndRecovery(t *testing.T) {
+func TestPassportRecoveryAfterTheftRestoresGrantsAndFiles(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
@@ -246,7 +246,7 @@ func TestTheftAndRecovery(t *testing.T) {
 		s.wantReason(grant.KeyGone, s.read(s.shopSession(g)))
 
 		// Three days later, the thief begins an upload.
-		s.Pass(3 * day)
+		s.Advance(3 * day)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		thief = s.vault.Client().As(stolen, vault.ScopeHolder)
 		content, sender := io.Pipe()
@@ -287,13 +287,13 @@ func TestClientAssertionCannotBeReplayed(t *testing.T) {
 
 		s.equal("status of the first use", status(), http.StatusOK)
 		s.equal("status of the replay", status(), http.StatusUnauthorized)
-		sibling := s.vault.Sibling()
+		sibling := s.vault.NewSiblingGate()
 		s.vault.Serve(sibling)
 
 		for range 4 { // until well after the assertion has expired
 			s.noError(sibling.Sweep(t.Context()))
 			s.equal("status of a replay at the second gate", status(), http.StatusUnauthorized)
-			s.Pass(55 * time.Second)
+			s.Advance(55 * time.Second)
 		}
 	})
 }
@@ -303,14 +303,14 @@ func TestTokenExpires(t *testing.T) {
 		s := newScene(t, nil)
 		shop := s.shopSession(s.giveGrant(nil))
 		must(shop.Token(t.Context()))
-		s.Pass(gate.TokenLife)
+		s.Advance(gate.TokenLife)
 		answer, _ := s.send(shop, "GET", s.path+"/a.txt", "")
 		s.equal("HTTP status", answer.StatusCode, http.StatusUnauthorized)
 		s.equal("WWW-Authenticate", answer.Header.Get("WWW-Authenticate"), `Bearer realm="dcann", error="invalid_token"`)
 	})
 }
 
-func TestUnknownGrantsCauseNoLookup(t *testing.T) {
+func TestTokenRequestForUnknownGrantSkipsRegistryLookup(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
@@ -337,10 +337,10 @@ func TestRateLimitsPerClientAddress(t *testing.T) {
 		// Limit the client's address to a single registry lookup.
 		s.vault.Config.LimitLoopback = true
 		s.vault.Config.Limits.LookupsPerSecond = 1e-6
-		s.vault.Serve(s.vault.Sibling())
-		must(s.Passport().At(s.vault).Token(ctx))
+		s.vault.Serve(s.vault.NewSiblingGate())
+		must(s.Passport().SessionAt(s.vault).Token(ctx))
 		stranger := s.Passport()
-		s.wantReason(vault.RateLimited, errOf(stranger.At(s.vault).Token(ctx)))
+		s.wantReason(vault.RateLimited, errOf(stranger.SessionAt(s.vault).Token(ctx)))
 		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
 
 		holder := s.holder()
@@ -350,7 +350,7 @@ func TestRateLimitsPerClientAddress(t *testing.T) {
 
 		// Limit the client's address to a single request. Revocations are exempt from the limit.
 		s.vault.Config.Limits.RequestsPerSecond = 1e-6
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 		s.noError(s.read(holder))
 		s.wantReason(vault.RateLimited, s.read(holder))
 		s.noError(errOf(holder.Revoke(ctx, g.Name)))
@@ -366,14 +366,14 @@ func TestDiscoverRejectsGateOfAnotherProvider(t *testing.T) {
 }
 
 // When the provider registers a new URL, the running gate serves under it without a restart.
-func TestGateFollowsItsEndpoint(t *testing.T) {
+func TestGateAdoptsNewEndpointURLWithoutRestart(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 		s.vault.URL += "people/data/"
 		s.vault.Endpoints[0].URL = s.vault.URL
 		s.vault.Update()
-		s.Refresh()
+		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 		s.equal("issuer", s.vault.Gate.Issuer(), s.vault.URL)
 	})

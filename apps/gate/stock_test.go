@@ -15,13 +15,13 @@ import (
 
 // These tests send what stock JWT libraries and generated clients send.
 
-func TestGrantWithHighSIsStoredLow(t *testing.T) {
+func TestGrantWithHighSSignatureIsNormalisedToLowS(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		signer := s.alice.AddKey("p256", registry.UseGrant, jws.ES256)
 		s.alice.Update()
-		s.Refresh()
-		g := must(s.Draft(s.vault, s.shop, s.path).Sign(signer))
+		s.ExpireCaches()
+		g := must(s.DraftGrant(s.vault, s.shop, s.path).Sign(signer))
 		high := testkit.HighS(must(jws.Parse([]byte(g.Text()), len(g.Text()))))
 
 		answer, body := s.send(s.holder(), "POST", vault.PathGrants, high, "Content-Type", "application/jwt")
@@ -33,7 +33,7 @@ func TestGrantWithHighSIsStoredLow(t *testing.T) {
 
 // Generated API clients percent-encode each slash in a path. Such a path must reach the same file as the plain path, and no
 // other.
-func TestEncodedSlashesMeanPlainOnes(t *testing.T) {
+func TestPercentEncodedSlashesAreTreatedAsPathSeparators(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		shop := s.shopSession(s.giveGrant(nil))
 		folder := url.PathEscape(s.path)
@@ -48,7 +48,7 @@ func TestEncodedSlashesMeanPlainOnes(t *testing.T) {
 
 		bob := s.Passport()
 		bobs := url.PathEscape(bob.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path)
-		answer, _ = s.send(bob.At(s.vault), "PUT", bobs+"%2Fb.txt", "his")
+		answer, _ = s.send(bob.SessionAt(s.vault), "PUT", bobs+"%2Fb.txt", "his")
 		s.equal("status of Bob's write", answer.StatusCode, http.StatusCreated)
 
 		for _, path := range []string{
@@ -72,7 +72,7 @@ func TestEncodedSlashesMeanPlainOnes(t *testing.T) {
 		}
 
 		s.equal("her content", must(s.get(shop, "x/b.txt")), "hers")
-		_, content = s.send(bob.At(s.vault), "GET", bobs+"/b.txt", "")
+		_, content = s.send(bob.SessionAt(s.vault), "GET", bobs+"/b.txt", "")
 		s.equal("Bob's content", content, "his")
 	})
 }

@@ -49,7 +49,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 			url := database(t)
 			s := sceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
 			connect(t, &s.vault.Config, url)
-			gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
+			gates := [2]*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
 			s.roundRobin(gates)
 			test(s, gates)
 		})
@@ -71,7 +71,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 					c.Rows = rows
 				}
 				if c.Blobs == nil {
-					blobs := must(bucket.Open(t.Context(), "s3://vault/"+storagetest.Name(), bucket.Options{Endpoint: endpoint}))
+					blobs := must(bucket.Open(t.Context(), "s3://vault/"+storagetest.NewBlobName(), bucket.Options{Endpoint: endpoint}))
 					t.Cleanup(func() { blobs.Close() })
 					c.Blobs = blobs
 				}
@@ -179,10 +179,10 @@ func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	s.noError(gates[1].Backup(s.Context(), &backup, true))
 	c := &s.vault.Config
 	c.Rows, c.Blobs = nil, nil
-	s.Stores(c)
+	s.FillStores(c)
 	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{})))
-	s.vault.Serve(s.vault.Sibling())
-	s.Refresh() // assertions from before a restore are refused
+	s.vault.Serve(s.vault.NewSiblingGate())
+	s.ExpireCaches() // assertions from before a restore are refused
 	s.noError(s.read(s.holder()))
 }
 
@@ -200,7 +200,7 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	s.noError(s.read(shop))
 
 	// Fail over to a standby that lacks the revocation, so that only the gate's revocation journal has it.
-	pair.Lag(t)
+	pair.StopReplication(t)
 	must(s.holder().Revoke(t.Context(), g.Name))
 	pair.Failover(t)
 	var err error
@@ -210,14 +210,14 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	})
 
 	s.wantReason(grant.Revoked, err)
-	s.Pass(3 * time.Second)
+	s.Advance(3 * time.Second)
 
 	// The gate reports to the holder one period in which writes may have been lost.
 	s.equal("lost spans", len(s.lostSpans()), 1)
 }
 
 // Unlike the embedded store, PostgreSQL runs transactions concurrently, so two redemptions of one code can race.
-func TestCodeWorksOnceOnPostgres(t *testing.T) {
+func TestInvitationCodeIsSingleUseOnPostgres(t *testing.T) {
 	folders := []string{"a/1", "a/2", "a/3"}
 	storage := httptest.NewServer(webDAV(foldersWithFile(t, folders...)))
 	t.Cleanup(storage.Close)
@@ -233,7 +233,7 @@ func TestCodeWorksOnceOnPostgres(t *testing.T) {
 
 	s := sceneIn(gatetest.New(t), connect)
 	connect(&s.vault.Config)
-	s.roundRobin([2]*gate.Gate{s.vault.Gate, s.vault.Sibling()})
+	s.roundRobin([2]*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()})
 	for _, folder := range folders {
 		checkCodeWorksOnce(s, folder)
 	}

@@ -21,8 +21,8 @@ func TestGateInFrontOfWebDAVServer(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
 		behind := upstreamOf(t, webDAV(root))
-		habitsOf(t, behind)
-		s := checkUpstream(gatetest.InBubble(t), behind)
+		quirksOf(t, behind)
+		s := checkUpstream(gatetest.NewInBubble(t), behind)
 
 		// Create files directly on the server, under names that the gate cannot serve.
 		for _, name := range []string{"report%202026.pdf", "notes.meta"} {
@@ -36,9 +36,9 @@ func TestGateInFrontOfWebDAVServer(t *testing.T) {
 
 // quirksOf runs the checks of "dcann gate check" on an upstream, and returns the quirks they report. It fails the test if a check
 // fails.
-func habitsOf(t *testing.T, v *upstream.Vault) (quirks string) {
+func quirksOf(t *testing.T, v *upstream.Client) (quirks string) {
 	for _, f := range v.Check(t.Context()) {
-		quirks += f.Test + ": " + f.Habit + "\n"
+		quirks += f.Test + ": " + f.Quirk + "\n"
 		if f.Err != nil {
 			t.Fatalf("%s: %v", f.Test, f.Err)
 		}
@@ -47,7 +47,7 @@ func habitsOf(t *testing.T, v *upstream.Vault) (quirks string) {
 }
 
 // checkUpstream puts a gate in front of a file server, and runs the checks that every such server must pass.
-func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
+func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 	s := sceneIn(w, func(c *gate.Config) { c.Upstream = behind })
 	t := w.T
 	checkGrantLifecycle(s)
@@ -63,7 +63,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	deleteFolder := func() error { return s.holder().DeletePlace(t.Context(), "other", other.Path) }
 	err := deleteFolder()
 	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") { // no sleep: each attempt blocks
-		s.Refresh()
+		s.ExpireCaches()
 		err = deleteFolder()
 	}
 	s.noError(err)
@@ -73,11 +73,11 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
 		checkMoveAndErasure,
 	} {
-		s.Refresh() // on a busy machine, a step against Solid outlasts the registry proofs
+		s.ExpireCaches() // on a busy machine, a step against Solid outlasts the registry proofs
 		step(s)
 	}
 
-	s.Refresh()
+	s.ExpireCaches()
 	return s
 }
 
@@ -86,7 +86,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 func checkMoveAndErasure(s *scene) {
 	ctx := s.Context()
 	bob := s.Passport()
-	holder := bob.At(s.vault)
+	holder := bob.SessionAt(s.vault)
 	path := must(holder.Place(ctx, "moving", "")).Path
 	names := []string{"not copied", "a.txt", "2026/März 5%20.txt"}
 	for _, name := range names {
@@ -97,7 +97,7 @@ func checkMoveAndErasure(s *scene) {
 	s.equal("files that were not named", len(must(holder.Files(ctx, path))), 1)
 	s.noError(holder.DeleteMoved(ctx, "moving", path, names[:1], vault.CopiedAll))
 
-	s.Refresh()
+	s.ExpireCaches()
 	must(s.vault.Gate.Customers().Erase(ctx, bob.ID))
 	s.equal("the erased folder exists", must(s.vault.Config.Upstream.HasFolder(ctx, path)), false)
 }

@@ -54,7 +54,7 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 		return tokens.Request{}, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
 	case !isGrant && scope != vault.ScopeHolder && scope != vault.ScopeGrantee:
 		return tokens.Request{}, grant.Errorf(unknownScope,
-			"the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'. %s", tokens.WhatANameIs)
+			"the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'. %s", tokens.GrantIDHint)
 	case form.Get("client_assertion_type") != vault.AssertionType:
 		return tokens.Request{}, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
 			"a gate accepts no secrets, only signed client assertions",

@@ -53,7 +53,7 @@ func (s *scene) wantToken(token string, status int) {
 	s.equal("HTTP status", answer.StatusCode, status)
 }
 
-func TestNewStoreHasNoPermanentSecret(t *testing.T) {
+func TestNewStoreAcceptsNoPermanentTokenSecret(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		s.equal("store format", formatOf(s.scene, s.rows), 3)
@@ -63,16 +63,16 @@ func TestNewStoreHasNoPermanentSecret(t *testing.T) {
 }
 
 // Two gates issue tokens in turn, for over two hours. Each token must work at both gates, at once and four minutes later.
-func TestSecretIsRenewedWithoutFailedRequest(t *testing.T) {
+func TestTokenSecretRotatesWithoutFailingRequests(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		gates := []*gate.Gate{s.vault.Gate, s.vault.Sibling()}
+		gates := []*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
 		first := s.currentSecret()
 		seen := map[string]bool{}
 
 		last := must(s.holder().Token(t.Context())).AccessToken
 		for i := range 32 {
-			s.Pass(4 * time.Minute)
+			s.Advance(4 * time.Minute)
 			s.vault.Serve(gates[i%2])
 			token := must(s.holder().Token(t.Context())).AccessToken
 			seen[string(s.storedSecrets().Tokens[0].Key)] = true
@@ -90,10 +90,10 @@ func TestSecretIsRenewedWithoutFailedRequest(t *testing.T) {
 	})
 }
 
-func TestSecretEndsAtAllGates(t *testing.T) {
+func TestRetiredTokenSecretIsRejectedByAllGates(t *testing.T) {
 	for name, prepare := range map[string]func(*journalScene) (end func()){
 		"65 minutes without a sign-in": func(s *journalScene) func() {
-			return func() { s.Pass(65 * time.Minute) }
+			return func() { s.Advance(65 * time.Minute) }
 		},
 		"the provider's command": func(s *journalScene) func() {
 			return func() { s.noError(s.vault.Gate.RotateSecret(s.Context())) }
@@ -103,7 +103,7 @@ func TestSecretEndsAtAllGates(t *testing.T) {
 			return func() {
 				s.vault.Keys = s.vault.Keys[:1] // a key that is removed while in use counts as stolen
 				s.vault.Update()
-				s.Refresh()
+				s.ExpireCaches()
 				time.Sleep(11 * time.Second) // a gate polls its provider's record every 5 seconds
 			}
 		},
@@ -155,19 +155,19 @@ func (s *journalScene) lowerFormat() []byte {
 	return s.storedSecrets().Secret
 }
 
-func TestStartEndsPermanentSecret(t *testing.T) {
+func TestStartupInvalidatesLegacyPermanentTokenSecret(t *testing.T) {
 	for name, readOnly := range map[string]bool{"writable": false, "read-only": true} {
 		t.Run(name, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
-				history := must(s.vault.Gate.History(t.Context()))
+				history := must(s.vault.Gate.Timeline(t.Context()))
 				permanent := s.lowerFormat()
 				rollBack := s.snapshot()
 
 				s.vault.Config.ReadOnly = readOnly
 				g := s.start("a")
 				s.equal("store format", formatOf(s.scene, s.rows), 3)
-				s.equal("the store's id", must(g.History(t.Context())), history)
+				s.equal("the store's id", must(g.Timeline(t.Context())), history)
 				s.equal("the store has the old secret", bytes.Equal(s.storedSecrets().Secret, permanent), false)
 				s.wantSecret(permanent, http.StatusUnauthorized)
 				s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
@@ -182,7 +182,7 @@ func TestStartEndsPermanentSecret(t *testing.T) {
 	}
 }
 
-func TestFullDiskOnlyDelaysNewFormat(t *testing.T) {
+func TestStoreFormatUpgradeIsRetriedAfterFullDisk(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		permanent := s.lowerFormat()
@@ -198,7 +198,7 @@ func TestFullDiskOnlyDelaysNewFormat(t *testing.T) {
 	})
 }
 
-func TestBackupHasNoSecret(t *testing.T) {
+func TestBackupOmitsTokenSecret(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		secret := s.currentSecret()
@@ -210,7 +210,7 @@ func TestBackupHasNoSecret(t *testing.T) {
 		t.Cleanup(func() { restored.Close() })
 		s.noError(errOf(gate.Restore(t.Context(), &backup, restored, nil, gate.RestoreOptions{})))
 		s.vault.Config.Rows = restored
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 		s.wantSecret(secret, http.StatusUnauthorized)
 		s.noError(s.read(s.holder()))
 	})

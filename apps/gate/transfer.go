@@ -77,7 +77,7 @@ func (t *transfer) Write(b []byte) (int, error) {
 	}
 
 	n, err := t.w.Write(b)
-	t.Transferred(int64(n))
+	t.AddTransferred(int64(n))
 	t.sent += int64(n)
 	if err != nil {
 		t.err = uploads.ErrClientGone
@@ -96,7 +96,7 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 		n, err := io.CopyN(t.w, rest.R, min(rest.N, uploads.ChunkBytes))
 		sent += n
 		rest.N -= n
-		t.Transferred(n)
+		t.AddTransferred(n)
 		t.sent += n
 
 		t.err = err

@@ -205,7 +205,7 @@ func (c *contractServer) count(prefix string) (n int) {
 	return n
 }
 
-func TestCheckNamesEachMistake(t *testing.T) {
+func TestUpstreamCheckReportsEachContractViolation(t *testing.T) {
 	t.Parallel()
 	for _, mistake := range append(slices.Sorted(maps.Keys(mistakes)), "") {
 		t.Run(cmp.Or(mistake, "none"), func(t *testing.T) {
@@ -215,7 +215,7 @@ func TestCheckNamesEachMistake(t *testing.T) {
 				var notes string
 				for _, f := range upstreamOf(t, server).Check(t.Context()) {
 					failures = errors.Join(failures, f.Err)
-					notes += f.Habit
+					notes += f.Quirk
 				}
 
 				want := mistakes[mistake]
@@ -289,7 +289,7 @@ func (s *scene) moveAway() (copied int, _ error) {
 
 // Even if the operator never ran "dcann gate check", the gate's automatic test of a faulty upstream must stop a move, and an
 // erasure must report the folders in which files may remain.
-func TestWrongUpstreamLosesNothing(t *testing.T) {
+func TestFaultyUpstreamCausesNoDataLossInMoveOrErasure(t *testing.T) {
 	t.Parallel()
 	for mistake := range mistakes {
 		if mistake == unencodedIDs { // the gate's automatic test uses no names that need encoding
@@ -325,7 +325,7 @@ func checkMoveIsRefused(s *scene, mistake string) {
 	}
 
 	s.noError(s.read(s.shopSession(s.giveGrant(nil))))
-	s.Pass(10 * time.Second)
+	s.Advance(10 * time.Second)
 	warned := strings.Contains(fmt.Sprint(warningsOf(s.vault.Gate.Checks(ctx))), "run dcann gate check")
 	s.equal("a warning of the failed test", warned, mistake != noFolders)
 }
@@ -352,7 +352,7 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 	s.equal("rows of the folder", rowsWith(s.vault.Config.Rows, s.path+"/"), "")
 }
 
-func TestCorrectUpstreamIsTestedOnceAndGetsOneDeleteForEachFile(t *testing.T) {
+func TestMoveTestsUpstreamOnceAndDeletesFilesIndividually(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
@@ -427,7 +427,7 @@ func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
 }
 
 // Deleting the folder frees enough space for the upstream test, which the gate needs to confirm the deletion.
-func TestHolderCanMakeRoomAtFullUpstream(t *testing.T) {
+func TestHolderCanDeleteFolderOnFullUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
 		server.with(func() { server.mistake = "" })
@@ -437,7 +437,7 @@ func TestHolderCanMakeRoomAtFullUpstream(t *testing.T) {
 	})
 }
 
-func TestMoveAtUpstreamThatAllowsOnlyCustomersFolders(t *testing.T) {
+func TestMoveSucceedsIfUpstreamAllowsOnlyCustomerFolders(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		server.with(func() {
@@ -481,7 +481,7 @@ func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
 	}
 }
 
-func TestRepairedUpstreamNeedsNoRestart(t *testing.T) {
+func TestEraseSucceedsAfterUpstreamRepairWithoutRestart(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, keepsFiles, true)
 		customers := s.vault.Gate.Customers()
@@ -489,13 +489,13 @@ func TestRepairedUpstreamNeedsNoRestart(t *testing.T) {
 		s.errorIs(errOf(customers.Erase(t.Context(), s.alice.ID)), gate.ErrFilesMayRemain)
 
 		server.with(func() { server.mistake = "" })
-		s.Pass(time.Minute)
+		s.Advance(time.Minute)
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 		s.equal("files after the erase", server.count("/s/"), 0)
 	})
 }
 
-func TestUpstreamWithoutFoldersKeepsServing(t *testing.T) {
+func TestGateServesFilesFromUpstreamWithoutFolderListings(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &contractServer{mistake: noFolders, files: map[string]string{}})
 		customers := s.vault.Gate.Customers()
@@ -512,9 +512,9 @@ func TestUpstreamWithoutFoldersKeepsServing(t *testing.T) {
 
 		// The folder cannot be assigned to another customer until the provider confirms that its files are deleted.
 		bob := s.Passport().ID
-		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddPlace(t.Context(), bob, "purchases", s.path)))
+		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path)))
 		must(customers.ConfirmDeleted(t.Context(), s.alice.ID))
-		must(s.vault.Gate.AddPlace(t.Context(), bob, "purchases", s.path))
+		must(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path))
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 	})
 }

@@ -30,7 +30,7 @@ func TestQuirkyUpstreamPassesCheckMoveAndErasure(t *testing.T) {
 				var notes string
 				for _, finding := range s.vault.Config.Upstream.Check(t.Context()) {
 					s.noError(finding.Err)
-					notes += finding.Habit
+					notes += finding.Quirk
 				}
 				s.contains(notes, note)
 				s.notContains(notes, "MOVE")
@@ -49,7 +49,7 @@ func TestQuirkyUpstreamPassesCheckMoveAndErasure(t *testing.T) {
 }
 
 // A wallet sends If-Match with the ETag exactly as it received it, even with a proxy's "-gzip" suffix or without quotes.
-func TestWriteAcceptsETagAsUpstreamOrProxyHasSpelledIt(t *testing.T) {
+func TestIfMatchAcceptsUnquotedAndGzipSuffixedETags(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		gzipped := func(etag string) string { return strings.TrimSuffix(etag, `"`) + `-gzip"` }
 		for _, c := range []struct {
@@ -70,14 +70,14 @@ func TestWriteAcceptsETagAsUpstreamOrProxyHasSpelledIt(t *testing.T) {
 	})
 }
 
-func TestMoveEndsOnlyIfNoListedFileIsLeft(t *testing.T) {
+func TestMoveCannotFinishWhileUncopiedFilesRemain(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		ctx := t.Context()
 		end := func(as *vault.Session, copied vault.Copied, names ...string) error {
 			return as.DeleteMoved(ctx, "purchases", s.path, names, copied)
 		}
-		s.wantReason(grant.NotYours, end(s.Passport().At(s.vault), vault.CopiedAll, "a.txt"))
+		s.wantReason(grant.NotYours, end(s.Passport().SessionAt(s.vault), vault.CopiedAll, "a.txt"))
 		for _, name := range []string{"2026/", "../other", ""} {
 			s.wantReason(vault.Invalid, end(s.holder(), vault.CopiedAll, name))
 		}
@@ -94,20 +94,20 @@ func TestMoveEndsOnlyIfNoListedFileIsLeft(t *testing.T) {
 
 // A folder that may still hold files after a move stays reserved for its former customer, even if the operator tries to unassign
 // it.
-func TestUnassigningDoesNotReleaseLeftovers(t *testing.T) {
+func TestFolderWithLeftoverFilesCannotBeUnassigned(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		server := &contractServer{mistake: hidesDotFiles, recursive: true, files: map[string]string{}}
 		s := newJournalScene(t, upstreamOf(t, server))
 		server.with(func() { server.files["/"+s.path+"/.hidden"] = "x" })
 		must(s.moveAway())
 
-		s.errorIs(s.vault.Gate.UnassignPlace(t.Context(), s.path), vault.Conflict)
-		_, err := s.vault.Gate.AddPlace(t.Context(), s.Passport().ID, "purchases", s.path)
+		s.errorIs(s.vault.Gate.UnassignFolder(t.Context(), s.path), vault.Conflict)
+		_, err := s.vault.Gate.AddFolder(t.Context(), s.Passport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 	})
 }
 
-func TestLeftoversStayReservedAfterRollback(t *testing.T) {
+func TestFolderWithLeftoverFilesIsStillReservedAfterRollback(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		server := &contractServer{mistake: hidesDotFiles, recursive: true, files: map[string]string{}}
 		s := newJournalScene(t, upstreamOf(t, server))
@@ -118,15 +118,15 @@ func TestLeftoversStayReservedAfterRollback(t *testing.T) {
 		rollBack(withReconnect)
 		s.checkForRollback()
 
-		s.Pass(30 * 24 * time.Hour)
+		s.Advance(30 * 24 * time.Hour)
 		s.noError(s.vault.Gate.Sweep(ctx))
 		s.equal("orphans", fmt.Sprint(must(s.vault.Gate.Orphans(ctx, ""))), "[]")
-		_, err := s.vault.Gate.AddPlace(ctx, s.Passport().ID, "purchases", s.path)
+		_, err := s.vault.Gate.AddFolder(ctx, s.Passport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)
 		s.equal("files", server.count("/"), 1)
 
 		// The folder can still be assigned to its former customer.
-		must(s.vault.Gate.AddPlace(ctx, s.alice.ID, "purchases", s.path))
+		must(s.vault.Gate.AddFolder(ctx, s.alice.ID, "purchases", s.path))
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 		s.equal("files after the deletion", server.count("/"), 0)
 	})

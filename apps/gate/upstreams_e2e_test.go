@@ -21,17 +21,17 @@ func TestUpstreamContract(t *testing.T) {
 		start  func(testing.TB) string
 		habits []string // the server's quirks, which "dcann gate check" must report
 	}{
-		{name: "nginx", start: storagetest.Nginx, habits: []string{"ignores If-None-Match", `".dot"`}},
-		{name: "Apache", start: storagetest.Apache, habits: []string{"labels .gz", "deletes a folder"}},
-		{name: "sabre", start: storagetest.Sabre},
-		{name: "rclone", start: storagetest.Rclone, habits: []string{`"CASE"`}},
+		{name: "nginx", start: storagetest.NginxWebDAV, habits: []string{"ignores If-None-Match", `".dot"`}},
+		{name: "Apache", start: storagetest.ApacheWebDAV, habits: []string{"labels .gz", "deletes a folder"}},
+		{name: "sabre", start: storagetest.SabreWebDAV},
+		{name: "rclone", start: storagetest.RcloneWebDAV, habits: []string{`"CASE"`}},
 		{name: "Solid", start: storagetest.Solid, habits: []string{`"a:b"`}},
 	} {
 		t.Run(server.name, func(t *testing.T) {
 			t.Parallel()
 			base := server.start(t)
 			whole := must(upstream.New(base, upstream.Options{}))
-			habits := habitsOf(t, whole)
+			habits := quirksOf(t, whole)
 			t.Log(habits)
 			if slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
 				t.Errorf("got the habits %q, want among them %q", habits, server.habits)
@@ -45,7 +45,7 @@ func TestUpstreamContract(t *testing.T) {
 			// For Solid, check the Turtle listing instead of shapes (record schemas).
 			if server.name != "Solid" { // shapes do not depend on the server, and Solid is too slow for so many requests
 				checkShapes(s)
-				s.Refresh()
+				s.ExpireCaches()
 			} else {
 				answer, listing := s.send(s.shopSession(s.giveGrant(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
 				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {
@@ -56,11 +56,11 @@ func TestUpstreamContract(t *testing.T) {
 
 			// The server loses the customers' folders.
 			s.noError(whole.RemoveAll(t.Context(), "vault/s/"))
-			s.Refresh()
+			s.ExpireCaches()
 			checkUpstreamDataLoss(s)
 
 			// Next, the server loses the gate's root folder, which the gate must not recreate.
-			s.Refresh()
+			s.ExpireCaches()
 			s.noError(whole.RemoveAll(t.Context(), "vault/"))
 			checkUpstreamOutage(s)
 			s.equal("listed files", len(must(whole.ListAll(t.Context(), "vault/"))), 0)

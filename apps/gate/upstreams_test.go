@@ -210,7 +210,7 @@ func checkRevisions(s *scene) {
 	s.equal("remaining rows", rowsWith(s.vault.Config.Rows, first.Series), "")
 }
 
-func TestOnlyTheHolderGetsARevisionAndAnEraseRemovesIt(t *testing.T) {
+func TestFileRevisionIsHolderOnlyAndRemovedByErasure(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newUpstreamScene(t, webDAV(t.TempDir()))
 		revision := s.revision(s.holder(), "a.txt")
@@ -222,7 +222,7 @@ func TestOnlyTheHolderGetsARevisionAndAnEraseRemovesIt(t *testing.T) {
 	})
 }
 
-func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
+func TestFileRevisionsRestartAfterUpstreamEditOrRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
 		edits := make(chan string, 1)
@@ -251,7 +251,7 @@ func TestEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
 		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
 		s.restart(func(c *gate.Config) {
 			empty := gate.Config{}
-			s.Stores(&empty)
+			s.FillStores(&empty)
 			c.Rows = empty.Rows
 			must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{}))
 		})
@@ -272,7 +272,7 @@ func checkUpstreamOutage(s *scene) {
 	s.equal("a write's outcome is unknown", cause.Of(s.put("a.txt", "x")) == cause.OutcomeUnknown, true)
 	s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)
 
-	s.Pass(10 * time.Second)
+	s.Advance(10 * time.Second)
 	if warnings := warningsOf(s.vault.Gate.Checks(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
 		s.Errorf("the warnings are %q, want one of the upstream", warnings)
 	}
@@ -298,7 +298,7 @@ func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
 		down.Store(true)
 		checkUpstreamOutage(s)
 		down.Store(false)
-		s.Pass(10 * time.Second)
+		s.Advance(10 * time.Second)
 		s.equal("warnings after the outage", len(warningsOf(s.vault.Gate.Checks(s.Context()))), 0)
 	})
 }
@@ -331,7 +331,7 @@ func TestUploadFailsIfUpstreamTruncatesIt(t *testing.T) {
 	})
 }
 
-func TestUndeleteIsAdvertisedOnlyWithOwnStore(t *testing.T) {
+func TestUndeleteIsNotAdvertisedWithUpstream(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		own := newScene(t, nil).vault.Client()
 		proxy := newUpstreamScene(t, webDAV(t.TempDir())).vault.Client()

@@ -42,7 +42,7 @@ func (p *pending[T]) wait(ctx context.Context) (none T, _ error) {
 
 // OpenForRequest is like Open, but also prefetches the proofs and gate metadata that are needed to respond to the company's
 // request r. Call stop when the request has been handled, even after an error.
-func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
+func (dev *Device) OpenForRequest(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
 	stop = func() {
@@ -57,7 +57,7 @@ func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, 
 	p := newPassport(rec)
 
 	p.Consent.parties.beginProof(ctx, &running, r.Company)
-	for _, provider := range providersFor(r, dev.keptStrands()) {
+	for _, provider := range providersFor(r, dev.cachedStrands()) {
 		p.Consent.parties.beginProof(ctx, &running, provider)
 	}
 
@@ -75,15 +75,15 @@ func (dev *Device) OpenFor(ctx context.Context, r *grant.Request) (_ *Passport, 
 }
 
 // cachedStrands returns the strands in the wallet directory that the cached proof lists as current.
-func (dev *Device) keptStrands() []registry.Disclosure {
-	kept := dev.keptRecord(dev.Owner.Passport)
+func (dev *Device) cachedStrands() []registry.Disclosure {
+	kept := dev.cachedRecord(dev.Owner.Passport)
 	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file
 	return slices.DeleteFunc(all, func(d registry.Disclosure) bool { return !slices.Contains(kept.Strands, d.Digest) })
 }
 
-// keptRecord returns the latest record in the cached proof of id, or an empty record.
-func (dev *Device) keptRecord(id registry.ID) *registry.Record {
-	records := walletdir.Records(dev.operationsInKeptProof(id))
+// cachedRecord returns the latest record in the cached proof of id, or an empty record.
+func (dev *Device) cachedRecord(id registry.ID) *registry.Record {
+	records := walletdir.Records(dev.operationsInCachedProof(id))
 	if len(records) == 0 {
 		return new(registry.Record)
 	}
@@ -132,7 +132,7 @@ type gateAt struct {
 // beginDiscovery starts fetching a gate's public metadata in the background, from the endpoint in the provider's cached
 // proof.
 func (gs *gates) beginDiscovery(ctx context.Context, running *sync.WaitGroup, provider registry.ID) {
-	kept := gs.device.keptRecord(provider)
+	kept := gs.device.cachedRecord(provider)
 	transport, err := gs.transport(provider)
 	if err != nil || len(kept.Endpoints) == 0 {
 		return

@@ -43,7 +43,7 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 
 // SubmitAnswer writes the holder's answer to the strand reserved for this coalition and, after confirmation, grants the coalition
 // access to it. If the grant already exists, only the answer changes. provider and invitation are as for Vaults.Add.
-func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compare.Answer, provider registry.ID,
+func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.Coalition, a compare.Answer, provider registry.ID,
 	invitation string) (*Grant, error) {
 	want := registry.Strand{ID: c.Questions.StrandID(c.ID), Provider: provider, Visibility: registry.Granted,
 		Class: c.Offer.Class}
@@ -64,24 +64,24 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	if err != nil {
 		return nil, err
 	}
-	given, err := co.accepting(ctx, c, d.Strand)
+	given, err := co.usableGrant(ctx, c, d.Strand)
 	if err != nil {
 		return nil, err
 	}
 
-	s, path, err := co.vaults.Place(ctx, want.ID)
+	s, path, err := co.vaults.Session(ctx, want.ID)
 	if err != nil {
 		return nil, err
 	}
-	text := c.Questions.File(a)
+	text := c.Questions.EncodeAnswer(a)
 	upload := vault.Upload{Body: bytes.NewReader(text), Size: int64(len(text)), Type: "application/json"}
 	if err := s.Put(ctx, path, compare.AnswerFile, upload); err != nil || given != nil {
 		return given, err
 	}
 
-	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", Showing{})
+	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", LinkChoices{})
 	if err == nil && answer.Grant == nil {
-		co.device.say("%v", advice.AnswerUngranted.Of(errors.New("your comparison answer stays in your vault, "+
+		co.device.say("%v", advice.ComparisonAnswerUnshared.Wrap(errors.New("your comparison answer stays in your vault, "+
 			"but the coalition cannot read it, because you did not approve the grant")))
 		err = walletdir.ErrDeclined
 	}
@@ -90,7 +90,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 
 // usableGrant returns the live grant that lets the coalition count the holder's answer, or nil. It revokes the coalition's other
 // grants on the strand, which are for other questions or contain an expired identity link.
-func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, strand registry.Strand) (found *Grant, _ error) {
+func (co *Coalitions) usableGrant(ctx context.Context, c *compare.Coalition, strand registry.Strand) (found *Grant, _ error) {
 	grants, err := co.grants.at(ctx, strand.Provider)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, stran
 	err = endEach(grants, func(g *Grant) error {
 		switch {
 		case g.Grantee != c.ID || !g.names(strand) || !co.grants.store.toRevoke(g):
-		case found == nil && g.Status == vault.Live && c.Counts(g.grant, co.device.now()):
+		case found == nil && g.Status == vault.Live && c.WouldCount(g.grant, co.device.now()):
 			found = g
 		default:
 			return co.revocations.awaitingVault().revokeOne(ctx, g)
@@ -111,13 +111,13 @@ func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, stran
 
 // ReadAnswer returns the holder's answer, and whether the coalition may read it. The answer is nil if the holder has not answered
 // these questions.
-func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ compare.Answer, counts bool, _ error) {
+func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.Coalition) (_ compare.Answer, counts bool, _ error) {
 	d, missing := co.record.strand(c.Questions.StrandID(c.ID))
 	if missing != nil {
 		return nil, false, nil
 	}
 
-	s, path, err := co.vaults.Place(ctx, d.Strand.ID)
+	s, path, err := co.vaults.Session(ctx, d.Strand.ID)
 	if err != nil {
 		return nil, false, err
 	}
@@ -130,7 +130,7 @@ func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ com
 	}
 	defer file.Body.Close()
 
-	text, err := io.ReadAll(io.LimitReader(file.Body, compare.MaxAnswer+1))
+	text, err := io.ReadAll(io.LimitReader(file.Body, compare.MaxAnswerSize+1))
 	if err != nil {
 		return nil, false, err
 	}
@@ -138,7 +138,7 @@ func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ com
 	grants, err := co.grants.at(ctx, d.Strand.Provider)
 	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
 	counts = slices.ContainsFunc(grants,
-		func(g *Grant) bool { return g.Status == vault.Live && c.Counts(g.grant, co.device.now()) })
+		func(g *Grant) bool { return g.Status == vault.Live && c.WouldCount(g.grant, co.device.now()) })
 	answer, _ := c.Questions.ParseAnswer(text) // nil if the file answers other questions
 	return answer, counts, err
 }

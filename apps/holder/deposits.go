@@ -39,7 +39,7 @@ func (ds *deposits) path(name string) string {
 }
 
 // clearNote deletes a grant's file in unanswered/, once the outcome of its upload is known. g may be nil.
-func (ds *deposits) told(g *Grant) {
+func (ds *deposits) clearNote(g *Grant) {
 	if g != nil {
 		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have no note
 	}
@@ -79,7 +79,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 		}
 		g, err := ds.store.parse(note.Grant)
 		if err != nil {
-			return nil, walletdir.Damaged(ds.path(entry.Name()), err)
+			return nil, walletdir.DamagedError(ds.path(entry.Name()), err)
 		}
 
 		if !sameQuestion(&g.grant.Content, c) {
@@ -100,7 +100,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 		case known == nil && ds.device.Wallet.Now().Sub(note.Sent) < inFlight:
 			list = append(list, g)
 		default:
-			ds.told(g)
+			ds.clearNote(g)
 		}
 	}
 	return list, nil
@@ -121,7 +121,7 @@ func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
 		if _, err := ds.revocations.Revoke(ctx, g); err != nil {
 			return err
 		}
-		ds.told(g)
+		ds.clearNote(g)
 	}
 	return nil
 }
@@ -160,7 +160,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 			"since the vault may have received it", err, g.Name)
 	}
 
-	ds.told(g)
+	ds.clearNote(g)
 	return g, err
 }
 

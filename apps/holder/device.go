@@ -40,7 +40,7 @@ type Device struct {
 	Confirm func(lines []string, question string) (bool, error)
 
 	// Interactive is true if a user is present to answer Confirm.
-	Attended bool
+	Interactive bool
 
 	// Preview shows what an operation changes. It returns ErrDeclined if it prompts and the user declines.
 	Preview func(walletdir.Effects) error
@@ -49,7 +49,7 @@ type Device struct {
 	ReadKey func(path string) (jws.PrivateKey, error)
 
 	// PropagationTimeout is how long to wait for a gate to see a change that the registry has published.
-	Patience time.Duration
+	PropagationTimeout time.Duration
 
 	// StallLimit is the idle timeout for a transfer to or from a gate. StallSetting is the name of its setting, for
 	// error messages.
@@ -58,11 +58,11 @@ type Device struct {
 
 	// RetryTimeout is how long a request is retried while its gate is unavailable and sends Retry-After. A rate-limited request
 	// is retried for at least StallLimit.
-	Retry time.Duration
+	RetryTimeout time.Duration
 
 	// RevokeOnly means that the command only revokes grants. Revoking is always safe, so an otherwise valid proof of any age may
 	// be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
-	Revoking bool
+	RevokeOnly bool
 
 	replacesKeys bool // set by a recovery that removes all other devices, which may extend a history truncated by a restore
 }
@@ -121,7 +121,7 @@ func newPassport(rec *record) *Passport {
 
 	p := new(Passport)
 	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
-	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, &formerPlaces{device: dev, record: rec}, map[registry.ID]bool{},
+	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, &formerFolders{device: dev, record: rec}, map[registry.ID]bool{},
 		nil, listing{}}
 	p.Revocations = &Revocations{device: dev, record: rec, gates: gs, store: store, grants: p.Grants}
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
@@ -167,7 +167,7 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 	dev.Client.Close()
 	dev.Client = home
 	dev.Owner.Registry = home.Base()
-	dev.say("your passport is in country %s now, so this wallet uses the registry at %s", walletdir.Country(history), home.Base())
+	dev.say("your passport is in country %s now, so this wallet uses the registry at %s", walletdir.HomeCountry(history), home.Base())
 	if dev.Owner.Ready() {
 		_ = dev.Owner.Write(dev.Wallet.Dir) // if this fails, the next command follows the move again
 	}
@@ -176,26 +176,26 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 
 // isLoss reports whether err means that a registry restore has lost some of a record's changes.
 func isLoss(err error) bool {
-	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.LostForGood)
+	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.PermanentlyLost)
 }
 
-// keptOperations returns the operations in the cached proof of id, if cause shows that its registry is unavailable or
+// cachedOperations returns the operations in the cached proof of id, if cause shows that its registry is unavailable or
 // has lost them. Otherwise it returns nil.
-func (dev *Device) keptOperations(id registry.ID, cause error) []registry.Accepted {
+func (dev *Device) cachedOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {
 		return nil
 	}
 
-	all := dev.operationsInKeptProof(id)
+	all := dev.operationsInCachedProof(id)
 	if all != nil {
 		dev.say("WARNING: using the cached proof of %s: %v", id, cause)
 	}
 	return all
 }
 
-// operationsInKeptProof returns the operations in the cached proof of id, or nil if the wallet has no such proof.
-func (dev *Device) operationsInKeptProof(id registry.ID) (all []registry.Accepted) {
+// operationsInCachedProof returns the operations in the cached proof of id, or nil if the wallet has no such proof.
+func (dev *Device) operationsInCachedProof(id registry.ID) (all []registry.Accepted) {
 	kept, err := dev.Wallet.Dir.Kept(id)
 	if err != nil || kept.Proof == nil {
 		return nil
@@ -225,10 +225,10 @@ func (dev *Device) clocks() skew.Reading { return skew.Read(dev.Wallet.Now(), de
 // wallet's notes.
 func (dev *Device) now() time.Time {
 	clocks := dev.clocks()
-	if dev.Revoking && clocks.Server.Before(clocks.Local) { // a fast local clock must not make a live grant look expired
+	if dev.RevokeOnly && clocks.Server.Before(clocks.Local) { // a fast local clock must not make a live grant look expired
 		return clocks.Server
 	}
-	return clocks.Correct()
+	return clocks.CorrectedTime()
 }
 
 func (dev *Device) say(format string, args ...any) { dev.Wallet.Say(format, args...) }

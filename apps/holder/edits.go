@@ -79,7 +79,7 @@ func (ed *Edits) confirmClasses(ctx context.Context, strand registry.Strand, cla
 
 	var lines []string
 	for _, g := range grants {
-		works := g.names(strand) && !lifecycle.Final(g.Status) && g.grant.Covers(strand.Class)
+		works := g.names(strand) && !lifecycle.IsFinal(g.Status) && g.grant.Covers(strand.Class)
 		if works && !g.grant.Covers(class) {
 			lines = append(lines, fmt.Sprintf("Grant %s to %s does not cover the new classes, so it will give no access to %s.",
 				g.Name, g.Company, strand.ID))
@@ -123,6 +123,6 @@ func (ed *Edits) keepOthersOpen(ctx context.Context, strand registry.Strand) err
 // askToAccept warns the holder that a changed strand has no endpoint until its provider, which runs no gate, accepts it again.
 func (ed *Edits) askToAccept(name string) {
 	d, _ := ed.record.strand(name) // update has just found it
-	ed.device.say("WARNING: %v", advice.AcceptAgain.Of(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),
+	ed.device.say("WARNING: %v", advice.AcceptanceNeeded.Wrap(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),
 		ed.device.Owner.Passport, d.Text))
 }

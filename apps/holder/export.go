@@ -20,7 +20,7 @@ import (
 )
 
 // CopySummary describes an exported copy of the holder's data.
-type Copy struct {
+type CopySummary struct {
 	File    string    `json:"file"`
 	Made    time.Time `json:"made"`
 	Whole   bool      `json:"whole"` // every vault responded, and every file was read
@@ -32,8 +32,8 @@ type Copy struct {
 
 // copyNote is the content of copy.json.
 type copyNote struct {
-	V    int   `json:"v"`
-	Last *Copy `json:"last"`
+	V    int          `json:"v"`
+	Last *CopySummary `json:"last"`
 
 	Deleted map[string]time.Time `json:"deleted,omitempty"` // fileKey -> time at which this device deleted the file
 }
@@ -41,7 +41,7 @@ type copyNote struct {
 func copyNotePath(dir wallet.Dir) string { return walletdir.Path(dir, "copy.json") }
 
 // LastCopy returns the summary of the last copy that this device has exported, or nil.
-func LastCopy(dir wallet.Dir) (*Copy, error) {
+func LastCopy(dir wallet.Dir) (*CopySummary, error) {
 	note, err := readCopyNote(dir)
 	return note.Last, err
 }
@@ -55,7 +55,7 @@ func readCopyNote(dir wallet.Dir) (note copyNote, err error) {
 }
 
 // FormatAge describes how long ago a copy was made, such as "3 days ago".
-func Age(made, now time.Time) string {
+func FormatAge(made, now time.Time) string {
 	switch days := int(now.Sub(made).Hours() / 24); {
 	case days < 1:
 		return "less than a day ago"
@@ -101,7 +101,7 @@ type export struct {
 // existing copy at path has data that a vault seems to have lost, the new copy is saved under another name. In these
 // cases, Export returns both a result and an error. It discards the new copy, and returns no result, if that copy is
 // incomplete and has only a subset of the existing one.
-func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
+func (ex *Exports) Export(ctx context.Context, path string) (*CopySummary, error) {
 	e, err := ex.begin(path)
 	if err != nil {
 		return nil, err
@@ -143,7 +143,7 @@ func (ex *Exports) begin(path string) (e *export, err error) {
 }
 
 // write fills and commits a copy. After an error, no file has changed.
-func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Copy, error) {
+func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*CopySummary, error) {
 	for _, from := range sources {
 		if err := ex.addStrand(ctx, e, from); err != nil {
 			return nil, err
@@ -156,7 +156,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 		return nil, err
 	}
 
-	made := &Copy{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
+	made := &CopySummary{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
 	made.File, _ = filepath.Abs(e.path)           // cannot fail: the file was just written, so the working directory exists
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // a damaged note is replaced
 	for _, s := range e.Strands {
@@ -218,7 +218,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 		if silent == nil && unread != nil && !place.lost(ctx, unread, f, files) {
 			e.failed = cmp.Or(e.failed, unread)
 			failed = cmp.Or(failed, unread)
-			_, _, silent = place.place(ctx)
+			_, _, silent = place.metadata(ctx)
 		}
 
 		copied += f.Size

@@ -36,7 +36,7 @@ func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
 // known to have deleted or overwritten it. If there is evidence of data loss, the older copy keeps its name, and e.path
 // changes. An incomplete optional copy is discarded if it has only a subset of the older copy.
 func (ex *Exports) commit(ctx context.Context, e *export) error {
-	var lack copyfile.Lack
+	var lack copyfile.Difference
 	var replaced string // the archive of the older files that the new copy lacks
 	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.Verdict, error) {
 		older, err := ex.openOlder(e.path) // reopen it, since another export may have finished in the meantime
@@ -49,16 +49,16 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		defer older.Close()
 
 		deleted := ex.deletedSince(ctx, older.Made, &e.Index)
-		lack = written.Lacks(older, deleted)
+		lack = written.MissingFrom(older, deleted)
 		incomplete := e.optional && e.gaps != nil
 		switch {
 		case incomplete && lack.What != "" && older.Contains(ctx, written):
 			return outfile.Verdict{}, fmt.Errorf("the existing copy %s was not replaced. The new copy was discarded, "+
 				"since it adds nothing and is incomplete: %w", e.path, e.gaps)
 		case lack.Lost:
-			return outfile.Verdict{Existing: outfile.Keep, Time: e.Made}, nil
+			return outfile.Verdict{Existing: outfile.KeepBoth, Time: e.Made}, nil
 		case lack.What != "":
-			if some := written.Replaced(older, deleted); some != nil {
+			if some := written.ReplacedFiles(older, deleted); some != nil {
 				if saved, err := older.SaveReplaced(ctx, e.path, some); err == nil { // on failure, keep the whole older copy
 					replaced = saved
 					break
@@ -92,21 +92,21 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 	newer *copyfile.Index) func(*copyfile.Strand, copyfile.File) bool {
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // without the note, the older copy is kept, which is safe
-	trash := map[string]map[string][]Deleted{}    // by strand and name
+	trash := map[string]map[string][]TrashItem{}  // by strand and name
 	return func(s *copyfile.Strand, f copyfile.File) bool {
 		if at, noted := note.Deleted[fileKey(s.Strand, f.Name)]; noted && at.After(made) {
 			return true
 		}
 
 		if trash[s.ID] == nil {
-			trash[s.ID] = map[string][]Deleted{}
+			trash[s.ID] = map[string][]TrashItem{}
 			all, _ := ex.trash.versions(ctx, newer.Strand(s.ID).Strand)
 			for _, d := range all {
 				trash[s.ID][d.Name] = append(trash[s.ID][d.Name], d)
 			}
 		}
 
-		return slices.ContainsFunc(trash[s.ID][f.Name], func(d Deleted) bool {
+		return slices.ContainsFunc(trash[s.ID][f.Name], func(d TrashItem) bool {
 			if d.SHA256 == "" { // a file at an upstream has no digest
 				return d.Size == f.Size && !d.Deleted.Deleted.Before(made)
 			}

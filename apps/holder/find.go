@@ -45,7 +45,7 @@ func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error
 
 // CompleteHistory is like History, but also returns an error if the vault of a former strand does not respond. Callers that total
 // the holder's earnings need that, because money earned through grants there is still owed.
-func (gr *Grants) WholeHistory(ctx context.Context, words ...string) ([]*Grant, error) {
+func (gr *Grants) CompleteHistory(ctx context.Context, words ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), words)
 }
 
@@ -67,8 +67,8 @@ func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words 
 
 // These limit mergeFormer, because a vault's claim about the previous vault is unverified.
 const (
-	maxFormer      = 32
-	formerPatience = 10 * time.Second
+	maxFormer          = 32
+	formerVaultTimeout = 10 * time.Second
 )
 
 // mergeFormer fetches the grants from the holder's former vaults, skipping the providers in asked. Former vaults are those of
@@ -82,7 +82,7 @@ func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 		}
 
 		asked = append(asked, left[0])
-		brief, cancel := context.WithTimeout(ctx, formerPatience)
+		brief, cancel := context.WithTimeout(ctx, formerVaultTimeout)
 		if err := gr.merge(brief, left[0]); vault.Temporary(err) {
 			gr.device.say("WARNING: a vault that you have left is unavailable, "+
 				"so your grants there are shown as this wallet last saved them: %v", err)
@@ -110,8 +110,8 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 		})
 		switch {
 		case len(named) == 0:
-			return nil, cmp.Or(unreached, checkGranteesKnown(all, nil),
-				advice.NoGrant.Of(registry.Errorf(registry.NotFound, "you have no grant %.80q", word)))
+			return nil, cmp.Or(unreached, checkCompaniesKnown(all, nil),
+				advice.NoGrant.Wrap(registry.Errorf(registry.NotFound, "you have no grant %.80q", word)))
 		case !company && slices.ContainsFunc(named, func(g *Grant) bool { return g.Name != named[0].Name }):
 			return nil, invalid("the names of %d grants begin with %s: type more of the name", len(named), word)
 		case company:
@@ -122,7 +122,7 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 	}
 
 	if byCompany {
-		return found, errors.Join(unreached, checkGranteesKnown(all, found))
+		return found, errors.Join(unreached, checkCompaniesKnown(all, found))
 	}
 	return found, nil
 }

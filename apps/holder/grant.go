@@ -55,7 +55,7 @@ func (g *Grant) expired(now time.Time) bool { return !g.opaque() && !now.Before(
 
 // Ended reports whether the grant has ended permanently.
 func (g *Grant) Ended() bool {
-	return g.end() != nil || lifecycle.Final(g.Status)
+	return g.end() != nil || lifecycle.IsFinal(g.Status)
 }
 
 // revoked reports whether the holder or the company has ended the grant without a successor.
@@ -97,7 +97,7 @@ func (g *Grant) end() *grant.Receipt {
 }
 
 // receiptIndex returns a receipt's index in g.receipts, or the index at which to insert it.
-func (g *Grant) placeOf(r *grant.Receipt) (at int, found bool) {
+func (g *Grant) receiptIndex(r *grant.Receipt) (at int, found bool) {
 	return slices.BinarySearchFunc(g.receipts, r, func(a, b *grant.Receipt) int {
 		return cmp.Or(cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Name, b.Name))
 	})

@@ -111,12 +111,12 @@ func (st *grantStore) open() error {
 
 		path := walletdir.Path(st.device.Wallet.Dir, "grants", entry.Name())
 		var file grantFile[endings]
-		if err := walletdir.Stream(path, &file, &file.V); err != nil {
+		if err := walletdir.ReadStreaming(path, &file, &file.V); err != nil {
 			return err
 		}
 		g, err := st.parse(file.Grant)
 		if err != nil {
-			return walletdir.Damaged(path, err)
+			return walletdir.DamagedError(path, err)
 		}
 
 		if file.Company != "" {
@@ -176,9 +176,9 @@ func (st *grantStore) loadReceipts(g *Grant) error {
 	for _, text := range file.Receipts {
 		r, err := grant.ParseReceipt(text)
 		if err != nil {
-			return walletdir.Damaged(st.path(g), err)
+			return walletdir.DamagedError(st.path(g), err)
 		}
-		if at, found := g.placeOf(r); !found {
+		if at, found := g.receiptIndex(r); !found {
 			g.receipts = slices.Insert(g.receipts, at, r)
 		}
 	}

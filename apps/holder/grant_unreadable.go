@@ -129,11 +129,11 @@ func (g *Grant) checkReadable() error {
 	if !g.unreadable {
 		return nil
 	}
-	return advice.GrantUnreadable.Of(registry.Errorf(registry.Conflict,
+	return advice.GrantUnreadable.Wrap(registry.Errorf(registry.Conflict,
 		"this wallet cannot read grant %s, which a newer release may have signed", g.Name), g.Name)
 }
 
-// unreadableStatus returns the status of an unreadable grant, which lifecycle.Judge cannot evaluate.
+// unreadableStatus returns the status of an unreadable grant, which lifecycle.Evaluate cannot evaluate.
 func (g *Grant) unreadableStatus(now time.Time) string {
 	switch end := g.end(); {
 	case end != nil:
@@ -148,10 +148,10 @@ func (g *Grant) unreadableStatus(now time.Time) string {
 
 // checkCompaniesKnown returns an error for each opaque grant that may be in force and is not in found. The wallet cannot tell
 // which company such a grant belongs to.
-func checkGranteesKnown(grants, found []*Grant) (failed error) {
+func checkCompaniesKnown(grants, found []*Grant) (failed error) {
 	for _, g := range grants {
 		if g.opaque() && g.toRevoke() && !slices.Contains(found, g) {
-			failed = errors.Join(failed, advice.GrantUnreadable.Of(registry.Errorf(registry.Conflict,
+			failed = errors.Join(failed, advice.GrantUnreadable.Wrap(registry.Errorf(registry.Conflict,
 				"the company may also have grant %s, which this wallet cannot read", g.Name), g.Name))
 		}
 	}

@@ -22,7 +22,7 @@ type Grants struct {
 	gates    *gates
 	store    *grantStore
 	receipts *Receipts
-	former   *formerPlaces
+	former   *formerFolders
 
 	listed    map[registry.ID]bool // the vaults that have listed their grants during this command
 	movedFrom []registry.ID        // the vaults that the listed folders were moved from
@@ -101,7 +101,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 // runsNoGate reports whether err means that the provider runs no gate, so that its strands were added manually. If there is any
 // evidence that the holder has used a gate there, the gate is treated as unreachable instead.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
-	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.met(provider) &&
+	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.knownToRunGate(provider) &&
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil
 }
 
@@ -161,7 +161,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 			gr.movedFrom = append(gr.movedFrom, place.From.Provider)
 		}
 		if place.Arrived {
-			gr.former.arrived = append(gr.former.arrived, placed(registry.Strand{ID: place.ID}, place.From))
+			gr.former.arrived = append(gr.former.arrived, withLocation(registry.Strand{ID: place.ID}, place.From))
 		}
 	}
 
@@ -177,7 +177,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 			gr.device.say("WARNING: %s lists a grant that you have not given there: it is ignored", provider)
 			continue
 		}
-		if first && g.unreadable && held.Status == vault.Live && !gr.device.Revoking {
+		if first && g.unreadable && held.Status == vault.Live && !gr.device.RevokeOnly {
 			gr.device.say("WARNING: %v", g.checkReadable())
 		}
 
@@ -278,11 +278,11 @@ func (gr *Grants) assess(g *Grant) {
 
 	f := lifecycle.Facts{Now: gr.device.now(), Held: g.held, Dropped: g.dropped, Key: g.key, Passport: gr.record.current,
 		Strands: gr.record.strands(), Offline: gr.parties.proved[g.Provider].Unproved != nil,
-		Provider: gr.parties.judged(g.Provider), Company: gr.parties.judged(g.Grantee)}
+		Provider: gr.parties.provedParty(g.Provider), Company: gr.parties.provedParty(g.Grantee)}
 	if end := g.end(); end != nil {
 		f.End = end.Event
 	}
-	status := lifecycle.Judge(&g.grant.Content, f)
+	status := lifecycle.Evaluate(&g.grant.Content, f)
 	g.Status = status.Status
 	g.movable = status.Movable
 	if g.Status == lifecycle.Unknown && gr.former.behind(g) {
@@ -304,11 +304,11 @@ func (gr *Grants) send(ctx context.Context, g *Grant) error {
 	if err != nil {
 		return err
 	}
-	return gr.answered(ctx, g, vault.Live, r)
+	return gr.recordReceipt(ctx, g, vault.Live, r)
 }
 
 // recordReceipt verifies a gate's receipt for a grant, updates the grant's status, and saves the grant.
-func (gr *Grants) answered(ctx context.Context, g *Grant, status string, r *grant.Receipt) error {
+func (gr *Grants) recordReceipt(ctx context.Context, g *Grant, status string, r *grant.Receipt) error {
 	_, err := gr.receipts.add(g, r)
 	if err == nil || status == vault.Live { // only a verified receipt ends a grant
 		g.held = status

@@ -103,7 +103,7 @@ func (gr *Grants) endAgain(ctx context.Context, g *Grant) {
 	}
 	found := fmt.Sprintf("grant %s was %s, but %s lists it as %s", g.Name, event, gr.parties.nameOf(ctx, g.Provider), g.held)
 	if err := gr.repeatEnding(ctx, g); err != nil {
-		gr.device.say("WARNING: %v", advice.GrantDisputed.Of(fmt.Errorf("%s, and a new attempt to end the grant failed: %w",
+		gr.device.say("WARNING: %v", advice.GrantDisputed.Wrap(fmt.Errorf("%s, and a new attempt to end the grant failed: %w",
 			found, err), g.Name))
 		return
 	}
@@ -130,5 +130,5 @@ func (gr *Grants) repeatEnding(ctx context.Context, g *Grant) error {
 		return err
 	}
 
-	return gr.answered(ctx, g, string(r.Event), r)
+	return gr.recordReceipt(ctx, g, string(r.Event), r)
 }

@@ -18,17 +18,17 @@ func (gr *Grants) HeldBy(ctx context.Context, company registry.ID) []*Grant {
 }
 
 // ShortGrantIDLen is how many characters of a grant ID are shown. All grant IDs start with the same four characters.
-const ShortName = 12
+const ShortGrantIDLen = 12
 
 // maxSummaries is the maximum number of grants that SummarizeGrants lists.
-const mostBriefs = 10
+const maxSummaries = 10
 
 // SummarizeGrants returns an indented summary line for each of the newest grants, and a final line with the number of omitted
 // grants.
-func Briefs(grants []*Grant) (lines []string) {
-	older := max(0, len(grants)-mostBriefs)
+func SummarizeGrants(grants []*Grant) (lines []string) {
+	older := max(0, len(grants)-maxSummaries)
 	for _, g := range grants[older:] {
-		line := fmt.Sprintf("  %s: %s at %s, until %s", g.Name[:ShortName], strings.Join(g.Strands, ", "), g.Vault,
+		line := fmt.Sprintf("  %s: %s at %s, until %s", g.Name[:ShortGrantIDLen], strings.Join(g.Strands, ", "), g.Vault,
 			g.Expires.Format("2 January 2006"))
 		if pay := g.grant.Consideration; pay != nil {
 			line += ", for " + pay.String()
@@ -46,7 +46,7 @@ func Briefs(grants []*Grant) (lines []string) {
 }
 
 // existingGrantLines lists a company's existing grants, for the prompt about a new grant at this provider.
-func (cs *Consent) hasAlready(ctx context.Context, company, provider registry.ID) []string {
+func (cs *Consent) existingGrantLines(ctx context.Context, company, provider registry.ID) []string {
 	if !cs.grants.listed[provider] {
 		_ = cs.grants.merge(ctx, provider) // if the vault fails, uploading the new grant reports that later
 	}
@@ -54,5 +54,5 @@ func (cs *Consent) hasAlready(ctx context.Context, company, provider registry.ID
 	if len(held) == 0 {
 		return nil
 	}
-	return append([]string{"They have these grants already, which stay until you revoke them:"}, Briefs(held)...)
+	return append([]string{"They have these grants already, which stay until you revoke them:"}, SummarizeGrants(held)...)
 }

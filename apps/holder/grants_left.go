@@ -15,7 +15,7 @@ import (
 )
 
 // formerFolders tracks the vault folders that strands have moved out of. Their vaults may be permanently gone.
-type formerPlaces struct {
+type formerFolders struct {
 	device *Device
 	record *record
 
@@ -30,10 +30,10 @@ type leftFile struct {
 	Places []registry.Strand `json:"places"`
 }
 
-func (fp *formerPlaces) path() string { return walletdir.Path(fp.device.Wallet.Dir, "left.json") }
+func (fp *formerFolders) path() string { return walletdir.Path(fp.device.Wallet.Dir, "left.json") }
 
 // open loads left.json, and removes the folders that a recovery has put back in the passport.
-func (fp *formerPlaces) open() error {
+func (fp *formerFolders) open() error {
 	fp.undone = fp.record.undoneStrands()
 
 	var file leftFile
@@ -48,7 +48,7 @@ func (fp *formerPlaces) open() error {
 }
 
 // leave records that a strand has left a folder, so that the folder's grants are ended later.
-func (fp *formerPlaces) leave(s registry.Strand) error {
+func (fp *formerFolders) leave(s registry.Strand) error {
 	noted := func(k registry.Strand) bool { return endOf(k) == endOf(s) }
 	if err := fp.open(); err != nil || slices.ContainsFunc(fp.left, noted) {
 		return err
@@ -58,11 +58,11 @@ func (fp *formerPlaces) leave(s registry.Strand) error {
 }
 
 // toEnd reports whether this device must end a grant because it has moved the grant's strands away.
-func (fp *formerPlaces) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
+func (fp *formerFolders) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
 
 // behind reports whether a finished move or a recovery has left a grant without any strand. An honest gate then denies all
 // access under the grant.
-func (fp *formerPlaces) behind(g *Grant) bool {
+func (fp *formerFolders) behind(g *Grant) bool {
 	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
 }
 
@@ -86,7 +86,7 @@ func (rec *record) undoneStrands() (list []registry.Strand) {
 	return list
 }
 
-func (fp *formerPlaces) among(places []registry.Strand, g *Grant) bool {
+func (fp *formerFolders) among(places []registry.Strand, g *Grant) bool {
 	return slices.ContainsFunc(places, g.names) && !slices.ContainsFunc(fp.record.strands(), func(d registry.Disclosure) bool {
 		return g.names(d.Strand) || g.grant.LinksAlone() && d.Strand.Provider == g.Provider
 	})
@@ -95,7 +95,7 @@ func (fp *formerPlaces) among(places []registry.Strand, g *Grant) bool {
 // mergeLeft fetches the grants from former vaults. These may be permanently gone, so a failure is only a warning.
 func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	for _, provider := range providers {
-		brief, cancel := context.WithTimeout(ctx, formerPatience)
+		brief, cancel := context.WithTimeout(ctx, formerVaultTimeout)
 		if err := gr.merge(brief, provider); err != nil {
 			gr.device.say("WARNING: the old grants at your previous vault %s could not be checked. They have not ended yet, "+
 				"but no longer give access to any strand there. The error was: %v",
@@ -189,7 +189,7 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 		return err
 	}
 
-	if err := gr.answered(ctx, g, string(r.Event), r); err != nil {
+	if err := gr.recordReceipt(ctx, g, string(r.Event), r); err != nil {
 		return err
 	}
 	gr.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)

@@ -56,7 +56,7 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 		return d, nil
 	})
 	if err != nil {
-		dev.say("WARNING: %v", errtag.Unfinished.Of(errNoSheet, "init"))
+		dev.say("WARNING: %v", errtag.WalletSetupUnfinished.Wrap(errNoSheet, "init"))
 		return err
 	}
 
@@ -70,9 +70,9 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 func (dev *Device) mayInit(o walletdir.Owner) error {
 	switch {
 	case o.Ready():
-		return advice.DirectoryTaken.Of(invalid("the wallet directory %s has a passport already, %s", dev.Wallet.Dir, o.Passport))
+		return advice.DirectoryInUse.Wrap(invalid("the wallet directory %s has a passport already, %s", dev.Wallet.Dir, o.Passport))
 	case o.Unfinished == "recover":
-		return advice.DirectoryTaken.Of(o.Interrupted(dev.Wallet.Dir))
+		return advice.DirectoryInUse.Wrap(o.InterruptedError(dev.Wallet.Dir))
 	}
 	return nil
 }

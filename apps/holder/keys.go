@@ -20,10 +20,10 @@ func (dev *Device) readKeys(n walletdir.KeyNames) (k keys, err error) {
 	for key, name := range map[*jws.PrivateKey]string{&k.rotation: n.Rotation, &k.grant: n.Grant, &k.auth: n.Auth} {
 		file, _ := dev.Wallet.Dir.KeyFile(name)
 		*key, err = dev.ReadKey(file)
-		if errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) || cause.MayPass(err) {
+		if errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrEncrypted) || cause.IsLocalOSError(err) {
 			return k, invalid("%v", err)
 		} else if err != nil {
-			return k, advice.KeyUnreadable.Of(invalid("%v: restore the file from a backup", err))
+			return k, advice.KeyUnreadable.Wrap(invalid("%v: restore the file from a backup", err))
 		}
 	}
 	return k, nil

@@ -49,7 +49,7 @@ type Links struct {
 }
 
 // verify verifies an attestation in the same way as a company will, and returns it as a Link.
-func (ls *Links) judge(ctx context.Context, a *grant.Attestation) *Link {
+func (ls *Links) verify(ctx context.Context, a *grant.Attestation) *Link {
 	l := &Link{Attested: a.Attested, Name: string(a.Kind) + "-" + string(a.Iss[len(a.Iss)-16:]), By: string(a.Iss),
 		Status: vault.Live, Expires: time.Unix(a.Exp, 0).UTC(), attestation: a}
 	attestor, err := ls.parties.party(ctx, a.Iss)
@@ -73,7 +73,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 		return nil, nil
 	}
 
-	s, path, err := ls.vaults.Place(ctx, LinksStrand)
+	s, path, err := ls.vaults.Session(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 			ls.device.say("WARNING: %s/%s is not an identity link that this release can read: %v", LinksStrand, f.Name, err)
 			continue
 		}
-		l := ls.judge(ctx, a)
+		l := ls.verify(ctx, a)
 		l.Name = strings.TrimSuffix(f.Name, linkEnding)
 		list = append(list, l)
 	}
@@ -113,45 +113,45 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 }
 
 // WarnIfExpiring prints a warning if a link has expired, or expires soon.
-func (ls *Links) WarnOfEnd(l *Link) {
+func (ls *Links) WarnIfExpiring(l *Link) {
 	left := l.Expires.Sub(ls.device.now())
 	verb := "ends"
 	if left <= 0 {
 		verb = "has ended"
 	}
 	if left < linkWarning {
-		ls.device.say("WARNING: %v", advice.LinkEnds.Of(fmt.Errorf("your %s link from the attestor %s %s on %s", l.Kind, l.By, verb,
+		ls.device.say("WARNING: %v", advice.LinkExpiring.Wrap(fmt.Errorf("your %s link from the attestor %s %s on %s", l.Kind, l.By, verb,
 			l.Expires.Format("2 January 2006")), l.Kind, l.Iss))
 	}
 }
 
 // LinksVault specifies the vault in which to create the strand for identity links, if that strand does not exist yet.
-type LinkPlace struct {
+type LinksVault struct {
 	Provider   registry.ID // default: the provider of the holder's other strands
 	Invitation string
 }
 
 // linksStrand creates the strand for identity links, or validates the existing one.
-func (ls *Links) linksStrand(ctx context.Context, at LinkPlace) error {
+func (ls *Links) linksStrand(ctx context.Context, at LinksVault) error {
 	d, err := ls.record.strand(LinksStrand)
 	switch {
 	case err != nil:
 		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted},
 			at.Invitation)
 	case len(d.Strand.Class) > 0:
-		err = advice.LinksHaveClass.Of(invalid("your strand %s has a data class, "+
+		err = advice.LinkStrandHasClass.Wrap(invalid("your strand %s has a data class, "+
 			"so a grant for that class could expose all your identity links: "+
 			"remove its classes", LinksStrand), LinksStrand)
 	case at.Provider != "" && at.Provider != d.Strand.Provider:
-		err = advice.LinksElsewhere.Of(invalid("your identity links are at another vault: all links must be in the same vault, "+
+		err = advice.LinksAtOtherVault.Wrap(invalid("your identity links are at another vault: all links must be in the same vault, "+
 			"so the one that you named cannot be used"), LinksStrand)
 	}
 	return err
 }
 
 // Add verifies an attestation and stores it. It replaces an older link of the same kind from the same attestor.
-func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*Link, error) {
-	l := ls.judge(ctx, a)
+func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinksVault) (*Link, error) {
+	l := ls.verify(ctx, a)
 	if l.refusal != nil {
 		return nil, l.refusal
 	}
@@ -166,13 +166,13 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 	for _, k := range kept {
 		better := k.Iat > l.Iat || k.Iat == l.Iat && len(k.Claims) > len(l.Claims)
 		if k.Name == l.Name && k.refusal == nil && better {
-			return nil, advice.LinkSuperseded.Of(
+			return nil, advice.LinkSuperseded.Wrap(
 				registry.Errorf(registry.Conflict, "you already have a newer or more complete %s link from %s",
 					l.Kind, l.By), l.Name)
 		}
 	}
 
-	s, path, err := ls.vaults.Place(ctx, LinksStrand)
+	s, path, err := ls.vaults.Session(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -183,7 +183,7 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 
 // Obtain has the holder log in at an attestor, and stores the identity link that it issues. kind may be empty if the attestor
 // offers only one kind. Obtain passes the login URL to open, and wait is the timeout for the login.
-func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, at LinkPlace, wait time.Duration,
+func (ls *Links) Obtain(ctx context.Context, id registry.ID, kind grant.LinkKind, at LinksVault, wait time.Duration,
 	open func(name, url string)) (*Link, error) {
 	p, err := ls.parties.party(ctx, id)
 	switch {
@@ -192,7 +192,7 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 	case p.Unproved != nil:
 		return nil, p.Unproved
 	case !p.ActiveAttestor():
-		return nil, advice.NoAttestor.Of(grant.Errorf(grant.AttestorInactive, "%s is not an active, accredited attestor", id))
+		return nil, advice.NoAttestor.Wrap(grant.Errorf(grant.AttestorInactive, "%s is not an active, accredited attestor", id))
 	}
 
 	transport, unreachable := ls.device.Transport(id)
@@ -209,7 +209,7 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 		kind = attestor.Kinds[0]
 	}
 	if !slices.Contains(attestor.Kinds, kind) {
-		return nil, advice.KindNeeded.Of(invalid("%s issues identity links of the kinds %v", p.Record.Name, attestor.Kinds))
+		return nil, advice.LinkKindNeeded.Wrap(invalid("%s issues identity links of the kinds %v", p.Record.Name, attestor.Kinds))
 	}
 
 	if err := ls.linksStrand(ctx, at); err != nil { // check this first, so that the user does not log in for nothing
@@ -243,11 +243,11 @@ func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 	case len(list) == 0:
 		return nil, errNoLink(word)
 	case len(list) > 1:
-		return nil, advice.NoLink.Of(invalid("you have %d identity links of the kind %s, "+
+		return nil, advice.NoLink.Wrap(invalid("you have %d identity links of the kind %s, "+
 			"so type the name (bciq…) of the one to remove", len(list), word))
 	}
 
-	s, path, err := ls.vaults.Place(ctx, LinksStrand)
+	s, path, err := ls.vaults.Session(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -257,5 +257,5 @@ func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 func (l *Link) is(word string) bool { return l.Name == word || string(l.Kind) == word }
 
 func errNoLink(word string) error {
-	return advice.NoLink.Of(registry.Errorf(registry.NotFound, "you have no link %.40q", word))
+	return advice.NoLink.Wrap(registry.Errorf(registry.NotFound, "you have no link %.40q", word))
 }

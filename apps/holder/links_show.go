@@ -14,7 +14,7 @@ import (
 )
 
 // LinkChoices holds the choices that the holder made in advance about the identity links that a company requests.
-type Showing struct {
+type LinkChoices struct {
 	Links  []string // names of the links to use; default: for each kind, the link that expires last
 	Claims []string // the optional claims that the holder agrees to disclose
 	Ask    bool     // prompt for each remaining optional claim
@@ -22,7 +22,7 @@ type Showing struct {
 
 // show returns the attestations that a request asks for. Each discloses only the required claims and the optional
 // claims that the holder agreed to.
-func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing Showing) (texts []string, err error) {
+func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing LinkChoices) (texts []string, err error) {
 	for _, claim := range showing.Claims {
 		asks := func(l grant.LinkAsk) bool {
 			return slices.Contains(l.Optional, claim) || slices.Contains(l.Claims, claim)
@@ -50,7 +50,7 @@ func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing Showin
 		if err != nil {
 			return nil, err
 		}
-		ls.WarnOfEnd(l)
+		ls.WarnIfExpiring(l)
 		claims, err := ls.agreedClaims(l, want, showing)
 		if err != nil {
 			return nil, err
@@ -60,7 +60,7 @@ func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing Showin
 	return texts, nil
 }
 
-func (showing Showing) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
+func (showing LinkChoices) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
 	kept = slices.DeleteFunc(slices.Clone(kept), func(l *Link) bool { return l.Kind != want.Kind })
 	named := func(l *Link) bool { return slices.ContainsFunc(showing.Links, l.is) }
 
@@ -79,11 +79,11 @@ func (showing Showing) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
 		}
 		why += fmt.Sprintf(". The link of %s does not fit: %v", l.By, mismatch)
 	}
-	return nil, advice.NoFittingLink.Of(registry.Errorf(registry.NotFound,
+	return nil, advice.NoMatchingLink.Wrap(registry.Errorf(registry.NotFound,
 		"the request asks for an identity link of the kind %s, and you have none that matches%s", want.Kind, why))
 }
 
-func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing Showing) (claims []string, err error) {
+func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing LinkChoices) (claims []string, err error) {
 	claims = slices.Clone(want.Claims)
 	for _, claim := range want.Optional {
 		one := l.Attested
@@ -92,7 +92,7 @@ func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing Showing) (cla
 
 		yes := slices.Contains(showing.Claims, claim)
 		if !yes && showing.Ask && len(one.Claims) > 0 {
-			lines := []string{"They would like to see " + attest.InWords(one) + ", and do not need it."}
+			lines := []string{"They would like to see " + attest.FormatClaims(one) + ", and do not need it."}
 			if yes, err = ls.device.Confirm(lines, "Do you show it?"); err != nil {
 				return nil, err
 			}
@@ -107,7 +107,7 @@ func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing Showing) (cla
 // currentLinks returns the identity links for a grant's successor. These are the holder's current links from the same attestors,
 // with the same values. It fails with Conflict if a link has expired, was removed or has different values, since the holder has
 // not agreed to disclose new values.
-func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
+func (ls *Links) currentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
 	if old.grant.Links == nil {
 		return nil, nil
 	}
@@ -118,9 +118,9 @@ func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, 
 	}
 
 	for _, shown := range old.grant.Shown() {
-		l, why := presentLink(kept, shown)
+		l, why := currentLink(kept, shown)
 		if l == nil {
-			return nil, advice.LinkLapsed.Of(registry.Errorf(registry.Conflict,
+			return nil, advice.LinkLapsed.Wrap(registry.Errorf(registry.Conflict,
 				"grant %s to %s cannot be reissued: the %s link that it shows %s", old.Name, old.Company, shown.Kind, why),
 				old.Name)
 		}
@@ -130,7 +130,7 @@ func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, 
 }
 
 // currentLink returns a currently valid link with the same attestor and values as shown, or the reason why there is none.
-func presentLink(kept []*Link, shown *grant.Attestation) (_ *Link, why string) {
+func currentLink(kept []*Link, shown *grant.Attestation) (_ *Link, why string) {
 	why = "is removed"
 	for _, l := range kept {
 		same := l.Assurance == shown.Assurance

@@ -114,9 +114,9 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 		return false, err
 	}
 
-	bring := c.before
+	bring := c.copyBeforeSwap
 	if c.swapped {
-		bring = c.after
+		bring = c.copyAfterSwap
 	}
 	for _, f := range files {
 		switch did, err := bring(ctx, f); {
@@ -158,7 +158,7 @@ func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 }
 
 // copyBeforeSwap copies one file to the target, if needed, while the passport still points to the source.
-func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ error) {
+func (c *copier) copyBeforeSwap(ctx context.Context, f vault.Item) (changed bool, _ error) {
 	if c.have[f.Name] == nil {
 		return true, c.copy(ctx, f, f.Name)
 	}
@@ -185,12 +185,12 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 
 // copyAfterSwap copies one file to the target, if needed, once the passport points to the target. By then the holder may have
 // changed or deleted the target's copy.
-func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error) {
+func (c *copier) copyAfterSwap(ctx context.Context, f vault.Item) (changed bool, _ error) {
 	want, there, err := c.digests(ctx, f)
 	if err != nil || there == want {
 		return false, err
 	}
-	if replaced, err := c.replacedByHer(ctx, f, want); replaced || err != nil {
+	if replaced, err := c.replacedByHolder(ctx, f, want); replaced || err != nil {
 		return false, err
 	}
 
@@ -215,7 +215,7 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	}
 
 	other := conflictName(f.Name, want)
-	there, err = c.there(ctx, other)
+	there, err = c.targetDigest(ctx, other)
 	if err != nil || there == want {
 		return false, err
 	}
@@ -226,13 +226,13 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 
 // replacedByHolder reports whether the holder has deleted or overwritten this version at the target, as shown by the target's
 // trash. Without that evidence, the target may have lost the copy.
-func (c *copier) replacedByHer(ctx context.Context, f vault.Item, want string) (bool, error) {
+func (c *copier) replacedByHolder(ctx context.Context, f vault.Item, want string) (bool, error) {
 	noted := c.copied[f.Name].SHA256 == want
 	if !noted && !c.unchanged {
 		return false, nil
 	}
 	// An upstream can omit a file from a listing. The move itself then deletes the copy, so the trash proves nothing.
-	if keepsNoDeleted(c.source.Session) && (!noted || c.have[f.Name] == nil) {
+	if hasNoTrash(c.source.Session) && (!noted || c.have[f.Name] == nil) {
 		return false, nil
 	}
 	if c.trash == nil {
@@ -289,7 +289,7 @@ func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string,
 	if want, err = c.source.digest(ctx, f); err != nil {
 		return "", "", vanished(err)
 	}
-	there, err = c.there(ctx, f.Name)
+	there, err = c.targetDigest(ctx, f.Name)
 	if there == want {
 		other := c.have[f.Name]
 		if other.SHA256 != "" && f.SHA256 != "" && other.Size != f.Size {
@@ -300,7 +300,7 @@ func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string,
 }
 
 // targetDigest returns the digest of the target's file with this name, or "" if there is no such file.
-func (c *copier) there(ctx context.Context, name string) (string, error) {
+func (c *copier) targetDigest(ctx context.Context, name string) (string, error) {
 	f := c.have[name]
 	if f == nil {
 		return "", nil
@@ -336,7 +336,7 @@ func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 // transfer copies a file from either folder to the target, and preserves its modification time. It overwrites a file
 // only if the target's last listing had it.
 func (c *copier) transfer(ctx context.Context, from folder, f vault.Item, as string) (sum string, err error) {
-	err = c.device.Persist(ctx, func() error {
+	err = c.device.RetryTemporary(ctx, func() error {
 		answer, err := from.open(ctx, f)
 		if err != nil {
 			return vanished(err)

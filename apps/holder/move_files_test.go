@@ -31,9 +31,9 @@ type moveFixture struct {
 // afterFirstCopy runs a test once the source's only file, "f" with the content "first", has been copied.
 func afterFirstCopy(t *testing.T, test func(m moveFixture)) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.InBubble(t)
+		w := gatetest.NewInBubble(t)
 		gate := w.Vault(nil)
-		session := w.Passport().At(gate)
+		session := w.Passport().SessionAt(gate)
 		newFolder := func(name string) folder {
 			place := rogue.Must(session.Place(t.Context(), name, ""))
 			return folder{Session: session, strand: name, path: place.Path, vault: name}
@@ -72,7 +72,7 @@ func (m moveFixture) damage(in folder, name string) {
 	blob := strings.Trim(response.Header.Get("Etag"), `"`)
 
 	rogue.Must(0, m.gate.Config.Blobs.Delete(m.t.Context(), blob))
-	rogue.Must(0, m.gate.Gate.Scrub(m.t.Context()))
+	rogue.Must(0, m.gate.Gate.CheckIntegrity(m.t.Context()))
 }
 
 // copyAndWant makes one copy attempt, and checks that the target's contents equal want, by file name.
@@ -102,7 +102,7 @@ func TestMoveKeepsFileEditedAtTargetUnderConflictName(t *testing.T) {
 	})
 }
 
-func TestMoveDeletesOnlyItsOwnCopies(t *testing.T) {
+func TestMoveDeletesOnlyTargetFilesThatItCopied(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		m.put(m.target, "other", "not a copy")
 		m.remove(m.source, "f")
@@ -124,7 +124,7 @@ func TestMoveRenamesOutdatedCopyIfLastVersionIsDamaged(t *testing.T) {
 	})
 }
 
-func TestMoveRepairsDamagedCopyAfterSwap(t *testing.T) {
+func TestMoveRepairsDamagedCopyAfterPassportUpdate(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		m.swapped = true
 		m.damage(m.target, "f")
@@ -151,14 +151,14 @@ func TestMoveGivesUpIfSourceKeepsChanging(t *testing.T) {
 }
 
 // A rescue fills the target from an exported copy, because the source is gone.
-func TestRescueNeverOverwritesDifferentFile(t *testing.T) {
+func TestMoveFromExportNeverOverwritesDifferentFile(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		r := rescue{move: &move{copier: m.copier}}
 		exported := copyfile.File{Name: "f", SHA256: digestOf("exported")}
 		fallback := conflictName("f", exported.SHA256)
 		chooseName := func() (string, error) {
 			rogue.Must(0, r.listTarget(m.t.Context()))
-			return r.lacking(m.t.Context(), exported)
+			return r.uploadName(m.t.Context(), exported)
 		}
 
 		if got, err := chooseName(); err != nil || got != fallback {

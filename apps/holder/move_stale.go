@@ -22,7 +22,7 @@ func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed boo
 		if listed[name] {
 			continue
 		}
-		there, err := c.there(ctx, name)
+		there, err := c.targetDigest(ctx, name)
 		if err != nil {
 			return false, err
 		}
@@ -60,7 +60,7 @@ func (c *copier) drop(ctx context.Context, name string) error {
 // versions at the source. The holder may have overwritten the file before deleting it, so spare updates it to the last
 // deleted version. If the source cannot provide that version, spare renames the copy, since it may be out of date.
 func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, versions []vault.Deleted) (changed bool, err error) {
-	unsure := keepsNoDeleted(c.source.Session)
+	unsure := hasNoTrash(c.source.Session)
 	if slices.ContainsFunc(versions, func(d vault.Deleted) bool { return d.SHA256 == there }) {
 		if last := versions[len(versions)-1]; last.SHA256 != there {
 			err = c.copyDeleted(ctx, last)
@@ -95,7 +95,7 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 
 // copyDeleted overwrites the target's file with a deleted version of the source.
 func (c *copier) copyDeleted(ctx context.Context, d vault.Deleted) error {
-	return c.device.Persist(ctx, func() error {
+	return c.device.RetryTemporary(ctx, func() error {
 		answer, err := c.source.GetDeleted(ctx, d.ID)
 		if err == nil {
 			_, err = c.target.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer)})

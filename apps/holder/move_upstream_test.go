@@ -29,7 +29,7 @@ import (
 
 // faultyUpstream is an in-memory storage server that follows docs/apps/upstream.md, apart from random faults. It injects none in
 // the gate's scratch folder, since the gate's contract test would otherwise block every move.
-type carelessUpstream struct {
+type faultyUpstream struct {
 	mu        sync.Mutex
 	random    *rand.Rand
 	files     map[string]string // by path
@@ -39,7 +39,7 @@ type carelessUpstream struct {
 	sometimes float64           // the probability of each fault in any other response
 }
 
-func (u *carelessUpstream) errs(mistake, path string) bool {
+func (u *faultyUpstream) errs(mistake, path string) bool {
 	if path == "/" || strings.Contains(path, "dcann-scratch-") || u.always+u.sometimes == 0 {
 		return false
 	}
@@ -49,7 +49,7 @@ func (u *carelessUpstream) errs(mistake, path string) bool {
 	return u.lasting[mistake+path] || u.random.Float64() < u.sometimes
 }
 
-func (u *carelessUpstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (u *faultyUpstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -79,7 +79,7 @@ func (u *carelessUpstream) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (u *carelessUpstream) children(dir string) (names []string) {
+func (u *faultyUpstream) children(dir string) (names []string) {
 	for path := range u.files {
 		if rest, inside := strings.CutPrefix(path, dir); inside && strings.HasSuffix(dir, "/") {
 			names = append(names, strings.SplitAfter(rest, "/")[0])
@@ -89,7 +89,7 @@ func (u *carelessUpstream) children(dir string) (names []string) {
 	return slices.Compact(names)
 }
 
-func (u *carelessUpstream) list(w http.ResponseWriter, dir string, children []string) {
+func (u *faultyUpstream) list(w http.ResponseWriter, dir string, children []string) {
 	var contains []map[string]any
 	for _, name := range children {
 		if u.errs("stop", dir+name) {
@@ -104,7 +104,7 @@ func (u *carelessUpstream) list(w http.ResponseWriter, dir string, children []st
 }
 
 // repair stops injecting faults, and returns the stored files.
-func (u *carelessUpstream) repair() map[string]string {
+func (u *faultyUpstream) repair() map[string]string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.always = 0
@@ -126,20 +126,20 @@ func randomFiles(random *rand.Rand) map[string]string {
 	return files
 }
 
-func TestMoveLosesNoFileAtCarelessUpstream(t *testing.T) {
+func TestMoveFromFaultyUpstreamLosesNoFile(t *testing.T) {
 	t.Parallel()
 	for run := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", testkit.FaultSeed(), " run ", run), func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) { moveFromCarelessUpstream(t, rand.New(rand.NewPCG(testkit.FaultSeed(), run))) })
+			gatetest.Bubble(t, func(t *testing.T) { moveFromFaultyUpstream(t, rand.New(rand.NewPCG(testkit.FaultSeed(), run))) })
 		})
 	}
 }
 
-func moveFromCarelessUpstream(t *testing.T, random *rand.Rand) {
+func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	ctx := t.Context()
 	oldFolder := []string{"accounts/1", "accounts/anna@example.org"}[random.IntN(2)]
 	files := randomFiles(random)
-	server := &carelessUpstream{random: rand.New(rand.NewPCG(random.Uint64(), 0)), recursive: random.IntN(2) == 0,
+	server := &faultyUpstream{random: rand.New(rand.NewPCG(random.Uint64(), 0)), recursive: random.IntN(2) == 0,
 		files: map[string]string{}, lasting: map[string]bool{},
 		always: []float64{0, 0.03, 0.1}[random.IntN(3)], sometimes: []float64{0, 0.01, 0.1}[random.IntN(3)]}
 	correct := server.always+server.sometimes == 0
@@ -147,18 +147,18 @@ func moveFromCarelessUpstream(t *testing.T, random *rand.Rand) {
 		server.files["/"+oldFolder+"/"+name] = content
 	}
 
-	w := gatetest.InBubble(t)
+	w := gatetest.NewInBubble(t)
 	behind := rogue.Must(upstream.New(memnet.Serve(t, server).URL, upstream.Options{Transport: memnet.Transport()}))
 	old := w.Vault(func(c *gate.Config) { c.Upstream = behind })
 	next := w.Vault(nil)
 	anna := w.Passport()
 	from := registry.Strand{ID: "purchases", Provider: old.ID}
-	from.Path = rogue.Must(old.Gate.AddPlace(ctx, anna.ID, from.ID, oldFolder)).Path
-	to := registry.Strand{ID: from.ID, Provider: next.ID, Path: rogue.Must(anna.At(next).Place(ctx, from.ID, "")).Path}
+	from.Path = rogue.Must(old.Gate.AddFolder(ctx, anna.ID, from.ID, oldFolder)).Path
+	to := registry.Strand{ID: from.ID, Provider: next.ID, Path: rogue.Must(anna.SessionAt(next).Place(ctx, from.ID, "")).Path}
 
 	// The holder repeats the command after each failure, and eventually adds --abandon.
-	source := folder{Session: anna.At(old), strand: from.ID, path: from.Path, vault: "old"}
-	target := folder{Session: anna.At(next), strand: to.ID, path: to.Path, vault: "next"}
+	source := folder{Session: anna.SessionAt(old), strand: from.ID, path: from.Path, vault: "old"}
+	target := folder{Session: anna.SessionAt(next), strand: to.ID, path: to.Path, vault: "next"}
 	m := &move{from: from, to: to, unnoted: true, copier: &copier{device: &Device{Wallet: &wallet.Wallet{Say: t.Logf}},
 		source: source, target: target, copied: map[string]version{}, spared: map[string]bool{}, onlyCopies: true,
 		guard: func(context.Context) error { return nil }}}
@@ -179,11 +179,11 @@ func moveFromCarelessUpstream(t *testing.T, random *rand.Rand) {
 	}
 
 	// A month later, the folder's row is purged.
-	w.Pass(30 * 24 * time.Hour)
+	w.Advance(30 * 24 * time.Hour)
 	rogue.Must(0, old.Gate.Sweep(ctx))
 	bob := w.Passport().ID
 	for _, overlapping := range []string{oldFolder, "accounts", oldFolder + "/2025"} {
-		if _, err := old.Gate.AddPlace(ctx, bob, "purchases", overlapping); !errors.Is(err, vault.Conflict) {
+		if _, err := old.Gate.AddFolder(ctx, bob, "purchases", overlapping); !errors.Is(err, vault.Conflict) {
 			t.Errorf("giving %s to another customer: got %v, want %v", overlapping, err, vault.Conflict)
 		}
 	}
@@ -192,7 +192,7 @@ func moveFromCarelessUpstream(t *testing.T, random *rand.Rand) {
 	if left := server.repair(); len(left) > 0 {
 		t.Errorf("the erasure has left %q", left)
 	}
-	rogue.Must(old.Gate.AddPlace(ctx, bob, "purchases", oldFolder))
+	rogue.Must(old.Gate.AddFolder(ctx, bob, "purchases", oldFolder))
 }
 
 // attempt runs the copy and delete steps of one move command.

@@ -34,7 +34,7 @@ type NewSheet struct {
 func (n *NewSheet) Unconfirmed() bool { return (n.Saved != nil || n.written) && !n.settled }
 
 // SheetReplacement is the result of replacing a recovery sheet.
-type Replaced struct {
+type SheetReplacement struct {
 	File    string    `json:"file"`
 	FinalAt time.Time `json:"finalAt,omitzero"` // until then, a stronger key can undo the replacement
 }
@@ -92,13 +92,13 @@ func (n *NewSheet) checkRepeatsLost(rec *record) error {
 	}
 
 	n.settled = true
-	return advice.NewSheetLost.Of(invalid("a restore of the registry has lost an earlier replacement of this sheet, "+
+	return advice.NewSheetLost.Wrap(invalid("a restore of the registry has lost an earlier replacement of this sheet, "+
 		"and vaults that saw it may accept only the sheet with the key %s", lost))
 }
 
 func (n *NewSheet) refuse(reason string) error {
 	n.settled = true
-	return advice.NewSheetUsed.Of(invalid("%s %s", n.File, reason))
+	return advice.NewSheetFileUnusable.Wrap(invalid("%s %s", n.File, reason))
 }
 
 // replaces reports whether record r lists this sheet as its strongest key, and no longer lists the key old.
@@ -121,10 +121,10 @@ func (n *NewSheet) keep(dev *Device) error {
 }
 
 // confirm checks that the passport lists the sheet's key, and tells the user whether the change is final.
-func (n *NewSheet) confirm(rec *record) (*Replaced, error) {
+func (n *NewSheet) confirm(rec *record) (*SheetReplacement, error) {
 	history := rec.replay
 	if rec.current.Rotation[0] != n.multikey() {
-		return nil, advice.SheetDisplaced.Of(registry.Errorf(registry.Conflict, "another change has just displaced the new sheet"))
+		return nil, advice.SheetDisplaced.Wrap(registry.Errorf(registry.Conflict, "another change has just displaced the new sheet"))
 	}
 	n.settled = true
 
@@ -134,7 +134,7 @@ func (n *NewSheet) confirm(rec *record) (*Replaced, error) {
 
 	// Compute the passport's FinalAt, but ignore operations after the one that listed the sheet: undoing only those leaves the
 	// sheet in place.
-	done := &Replaced{File: n.File}
+	done := &SheetReplacement{File: n.File}
 	var stronger jws.Multikey
 	for _, s := range history.Lineage().Undoable(registry.MillisOf(rec.device.clocks().Server), history.Window()) {
 		if s.Seq <= uint64(listedAt) {
@@ -150,7 +150,7 @@ func (n *NewSheet) confirm(rec *record) (*Replaced, error) {
 
 	warning := fmt.Errorf("the new sheet works, but the change is not final until %s. Until then, whoever has the key %s can undo it",
 		done.FinalAt.UTC().Format(time.RFC3339), stronger)
-	rec.device.say("WARNING: %v", advice.SheetNotFinal.Of(warning))
+	rec.device.say("WARNING: %v", advice.SheetNotFinal.Wrap(warning))
 	return done, nil
 }
 
@@ -158,9 +158,9 @@ func (n *NewSheet) confirm(rec *record) (*Replaced, error) {
 func checkActive(history *registry.Replay) error {
 	switch lineage := history.Lineage(); {
 	case lineage.Status != registry.Active:
-		return advice.PassportClosed.Of(registry.Errorf(registry.Gone, "your passport is closed, so its sheet cannot be replaced"))
+		return advice.PassportClosed.Wrap(registry.Errorf(registry.Gone, "your passport is closed, so its sheet cannot be replaced"))
 	case lineage.Leaving():
-		return advice.PassportMoving.Of(registry.Errorf(registry.Forbidden,
+		return advice.PassportMoving.Wrap(registry.Errorf(registry.Forbidden,
 			"your passport is moving to country %s, so its sheet cannot be replaced", lineage.LastMove().To))
 	}
 	return nil
@@ -168,7 +168,7 @@ func checkActive(history *registry.Replay) error {
 
 // ReplaceLostSheet replaces the passport's recovery key with a new sheet's key, signing with this device's key. All other keys
 // stay. Anyone who has the lost sheet can undo the change within the recovery window.
-func (dev *Device) ReplaceLostSheet(ctx context.Context, next *NewSheet) (*Replaced, error) {
+func (dev *Device) ReplaceLostSheet(ctx context.Context, next *NewSheet) (*SheetReplacement, error) {
 	rec, err := dev.newRecord()
 	if err != nil {
 		return nil, err
@@ -228,21 +228,21 @@ func draftWithoutLostSheet(rec *record, history *registry.Replay, next *NewSheet
 	rank := slices.Index(rotation, rec.keys.rotation.Public().Multikey())
 	switch {
 	case rank < 0:
-		return nil, advice.KeyRemoved.Of(registry.Errorf(registry.Forbidden, "your passport no longer lists this device"))
+		return nil, advice.KeyRemoved.Wrap(registry.Errorf(registry.Forbidden, "your passport no longer lists this device"))
 	case rank == 1:
 		dev.say("the passport's first key, %s, is taken to be the lost sheet, and will be removed. "+
 			"Whoever has that sheet can undo this for %s", rotation[0], windowOf(history))
 	case len(rotation) == 1:
 		dev.say("the passport has no sheet, so the new one will be added above this device's key")
 	default:
-		return nil, advice.SheetUnclear.Of(registry.Errorf(registry.Forbidden,
+		return nil, advice.SheetKeyAmbiguous.Wrap(registry.Errorf(registry.Forbidden,
 			"this device has rotation key %d of %d, so it is not clear which key is the lost sheet", rank+1, len(rotation)))
 	}
 
 	d := wallet.Update(history)
 	d.Record.Rotation = append([]jws.Multikey{next.multikey()}, rotation[rank:]...)
 	inv, _ := walletdir.NewInventory(history, dev.Wallet.Dir) // no strand changes, so a damaged strand file does not matter
-	if err := dev.Preview(inv.Would(d.Content)); err != nil {
+	if err := dev.Preview(inv.PreviewEffects(d.Content)); err != nil {
 		return nil, err
 	}
 	if err := next.keep(dev); err != nil {

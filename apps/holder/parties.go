@@ -21,7 +21,7 @@ import (
 type parties struct {
 	device    *Device
 	proved    map[registry.ID]grant.Party
-	proving   map[registry.ID]*pending[grant.Party] // see OpenFor
+	proving   map[registry.ID]*pending[grant.Party] // see OpenForRequest
 	companies map[registry.ID]string                // company names that were saved with the grants
 
 	// These fields are set only with Device.RevokeOnly.
@@ -38,7 +38,7 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 
 	p, err := ps.awaitProof(ctx, id)
 	if err != nil {
-		kept := ps.device.keptOperations(id, err)
+		kept := ps.device.cachedOperations(id, err)
 		records := walletdir.Records(kept)
 		if records == nil {
 			return p, err
@@ -106,7 +106,7 @@ func (ps *parties) wallet() *wallet.Wallet {
 // fetchProof returns a fresh proof. For a revocation, it accepts a proof of any age. If a clock problem still prevents
 // verification, the error's kind is Unavailable, so that the caller falls back to the cached proof.
 func (ps *parties) fetchProof(ctx context.Context, home *client.Client, id registry.ID) (wallet.Proved, error) {
-	if !ps.device.Revoking {
+	if !ps.device.RevokeOnly {
 		return ps.wallet().Prove(ctx, home, id)
 	}
 
@@ -201,14 +201,14 @@ func (ps *parties) shownLines(c *grant.Content) (lines []string) {
 		if record := ps.proved[a.Iss].Record; record != nil {
 			by = record.Name
 		}
-		claims := cmp.Or(attest.InWords(a.Attested), "no claim")
+		claims := cmp.Or(attest.FormatClaims(a.Attested), "no claim")
 		lines = append(lines, fmt.Sprintf("You show your %s link of %s: %s", a.Kind, by, claims))
 	}
 	return lines
 }
 
 // provedParty returns an organisation's record if it has already been proved, and otherwise nil.
-func (ps *parties) judged(id registry.ID) *grant.Party {
+func (ps *parties) provedParty(id registry.ID) *grant.Party {
 	if p, ok := ps.proved[id]; ok && p.Unproved == nil {
 		return &p
 	}

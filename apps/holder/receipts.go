@@ -35,7 +35,7 @@ type Owed struct {
 }
 
 // ReceiptReport holds the verified receipts of some grants, oldest first, and the amounts owed under those grants.
-type Checked struct {
+type ReceiptReport struct {
 	Receipts []Receipt `json:"receipts"`
 	Owed     []Owed    `json:"owed"`
 }
@@ -52,7 +52,7 @@ type Receipts struct {
 // Check fetches, verifies and saves the receipts of grants. The result is valid even if there is an error. The error
 // reports unreachable vaults, and has the kind Unverifiable if a receipt is forged, is missing or breaks its hash
 // chain.
-func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, faults error) {
+func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out ReceiptReport, faults error) {
 	var providers []registry.ID
 	for _, g := range grants {
 		if g.held != lifecycle.Unknown {
@@ -146,7 +146,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 // add verifies a receipt and adds it to its grant, unless it is a duplicate. The provider's record must already be
 // proved, which opening its session does.
 func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
-	at, found := g.placeOf(r)
+	at, found := g.receiptIndex(r)
 	if found {
 		return false, nil
 	}
@@ -187,5 +187,5 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 			lines = append(lines, line)
 		}
 	}
-	return debts.AddUp(lines), faults
+	return debts.NewStatement(lines), faults
 }

@@ -19,7 +19,7 @@ import (
 )
 
 // RecoverOptions holds the inputs for recovering an existing passport into a wallet.
-type Claim struct {
+type RecoverOptions struct {
 	Passport registry.ID
 
 	// Key returns the key to sign with. among lists every rotation key that the passport ever had.
@@ -27,7 +27,7 @@ type Claim struct {
 
 	// Choose decides which of the recent changes to undo. Changes before those become final. Choose is not called if nothing can
 	// be undone.
-	Choose func([]Change) (Undo, error)
+	Choose func([]UndoableChange) (UndoChoice, error)
 
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
 
@@ -36,13 +36,13 @@ type Claim struct {
 }
 
 // UndoChoice is the holder's decision about which recent changes a recovery undoes.
-type Undo struct {
+type UndoChoice struct {
 	From  registry.OpID // this change and all later ones are undone; "" keeps them all
 	Theft bool          // somebody else made that change, so all other devices lose their keys
 }
 
 // UndoableChange is an operation that the recovery key can undo.
-type Change struct {
+type UndoableChange struct {
 	Op      registry.OpID
 	Time    time.Time
 	Words   string
@@ -50,14 +50,14 @@ type Change struct {
 }
 
 // RecoverResult is the result of Recover.
-type Recovered struct {
+type RecoverResult struct {
 	ID      registry.ID   `json:"id"`
 	Undone  registry.OpID `json:"undone,omitzero"` // the first operation that was undone
 	Strands []Strand      `json:"strands"`
 	Grants  []*Grant      `json:"grants"` // the grants that have not ended
 
-	NewSheet     *Replaced      `json:"newSheet,omitzero"`
-	StrongerKeys []jws.Multikey `json:"strongerKeys,omitzero"` // keys that outrank the signing key, and can undo the recovery
+	NewSheet     *SheetReplacement `json:"newSheet,omitzero"`
+	StrongerKeys []jws.Multikey    `json:"strongerKeys,omitzero"` // keys that outrank the signing key, and can undo the recovery
 
 	Incomplete bool `json:"incomplete,omitzero"` // a check has failed, so grants or unfinished moves may be missing
 }
@@ -78,9 +78,9 @@ type Recovery struct {
 // Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's strands. If the
 // recovery undoes changes, it also restores the folders of the strands that return. It signs in at each vault, so that the vault
 // stops accepting the removed keys. Call Recovery.ReviewGrants next.
-func (dev *Device) Recover(ctx context.Context, r Claim) (*Passport, Recovered, error) {
+func (dev *Device) Recover(ctx context.Context, r RecoverOptions) (*Passport, RecoverResult, error) {
 	if dev.Owner.Passport != "" && dev.Owner.Passport != r.Passport {
-		return nil, Recovered{}, advice.DirectoryTaken.Of(invalid("the wallet directory %s belongs to another passport, %s",
+		return nil, RecoverResult{}, advice.DirectoryInUse.Wrap(invalid("the wallet directory %s belongs to another passport, %s",
 			dev.Wallet.Dir, dev.Owner.Passport))
 	}
 	dev.Owner.Passport = r.Passport
@@ -94,7 +94,7 @@ func (dev *Device) Recover(ctx context.Context, r Claim) (*Passport, Recovered, 
 }
 
 // claim loads the record, and adds this wallet's new keys to it.
-func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err error) {
+func (re *Recovery) claim(ctx context.Context, r RecoverOptions) (done RecoverResult, err error) {
 	done.ID = r.Passport
 	if err := re.record.load(ctx); err != nil {
 		return done, err
@@ -141,7 +141,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // the holder has just reviewed the history
 	}
 	if err := re.record.findStrands(ctx); err != nil {
-		return done, advice.Repeat.Of(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
+		return done, advice.SafeToRetry.Wrap(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
 	}
 	if re.record.keys.rotation.Public().Multikey() != fresh.rotation.Public().Multikey() {
 		re.device.Owner.NewKeys = re.device.Owner.Keys
@@ -158,7 +158,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 
 // draft returns the operation that lists the wallet's new keys.
 func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws.PrivateKey,
-	r Claim) (*wallet.Draft, error) {
+	r RecoverOptions) (*wallet.Draft, error) {
 	if r.NewSheet != nil {
 		if err := re.checkReplacement(history, key.Public().Multikey(), r.NewSheet); err != nil {
 			return nil, err
@@ -186,11 +186,11 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 
 	rank := d.Record.Rank(key.Public().Multikey())
 	if rank == len(d.Record.Rotation) {
-		err := advice.SheetOutdated.Of(registry.Errorf(registry.Forbidden,
+		err := advice.SheetKeyRemoved.Wrap(registry.Errorf(registry.Forbidden,
 			"this recovery sheet's key was removed from the passport, and this recovery does not undo that: use a newer sheet"),
 			r.Passport)
 		if len(able) == 0 { // no other choice of --undo would bring the key back
-			err = advice.SheetPowerless.Of(err)
+			err = advice.SheetCannotRecover.Wrap(err)
 		}
 		return nil, err
 	}
@@ -213,7 +213,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 
 	for _, signer := range wallet.RestoredSigners(history, d) {
 		warning := fmt.Errorf("the key %s has signed an undone change, and stays in the passport", signer)
-		re.device.say("WARNING: %v", advice.SignerStays.Of(warning))
+		re.device.say("WARNING: %v", advice.SuspectKeyKept.Wrap(warning))
 	}
 	if d.Undo == "" && reflect.DeepEqual(d.Record, re.record.current) {
 		return nil, errDone
@@ -221,7 +221,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	if r.NewSheet != nil {
 		return d, re.approveReplacement(inv, d, r.NewSheet)
 	}
-	return d, re.device.Preview(inv.Would(d.Content))
+	return d, re.device.Preview(inv.PreviewEffects(d.Content))
 }
 
 // keepPresentKeys reuses this device's existing keys instead of new ones, if record still lists the device. Otherwise each undo
@@ -241,7 +241,7 @@ func (re *Recovery) keepPresentKeys(record *registry.Record) {
 // outrank key. A recovery keeps them, because they may be the holder's own.
 func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	history := re.record.replay
-	if warning := walletdir.RevivedSheet(history, re.device.Wallet.Dir); warning != nil {
+	if warning := walletdir.CheckRevivedSheet(history, re.device.Wallet.Dir); warning != nil {
 		re.device.say("WARNING: %v", warning)
 	}
 
@@ -253,12 +253,12 @@ func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	for _, other := range stronger {
 		warning := fmt.Errorf("the key %s outranks the one that you recovered with, so it can undo this recovery, "+
 			"and take the passport at any time", other)
-		re.device.say("WARNING: %v", advice.SheetOutranked.Of(warning, windowOf(history)))
+		re.device.say("WARNING: %v", advice.SheetOutranked.Wrap(warning, windowOf(history)))
 	}
 	return stronger
 }
 
-func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list []Change) {
+func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list []UndoableChange) {
 	history := inv.History
 	for _, s := range able {
 		op := history.Operations()[s.Seq].Operation
@@ -279,7 +279,7 @@ func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list
 		note(!slices.Equal(before.Strands, after.Strands), "added, changed or removed a strand")
 
 		summary := cmp.Or(strings.Join(did, "; "), "changed nothing")
-		list = append(list, Change{s.Op, s.Time.Time(), summary, inv.Did(s.Seq)})
+		list = append(list, UndoableChange{s.Op, s.Time.Time(), summary, inv.EffectsOf(s.Seq)})
 	}
 	return list
 }
@@ -287,11 +287,11 @@ func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list
 // ReviewGrants handles the grants that a removed key has signed. If ask is true, the holder decides for each grant whether to
 // reissue it with the same expiry, or to revoke it. Otherwise the grants stay disabled, since a thief may have signed any of
 // them. ReviewGrants returns the grants that have not ended.
-func (re *Recovery) Review(ctx context.Context, ask bool) ([]*Grant, error) {
+func (re *Recovery) ReviewGrants(ctx context.Context, ask bool) ([]*Grant, error) {
 	all, unreached := re.grants.List(ctx)
 	var left []*Grant
 	for _, g := range all {
-		if g.Status == string(grant.KeyGone) && ask && re.CanKeep(g) {
+		if g.Status == string(grant.KeyGone) && ask && re.CanReissue(g) {
 			next, err := re.reviewOne(ctx, g)
 			if errors.Is(err, errOvertaken) {
 				re.device.say("WARNING: %v", err)
@@ -311,7 +311,7 @@ func (re *Recovery) Review(ctx context.Context, ask bool) ([]*Grant, error) {
 
 // CanReissue reports whether the passport still lists a grant's strands at the grant's vault. That is false after a recovery has
 // undone their move to that vault, which would then reject a successor.
-func (re *Recovery) CanKeep(g *Grant) bool {
+func (re *Recovery) CanReissue(g *Grant) bool {
 	if re.record.unsure != nil { // only the vault can tell
 		return true
 	}
@@ -336,7 +336,7 @@ func (re *Recovery) reviewOne(ctx context.Context, g *Grant) (*Grant, error) {
 		return g, err
 	}
 
-	if _, gone := re.links.presentLinks(ctx, g); errors.Is(gone, registry.Conflict) {
+	if _, gone := re.links.currentLinks(ctx, g); errors.Is(gone, registry.Conflict) {
 		re.device.say("WARNING: %v", gone) // the grant stays disabled; continue with the other grants
 		return g, nil
 	}

@@ -41,7 +41,7 @@ func (re *Recovery) deviceKeys(old jws.Multikey, next *NewSheet) (keys, error) {
 
 func replacedElsewhere(next *NewSheet) error {
 	next.settled = true
-	return advice.NewSheetListed.Of(
+	return advice.DeviceNotInPassport.Wrap(
 		invalid("the sheet in %s has replaced this one already, but the passport does not list this device", next.File))
 }
 
@@ -70,7 +70,7 @@ func (re *Recovery) approveReplacement(inv *walletdir.Inventory, d *wallet.Draft
 	}
 
 	re.device.say("the passport will have only the new sheet and this device. The old sheet, and all other devices and keys, will be removed")
-	if err := re.device.Preview(inv.Would(d.Content)); err != nil {
+	if err := re.device.Preview(inv.PreviewEffects(d.Content)); err != nil {
 		return err
 	}
 	return next.keep(re.device)
@@ -81,7 +81,7 @@ func (re *Recovery) approveReplacement(inv *walletdir.Inventory, d *wallet.Draft
 // If the new sheet's file existed before this run, the run may be repeating a replacement that a registry restore has lost. Gates
 // that saw the lost replacement reject the passport until the new sheet has signed an operation. So finishReplacement signs a
 // no-op update with it.
-func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, next *NewSheet) (*Replaced, error) {
+func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, next *NewSheet) (*SheetReplacement, error) {
 	done, err := next.confirm(re.record)
 	if err != nil || next.Saved == nil || !re.mayBeRestored(ctx) {
 		return done, err

@@ -21,7 +21,7 @@ func (r rescue) fill(ctx context.Context, from *copyfile.Reader) error {
 
 		stored = false
 		for _, f := range r.files {
-			as, err := r.lacking(ctx, f)
+			as, err := r.uploadName(ctx, f)
 			if err == nil && as != "" {
 				stored = true
 				err = r.store(ctx, from, f, as)
@@ -48,7 +48,7 @@ func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 		}
 	}
 	if absent != nil {
-		r.device.say("WARNING: %v", advice.CopyHasMore.Of(fmt.Errorf("strand %s lacks these files of the exported copy: %s. "+
+		r.device.say("WARNING: %v", advice.CopyHasExtraFiles.Wrap(fmt.Errorf("strand %s lacks these files of the exported copy: %s. "+
 			"They were not uploaded, since you may have deleted them on purpose", r.to.ID, someOf(absent)), r.to.ID))
 	}
 	return nil
@@ -56,9 +56,9 @@ func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 
 // uploadName returns the name under which to upload a file, or "" if it is already stored. It never overwrites a different,
 // intact file with the same name, because an interrupted move may have copied a newer version.
-func (r rescue) lacking(ctx context.Context, f copyfile.File) (as string, _ error) {
+func (r rescue) uploadName(ctx context.Context, f copyfile.File) (as string, _ error) {
 	for _, as := range []string{f.Name, conflictName(f.Name, f.SHA256)} {
-		there, err := r.there(ctx, as)
+		there, err := r.targetDigest(ctx, as)
 		switch {
 		case err != nil:
 			return "", err
@@ -79,7 +79,7 @@ func (r rescue) lacking(ctx context.Context, f copyfile.File) (as string, _ erro
 }
 
 func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.File, as string) error {
-	err := r.device.Persist(ctx, func() error {
+	err := r.device.RetryTemporary(ctx, func() error {
 		content, err := from.Content(f)
 		if err != nil {
 			return err

@@ -138,7 +138,7 @@ func (rs *Rescues) carry(ctx context.Context, grants []*Grant, moves []*move,
 	}
 
 	if failed != nil {
-		failed = advice.RescuePartial.Of(failed)
+		failed = advice.GrantsNotMovedFromCopy.Wrap(failed)
 	}
 	return successors, failed
 }
@@ -156,7 +156,7 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 	for _, next := range successors {
 		if old := rs.store.byName[next.Replaces]; old.end() == nil && !next.revoked() {
 			untold = append(untold, next)
-			rs.device.say("WARNING: %v", advice.SuccessorUntold.Of(fmt.Errorf("the company %s cannot discover its new grant while "+
+			rs.device.say("WARNING: %v", advice.SuccessorUndiscoverable.Wrap(fmt.Errorf("the company %s cannot discover its new grant while "+
 				"your old vault, %s, is unreachable. Tell the company to use grant %s at provider %s",
 				old.Company, old.Vault, next.Name, next.Provider),
 				next.Name, next.Provider))
@@ -165,7 +165,7 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 
 	for _, m := range moves {
 		if rs.grants.listed[m.from.Provider] {
-			rs.device.say("WARNING: %v", advice.MoveLeft.Of(fmt.Errorf("your old vault %s is reachable, "+
+			rs.device.say("WARNING: %v", advice.MoveLeftOldFolder.Wrap(fmt.Errorf("your old vault %s is reachable, "+
 				"and may have newer files of %s than the exported copy has",
 				rs.parties.nameOf(ctx, m.from.Provider), m.to.ID), m.to.ID, m.to.Provider))
 		}

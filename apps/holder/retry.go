@@ -16,7 +16,7 @@ import (
 
 // RetryTemporary calls try again while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
 // Callers need it only for uploads: sessions retry all other requests, but only the caller can read an upload's content again.
-func (dev *Device) Persist(ctx context.Context, try func() error) error {
+func (dev *Device) RetryTemporary(ctx context.Context, try func() error) error {
 	began := time.Now()
 	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
@@ -26,9 +26,9 @@ func (dev *Device) Persist(ctx context.Context, try func() error) error {
 		if refusal.Reason == vault.RateLimited { // only a rate limit is retried for longer than RetryTimeout
 			return true, max(refusal.RetryAfter, time.Second)
 		}
-		return refusal.RetryAfter > 0 && time.Since(began)+refusal.RetryAfter <= dev.Retry, refusal.RetryAfter
+		return refusal.RetryAfter > 0 && time.Since(began)+refusal.RetryAfter <= dev.RetryTimeout, refusal.RetryAfter
 	}
-	return retry.Run(ctx, retry.Policy{For: max(dev.Retry, dev.StallLimit), If: temporary}, try)
+	return retry.Run(ctx, retry.Policy{For: max(dev.RetryTimeout, dev.StallLimit), If: temporary}, try)
 }
 
 // retrying is an http.RoundTripper that retries like Device.RetryTemporary, if the request's body can be replayed.
@@ -62,7 +62,7 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 	var inDoubt bool
 
 	// The caller gets the last attempt's response and error, so the callback returns an error only for the retryable statuses.
-	_ = t.device.Persist(r.Context(), func() error {
+	_ = t.device.RetryTemporary(r.Context(), func() error {
 		if answer != nil {
 			answer.Body.Close()
 			answer = nil

@@ -36,7 +36,7 @@ func (g *refusing) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-func TestRepeatedWriteKeepsUnknownOutcome(t *testing.T) {
+func TestRetriedWriteStillReportsUnknownOutcome(t *testing.T) {
 	for _, c := range []struct {
 		method      string
 		first, want cause.Cause
@@ -49,7 +49,7 @@ func TestRepeatedWriteKeepsUnknownOutcome(t *testing.T) {
 			gate := &refusing{cause: c.first}
 			r := httptest.NewRequestWithContext(t.Context(), c.method, "https://vault.example/s/a.txt", nil)
 			r.Body = nil
-			answer, err := retrying{gate, &Device{Retry: time.Minute}}.RoundTrip(r)
+			answer, err := retrying{gate, &Device{RetryTimeout: time.Minute}}.RoundTrip(r)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -38,7 +38,7 @@ func (rv *Revocations) awaitingVault() *Revocations {
 // move has left in force. It returns the grants that have ended.
 func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	rv = rv.awaitingVault()
-	ended, failed = rv.revokeLine(ctx, g)
+	ended, failed = rv.revokeChain(ctx, g)
 	for old := rv.store.byName[g.Replaces]; old != nil; old = rv.store.byName[old.Replaces] {
 		if !old.atGate() && !rv.store.renewing(old) {
 			continue
@@ -55,15 +55,15 @@ func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, fa
 // revokeStrays revokes the successors of old in list that old's ending receipt does not name.
 func (rv *Revocations) revokeStrays(ctx context.Context, old *Grant, list []*Grant) (failed error) {
 	byName, successors := old.successorsIn(list)
-	for _, name := range lifecycle.Strays(old.ending(), successors) {
-		_, err := rv.revokeLine(ctx, byName[name])
+	for _, name := range lifecycle.StraySuccessors(old.ending(), successors) {
+		_, err := rv.revokeChain(ctx, byName[name])
 		failed = errors.Join(failed, err)
 	}
 	return failed
 }
 
 // revokeChain ends a grant and its whole chain of successors.
-func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+func (rv *Revocations) revokeChain(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
 		err := rv.end(ctx, line[0]) // rv.successors, below, handles its in-flight renewals
 		if err == nil {
@@ -97,7 +97,7 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 		rv.store.linkOpaque(g)
 		if !found() {
 			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
-				cmp.Or(err, advice.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
+				cmp.Or(err, advice.NoGrant.Wrap(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
 		}
 	}
 
@@ -158,7 +158,7 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 		if len(g.Strands) == 0 { // an unreadable grant may have no known strands
 			return err
 		}
-		return advice.NotRevoked.Of(err, g.Strands[0])
+		return advice.NotRevoked.Wrap(err, g.Strands[0])
 	}
 	if err == nil {
 		rv.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
@@ -216,7 +216,7 @@ func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.
 	if err != nil {
 		return err
 	}
-	return rv.grants.answered(ctx, g, string(r.Event), r)
+	return rv.grants.recordReceipt(ctx, g, string(r.Event), r)
 }
 
 // checkVaultKnowsHolder returns an error if the gate has none of the holder's folders, although the grant could still work there.
@@ -236,7 +236,7 @@ func (rv *Revocations) checkVaultKnowsHolder(ctx context.Context, g *Grant) erro
 
 // RevokeStrandGrants revokes the grants on the first current strand that matches pick, if any. Call it before removing the
 // strand, because a recovery that restores the strand would otherwise reactivate its grants.
-func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosure) bool) error {
+func (rv *Revocations) RevokeStrandGrants(ctx context.Context, pick func(registry.Disclosure) bool) error {
 	strands := rv.record.strands()
 	at := slices.IndexFunc(strands, pick)
 	if at < 0 {
@@ -248,7 +248,7 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 
 // revokeOpenGrants revokes the open grants on a strand whose visibility is changing. An open grant has no effect while its strand
 // is private. If it were kept, it would expose the private files to everybody as soon as the strand became public again.
-func (rv *Revocations) openOn(ctx context.Context, s registry.Strand) error {
+func (rv *Revocations) revokeOpenGrants(ctx context.Context, s registry.Strand) error {
 	return rv.awaitingVault().revokeOn(ctx, s, func(g *Grant) bool { return g.Grantee == grant.Anyone })
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // originalGrant returns the grant that the holder originally approved: g itself, or its earliest known predecessor.
-func (cs *Consent) yesOf(g *Grant) *Grant {
+func (cs *Consent) originalGrant(g *Grant) *Grant {
 	for cs.store.byName[g.Replaces] != nil {
 		g = cs.store.byName[g.Replaces]
 	}
@@ -24,14 +24,14 @@ func (cs *Consent) decided(g *Grant, ask grant.Ask) bool {
 
 // asksEarlier reports whether ask includes months earlier than in the approved request.
 func (cs *Consent) asksEarlier(g *Grant, ask grant.Ask) bool {
-	asked := cs.yesOf(g).asked
+	asked := cs.originalGrant(g).asked
 	return len(ask.Shapes) > 0 && asked != nil && ask.Since < *asked
 }
 
 // added returns the strands, at any vault, with a requested data class that the holder did not have when approving g.
 func (cs *Consent) added(g *Grant, ask grant.Ask) []registry.Strand {
 	var decided []string
-	for _, d := range cs.record.strandsAt(cs.yesOf(g).grant.Iat) {
+	for _, d := range cs.record.strandsAt(cs.originalGrant(g).grant.Iat) {
 		decided = append(decided, d.Strand.Class...)
 	}
 	for _, s := range cs.fitting(ask, g.names) {
@@ -63,7 +63,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 		return namesAt(all, fullest(all)), r.Since
 	}
 
-	yes := cs.yesOf(last)
+	yes := cs.originalGrant(last)
 	sinceChosen := yes.asked != nil && last.Since > *yes.asked
 	narrowed := sinceChosen || yes.asked == nil && covering != nil
 	since = r.Since

@@ -29,7 +29,7 @@ type Successors struct {
 // grant's lifetime.
 func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
 	if old.end() != nil || old.Status == lifecycle.Dropped {
-		return nil, advice.NoGrant.Of(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
+		return nil, advice.NoGrant.Wrap(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
 			old.Name, old.Status))
 	}
 	if err := old.checkReissuable(); err != nil {
@@ -54,8 +54,8 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 			"you asked for %d days",
 			old.Name, longest, life)
 	}
-	c.Exp, _ = lifecycle.Expiry(&old.grant.Content, c.Iat, int64(cmp.Or(life, longest))*day)
-	if c.Links, err = su.links.presentLinks(ctx, old); err != nil {
+	c.Exp, _ = lifecycle.SuccessorExpiry(&old.grant.Content, c.Iat, int64(cmp.Or(life, longest))*day)
+	if c.Links, err = su.links.currentLinks(ctx, old); err != nil {
 		return nil, err
 	}
 
@@ -122,15 +122,15 @@ func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.I
 	left := false
 	c.Aud = provider
 	c.Paths = paths
-	c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0)
+	c.Exp, left = lifecycle.SuccessorExpiry(&old.grant.Content, c.Iat, 0)
 	if !left {
 		return c, grant.Errorf(grant.Expired, "grant %s to %s was not reissued: it has expired", old.Name, old.Company)
 	}
-	c.Links, err = su.links.presentLinks(ctx, old)
+	c.Links, err = su.links.currentLinks(ctx, old)
 	return c, err
 }
 
-// replace replaces old with want, following the steps of lifecycle.Next. If a step fails after the successor is live, replace
+// replace replaces old with want, following the steps of lifecycle.NextStep. If a step fails after the successor is live, replace
 // returns both the successor and the error. If it returns errOvertaken, any successor that it uploaded has been revoked.
 func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
 	there, err := su.grants.successorsAt(ctx, want.Aud, old)
@@ -140,7 +140,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 
 	next := func() (lifecycle.Step, *Grant) {
 		byName, successors := old.successorsIn(there)
-		step, name := lifecycle.Next(old.ending(), &want, successors)
+		step, name := lifecycle.NextStep(old.ending(), &want, successors)
 		return step, byName[name]
 	}
 	step, g := next()
@@ -169,7 +169,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 			return g, fmt.Errorf("grant %s replaces the grant to %s: %w", g.Name, old.Company, missingReceipt(old, err))
 		}
 		if err != nil {
-			return g, advice.BothLive.Of(fmt.Errorf("grant %s to %s was replaced by grant %s, "+
+			return g, advice.GrantAndSuccessorLive.Wrap(fmt.Errorf("grant %s to %s was replaced by grant %s, "+
 				"but the old grant may not have ended yet: %w",
 				old.Name, old.Company, g.Name, err), old.Name)
 		}

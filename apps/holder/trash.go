@@ -16,7 +16,7 @@ import (
 )
 
 // TrashItem is a deleted file or folder that can be restored.
-type Deleted struct {
+type TrashItem struct {
 	vault.Deleted
 	Provider registry.ID `json:"provider"`
 }
@@ -32,7 +32,7 @@ type Trash struct {
 // List returns the restorable files and folders of the named strand, oldest first. An empty name selects all strands.
 // List includes the strands' former vaults, and returns only names that start with prefix. The error reports
 // unreachable vaults.
-func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted, unreached error) {
+func (tr *Trash) List(ctx context.Context, name, prefix string) (list []TrashItem, unreached error) {
 	var providers []registry.ID
 	for _, d := range tr.record.known {
 		if name == "" || d.Strand.ID == name {
@@ -56,23 +56,23 @@ func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted,
 		}
 	}
 
-	list = slices.DeleteFunc(list, func(d Deleted) bool {
+	list = slices.DeleteFunc(list, func(d TrashItem) bool {
 		otherStrand := name != "" && d.Place != name
 		return otherStrand || !strings.HasPrefix(d.Name, prefix)
 	})
-	slices.SortStableFunc(list, func(a, b Deleted) int { return a.Deleted.Deleted.Compare(b.Deleted.Deleted) })
+	slices.SortStableFunc(list, func(a, b TrashItem) int { return a.Deleted.Deleted.Compare(b.Deleted.Deleted) })
 	return list, unreached
 }
 
 // at returns the restorable files and folders at one vault.
-func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []Deleted, _ error) {
+func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []TrashItem, _ error) {
 	s, err := tr.gates.session(ctx, provider)
 	if err != nil {
 		return nil, err
 	}
 	all, err := s.Deleted(ctx)
 	for _, d := range all {
-		list = append(list, Deleted{d, provider})
+		list = append(list, TrashItem{d, provider})
 	}
 	return list, err
 }
@@ -88,7 +88,7 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 		return err
 	}
 
-	if keepsNoDeleted(here.Session) {
+	if hasNoTrash(here.Session) {
 		what := fmt.Sprintf("%s keeps no deleted files, so %s/%s cannot be brought back.", here.vault, name, file)
 		if err := tr.device.agree([]string{what}, "Do you want that?"); err != nil {
 			return err
@@ -103,24 +103,26 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 
 // UndeleteSelection chooses what Undelete restores. The zero value restores the folder and its strand if they were deleted, and
 // the last version of each missing file.
-type Selection struct {
+type UndeleteSelection struct {
 	File    string    // restore only this file, in its last deleted version
 	Version string    // restore the version with this ID
 	At      time.Time // restore each file to its version at this time
 }
 
 // single reports whether the selection asks for exactly one version.
-func (sel Selection) single() bool { return sel.Version != "" || sel.File != "" && sel.At.IsZero() }
+func (sel UndeleteSelection) single() bool {
+	return sel.Version != "" || sel.File != "" && sel.At.IsZero()
+}
 
 // Undelete restores files of a strand, including files at its former vaults. An existing file with the same name moves
 // to the trash.
-func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back []Deleted, err error) {
+func (tr *Trash) Undelete(ctx context.Context, name string, sel UndeleteSelection) (back []TrashItem, err error) {
 	if sel.File == "" && sel.Version == "" {
 		back, err = tr.repairMove(ctx, name, false)
 		if returned := back != nil && back[0].Name == ""; returned || err != nil {
 			return back, err
 		}
-		place, err := tr.undeletePlace(ctx, name)
+		place, err := tr.undeleteFolder(ctx, name)
 		if errors.Is(err, grant.NotYours) {
 			if back, failed := tr.repairMove(ctx, name, true); back != nil || failed != nil {
 				return back, failed
@@ -145,7 +147,7 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back
 	if err != nil {
 		return back, err
 	}
-	var done []Deleted
+	var done []TrashItem
 	if sel.single() {
 		done, err = tr.restoreOnce(ctx, d.Strand, here, sel, chosen)
 	} else {
@@ -154,27 +156,27 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back
 
 	switch {
 	case err != nil || done != nil:
-	case keepsNoDeleted(here.Session):
+	case hasNoTrash(here.Session):
 		err = registry.Errorf(registry.NotFound, "the vault %s keeps no deleted files, so nothing in %s can be restored",
 			here.vault, name)
 	case sel.single():
-		err = advice.NoVersion.Of(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), name)
+		err = advice.NoSuchFileVersion.Wrap(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), name)
 	}
 	return append(back, done...), err
 }
 
 // versions returns the deleted files of a strand, including those at its former vaults, oldest first.
-func (tr *Trash) versions(ctx context.Context, s registry.Strand) ([]Deleted, error) {
+func (tr *Trash) versions(ctx context.Context, s registry.Strand) ([]TrashItem, error) {
 	all, err := tr.at(ctx, s.Provider)
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(d Deleted) bool { return d.Path != s.Path || d.Name == "" })
+	all = slices.DeleteFunc(all, func(d TrashItem) bool { return d.Path != s.Path || d.Name == "" })
 	return append(tr.leftBehind(ctx, s, nil), all...), nil
 }
 
 // choose returns the deleted versions that match a selection, at most one per file.
-func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel Selection) (chosen []Deleted, _ error) {
+func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel UndeleteSelection) (chosen []TrashItem, _ error) {
 	all, err := tr.versions(ctx, s)
 	if err != nil {
 		return nil, err
@@ -186,7 +188,7 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 		}
 	}
 
-	other := func(d Deleted) bool {
+	other := func(d TrashItem) bool {
 		otherFile := sel.File != "" && d.Name != sel.File
 		otherVersion := sel.Version != "" && d.ID != sel.Version
 		return otherFile || otherVersion
@@ -214,7 +216,7 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 func (tr *Trash) reopenFolders(ctx context.Context) {
 	for _, d := range tr.record.strands() {
 		if err := tr.reopenFolder(ctx, d); err != nil && !tr.vaults.grants.runsNoGate(d.Strand.Provider, err) {
-			tr.device.say("WARNING: %v", advice.FolderClosed.Of(
+			tr.device.say("WARNING: %v", advice.FolderClosed.Wrap(
 				fmt.Errorf("the folder of strand %s may still be deleted or read-only: %w", d.Strand.ID, err), d.Strand.ID))
 		}
 	}
@@ -225,13 +227,13 @@ func (tr *Trash) reopenFolder(ctx context.Context, d registry.Disclosure) error 
 	if err != nil {
 		return err
 	}
-	place, exists, err := here.place(ctx)
+	place, exists, err := here.metadata(ctx)
 	if err != nil || exists && !place.Frozen {
 		return err
 	}
 
 	if !exists {
-		gone, found, err := here.deletedPlace(ctx)
+		gone, found, err := here.findInTrash(ctx)
 		if !found {
 			return cmp.Or(err, error(registry.Errorf(registry.NotFound, "%s has no such folder", here.vault)))
 		}
@@ -244,17 +246,17 @@ func (tr *Trash) reopenFolder(ctx context.Context, d registry.Disclosure) error 
 }
 
 // undeleteFolder restores a deleted folder, and adds its strand back to the passport.
-func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted, err error) {
+func (tr *Trash) undeleteFolder(ctx context.Context, name string) (back []TrashItem, err error) {
 	all, unreached := tr.List(ctx, name, "")
 	d, missing := tr.record.strand(name)
 	found := missing == nil
 	if !found { // an interrupted command may already have restored the folder
-		d, found = tr.strandOfPlace(ctx, name)
+		d, found = tr.strandOfFolder(ctx, name)
 	}
 	if !found { // use the passport's history to find the latest folder, since two vaults' clocks are not comparable
 		last, _ := tr.record.lastSigned(slices.DeleteFunc(slices.Clone(tr.record.known),
 			func(k registry.Disclosure) bool { return k.Strand.ID != name })...)
-		elsewhere := func(gone Deleted) bool {
+		elsewhere := func(gone TrashItem) bool {
 			return gone.Name != "" || gone.Provider != last.Strand.Provider || gone.Path != last.Strand.Path
 		}
 		if there := slices.DeleteFunc(slices.Clone(all), elsewhere); len(there) > 0 {
@@ -274,7 +276,7 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 	}
 
 	if !found {
-		d, found = tr.strandOfPlace(ctx, name)
+		d, found = tr.strandOfFolder(ctx, name)
 		if !found {
 			return back, cmp.Or(unreached, missing)
 		}
@@ -288,7 +290,7 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 
 // strandOfFolder returns the most recent disclosure for the folder with this name, at any vault with an open session. It uses the
 // vault's own copy of the disclosure only if a signed record lists it. Otherwise a vault could make the strand public.
-func (tr *Trash) strandOfPlace(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
+func (tr *Trash) strandOfFolder(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
 	for provider, s := range tr.gates.sessions {
 		held, _ := s.Holder(ctx) // List has already reported an unreachable vault
 		for _, place := range held.Places {

@@ -13,8 +13,8 @@ import (
 // chooseAt returns the deleted versions that were current at sel.At, and warns about files that had no version then.
 // deleted must be sorted oldest first. chooseAt uses the gate's own timestamps, since a thief can set any modification
 // time.
-func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection, deleted []Deleted,
-	files []vault.Item) []Deleted {
+func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel UndeleteSelection, deleted []TrashItem,
+	files []vault.Item) []TrashItem {
 	at := sel.At
 	live := map[string]time.Time{} // when each existing file was stored
 	inUse := false                 // the current folder already contained a file at sel.At
@@ -26,7 +26,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 		inUse = inUse || !live[f.Name].After(at)
 	}
 
-	versions := map[string][]Deleted{}
+	versions := map[string][]TrashItem{}
 	for _, d := range deleted {
 		sameFolder := d.Provider == s.Provider && d.Path == s.Path
 		if sameFolder && !d.Stored.IsZero() && !d.Stored.After(at) {
@@ -39,14 +39,14 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 
 	// If the strand moved here after sel.At, creation times are unknown. A copied file carries the time of the move, and the old
 	// vault does not list the files of a deleted folder.
-	moved := !inUse && len(tr.placesLeft(ctx, s)) > 0
+	moved := !inUse && len(tr.foldersLeft(ctx, s)) > 0
 	if moved {
 		tr.device.say("WARNING: files that were created after the requested time may be restored too, "+
 			"each in its oldest version. Strand %s may have moved to this vault after that time, "+
 			"and the vault knows only when the files were moved, not when they were created", s.ID)
 	}
 
-	var chosen []Deleted
+	var chosen []TrashItem
 	names := slices.AppendSeq(slices.Collect(maps.Keys(live)), maps.Keys(versions))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
@@ -58,7 +58,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 			chosen = append(chosen, d)
 		case inForce || sel.File != "" && sel.File != name:
 		case moved && versions[name] != nil:
-			d = slices.MinFunc(versions[name], func(a, b Deleted) int { return a.Stored.Compare(b.Stored) })
+			d = slices.MinFunc(versions[name], func(a, b TrashItem) int { return a.Stored.Compare(b.Stored) })
 			if !present || d.Stored.Before(stored) {
 				chosen = append(chosen, d)
 			}
@@ -75,7 +75,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 
 // versionAt returns the last version stored at or before the time at. versions must have been deleted after that time.
 // If the gate does not report Stored, it returns the first version.
-func versionAt(at time.Time, versions []Deleted) (best Deleted, ok bool) {
+func versionAt(at time.Time, versions []TrashItem) (best TrashItem, ok bool) {
 	for _, d := range versions {
 		if !d.Stored.After(at) && (!ok || d.Stored.After(best.Stored)) {
 			best = d

@@ -15,8 +15,8 @@ import (
 func hour(n int) time.Time { return time.Date(2026, 1, 1, n, 0, 0, 0, time.UTC) }
 
 // deletedVersion returns a deleted version of the file "f", which was stored and deleted at the given times.
-func deletedVersion(id string, stored, deleted time.Time) Deleted {
-	return Deleted{Deleted: vault.Deleted{ID: id, Name: "f", Stored: stored, Deleted: deleted}}
+func deletedVersion(id string, stored, deleted time.Time) TrashItem {
+	return TrashItem{Deleted: vault.Deleted{ID: id, Name: "f", Stored: stored, Deleted: deleted}}
 }
 
 // Each case restores a folder to its state at 12:00.
@@ -24,14 +24,14 @@ func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		present     []vault.Item
-		deleted     []Deleted
+		deleted     []TrashItem
 		wantIDs     []string
 		wantWarning string
 	}{
 		{
 			name:    "overwritten before and after",
 			present: []vault.Item{{Name: "f", Stored: hour(14)}},
-			deleted: []Deleted{
+			deleted: []TrashItem{
 				deletedVersion("first", hour(9), hour(11)),
 				deletedVersion("second", hour(11), hour(13)),
 				deletedVersion("third", hour(13), hour(14)),
@@ -41,17 +41,17 @@ func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
 		{
 			name:    "overwritten by a backdated file",
 			present: []vault.Item{{Name: "f", Stored: hour(13), Modified: hour(10)}},
-			deleted: []Deleted{deletedVersion("first", hour(9), hour(13))},
+			deleted: []TrashItem{deletedVersion("first", hour(9), hour(13))},
 			wantIDs: []string{"first"},
 		},
 		{
 			name:    "an older copy was deleted afterwards",
 			present: []vault.Item{{Name: "f", Stored: hour(11)}},
-			deleted: []Deleted{deletedVersion("first", hour(9), hour(13))},
+			deleted: []TrashItem{deletedVersion("first", hour(9), hour(13))},
 		},
 		{
 			name:    "deleted before",
-			deleted: []Deleted{deletedVersion("first", hour(9), hour(11))},
+			deleted: []TrashItem{deletedVersion("first", hour(9), hour(11))},
 		},
 		{
 			name:        "created afterwards",
@@ -60,12 +60,12 @@ func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
 		},
 		{
 			name:        "created and deleted afterwards",
-			deleted:     []Deleted{deletedVersion("first", hour(13), hour(14))},
+			deleted:     []TrashItem{deletedVersion("first", hour(13), hour(14))},
 			wantWarning: "it stays deleted",
 		},
 		{
 			name: "an older gate gives no time of storing",
-			deleted: []Deleted{
+			deleted: []TrashItem{
 				deletedVersion("first", time.Time{}, hour(13)),
 				deletedVersion("second", time.Time{}, hour(14)),
 			},
@@ -79,7 +79,7 @@ func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
 
 			// A file stored before 12:00 shows that the folder has not moved here since then.
 			files := append(tt.present, vault.Item{Name: "old", Stored: hour(1)})
-			chosen := trash.chooseAt(t.Context(), registry.Strand{}, Selection{At: hour(12)}, tt.deleted, files)
+			chosen := trash.chooseAt(t.Context(), registry.Strand{}, UndeleteSelection{At: hour(12)}, tt.deleted, files)
 
 			var ids []string
 			for _, d := range chosen {

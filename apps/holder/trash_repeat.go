@@ -16,15 +16,15 @@ import (
 // undeleteNote is the content of a file in undeletes/. It is written before an undelete request is sent, and removed
 // once the gate has responded.
 type undeleteNote struct {
-	V        int     `json:"v"`
-	Version  Deleted `json:"version"`
-	Replaces string  `json:"replaces,omitzero"` // the digest of the file being overwritten; set only if Version has no digest
+	V        int       `json:"v"`
+	Version  TrashItem `json:"version"`
+	Replaces string    `json:"replaces,omitzero"` // the digest of the file being overwritten; set only if Version has no digest
 }
 
 // restoreOnce restores a single version, and is safe to retry. An undelete turns the current file into the last deleted
 // version. So after a lost response, a retry must recognise the earlier result instead of selecting a version again.
-func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel Selection,
-	chosen []Deleted) ([]Deleted, error) {
+func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel UndeleteSelection,
+	chosen []TrashItem) ([]TrashItem, error) {
 	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")
 	var note undeleteNote
 	switch err := walletdir.Read(path, &note); {
@@ -32,12 +32,12 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	case err != nil:
 		return nil, err
 	default:
-		done, err := note.holds(ctx, here)
+		done, err := note.isRestored(ctx, here)
 		if err != nil {
 			return nil, err
 		}
 		if done {
-			return []Deleted{note.Version}, hostfs.Remove(path)
+			return []TrashItem{note.Version}, hostfs.Remove(path)
 		}
 	}
 
@@ -68,7 +68,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 
 // confirmReplacing prompts before a deleted version replaces an existing file. In non-interactive use it only prints a notice,
 // since the script has named the file explicitly.
-func (tr *Trash) confirmReplacing(ctx context.Context, here folder, version Deleted) error {
+func (tr *Trash) confirmReplacing(ctx context.Context, here folder, version TrashItem) error {
 	files, err := here.Files(ctx, here.path)
 	if err != nil || !slices.ContainsFunc(files, func(f vault.Item) bool { return f.Name == version.Name }) {
 		return err
@@ -76,7 +76,7 @@ func (tr *Trash) confirmReplacing(ctx context.Context, here folder, version Dele
 
 	what := fmt.Sprintf("%s/%s exists, and an earlier version will replace it. You can undelete the present one for four days.",
 		version.Place, version.Name)
-	if !tr.device.Attended {
+	if !tr.device.Interactive {
 		tr.device.say("%s", what)
 		return nil
 	}
@@ -84,7 +84,7 @@ func (tr *Trash) confirmReplacing(ctx context.Context, here folder, version Dele
 }
 
 // isRestored reports whether the file's current content is the version recorded in the note.
-func (n undeleteNote) holds(ctx context.Context, here folder) (bool, error) {
+func (n undeleteNote) isRestored(ctx context.Context, here folder) (bool, error) {
 	now, err := here.stat(ctx, n.Version.Name)
 	if n.Version.SHA256 == "" {
 		return now.SHA256 != "" && now.SHA256 != n.Replaces && now.Size == n.Version.Size, err

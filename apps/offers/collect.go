@@ -36,7 +36,7 @@ type Source interface {
 	Countries(context.Context) []registry.Country
 
 	// Companies returns the companies that a country lists as active.
-	Recipients(context.Context, registry.Country) ([]registry.ID, error)
+	Companies(context.Context, registry.Country) ([]registry.ID, error)
 
 	// Prove returns a company's current, verified record.
 	Prove(context.Context, registry.ID) (*resolver.Result, error)
@@ -127,7 +127,7 @@ func (c *Collector) follow(ctx context.Context, country registry.Country) {
 	defer work.Wait()
 	for failing := false; ; {
 		next := time.After(c.refresh)
-		ids, err := c.source.Recipients(ctx, country)
+		ids, err := c.source.Companies(ctx, country)
 		if err == nil {
 			c.keepOnly(country, ids)
 		} else {
@@ -139,7 +139,7 @@ func (c *Collector) follow(ctx context.Context, country registry.Country) {
 		failing = err != nil
 
 		for _, id := range ids {
-			work.Go(func() { c.ask(ctx, id) })
+			work.Go(func() { c.refreshCompany(ctx, id) })
 			if !wait(ctx, time.After(pace)) {
 				return
 			}
@@ -173,7 +173,7 @@ func (c *Collector) announce() {
 }
 
 // refreshCompany updates a company's cached offers, unless a fetch for it is already in flight.
-func (c *Collector) ask(ctx context.Context, id registry.ID) {
+func (c *Collector) refreshCompany(ctx context.Context, id registry.ID) {
 	c.mu.Lock()
 	old := c.held[id]
 	busy := c.busy[id]

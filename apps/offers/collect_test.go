@@ -104,7 +104,7 @@ func (w *fakeCountry) Countries(context.Context) (all []registry.Country) {
 	return all
 }
 
-func (w *fakeCountry) Recipients(context.Context, registry.Country) (ids []registry.ID, _ error) {
+func (w *fakeCountry) Companies(context.Context, registry.Country) (ids []registry.ID, _ error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.down {
@@ -215,7 +215,7 @@ func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 		expect(3*time.Second, "good the-20th")
 		expect(50*time.Second, "good the-20th")
 		w.locked(func() {
-			if dripped > FetchTakes+time.Second {
+			if dripped > FetchTimeout+time.Second {
 				t.Errorf("a slow answer was read for %s", dripped)
 			}
 		})
@@ -275,7 +275,7 @@ func TestListLimitTrimsLargestCompanyFirst(t *testing.T) {
 	}
 
 	// Both limits, 3 offers and 4,000 bytes, leave room for 3 of the 21 offers. The small company must keep its only one.
-	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListed, 4000)} {
+	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListedOffers, 4000)} {
 		if size := len(must(json.Marshal(list))); len(list.Companies) != 2 || list.Omitted != 18 || size > 4000 {
 			t.Errorf("got %d companies in %d bytes with %d offers omitted, want 2 in at most 4000 with 18 omitted", len(list.Companies), size, list.Omitted)
 		}

@@ -11,12 +11,12 @@ import (
 )
 
 // FetchTimeout limits the time to fetch one company's offers, including the response body.
-const FetchTakes = 10 * time.Second
+const FetchTimeout = 10 * time.Second
 
 // Fetch downloads the offers file from a company's accredited domain, to be passed to grant.CheckOffers. The company chooses the
 // address, so transport must guard against SSRF: see package fetch. It returns the same errors as Get.
 func Fetch(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, FetchTakes)
+	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()
 	return Get(ctx, transport, grant.OffersURL(domain), grant.MaxOfferFile)
 }

@@ -109,7 +109,7 @@ func (f *File) Offers() (all []*grant.Offer) {
 }
 
 // OffersByID returns the offers with the given IDs. If an ID is unknown, the error's kind is NotFound.
-func (f *File) Named(ids []string) (named []*grant.Offer, _ error) {
+func (f *File) OffersByID(ids []string) (named []*grant.Offer, _ error) {
 	var known []string
 	for _, o := range f.Offers() {
 		known = append(known, o.ID)
@@ -147,7 +147,7 @@ func (f *File) Put(o *grant.Offer, now time.Time) error {
 
 // Withdraw removes the offers with these ids. It removes none if an id is unknown.
 func (f *File) Withdraw(ids []string) error {
-	named, err := f.Named(ids)
+	named, err := f.OffersByID(ids)
 	f.lines = slices.DeleteFunc(f.lines, func(l fileLine) bool { return slices.Contains(named, l.offer) })
 	return err
 }

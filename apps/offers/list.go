@@ -17,8 +17,8 @@ import (
 const (
 	Path = "/v1/offers"
 
-	MaxListed    = 20_000   // number of offers
-	MaxListBytes = 32 << 20 // before compression
+	MaxListedOffers = 20_000   // number of offers
+	MaxListBytes    = 32 << 20 // before compression
 )
 
 // List is the response body of GET /v1/offers.
@@ -39,17 +39,17 @@ type Company struct {
 }
 
 // ListedOffer is an offer from a List. Its signature is unverified until Check is called.
-type Listed struct {
+type ListedOffer struct {
 	*grant.Offer
 	Party *grant.Party // the offering company, as reported by the wallet host
 }
 
 // Check verifies the offer against the company record that came with the List.
-func (l Listed) Check(now time.Time) error { return l.Offer.Check(*l.Party, now) }
+func (l ListedOffer) Check(now time.Time) error { return l.Offer.Check(*l.Party, now) }
 
 // ParseList returns the well-formed, unexpired offers in a List. It skips other offers without an error, since they may use a
 // later release's format. The error's kind is Invalid.
-func ParseList(body []byte, now time.Time) (all []Listed, _ error) {
+func ParseList(body []byte, now time.Time) (all []ListedOffer, _ error) {
 	var list List
 	if err := json.Unmarshal(body, &list); err != nil || list.V < 1 {
 		return nil, registry.Errorf(registry.Invalid, "the answer is not a list of offers: "+
@@ -68,7 +68,7 @@ func ParseList(body []byte, now time.Time) (all []Listed, _ error) {
 		party := &grant.Party{Record: record, OrgStatus: c.Organisation.Status, Epoch: c.Organisation.Epoch, Uses: c.AccreditedUses}
 		for _, text := range c.Offers[:min(len(c.Offers), grant.MaxOffers)] {
 			if o, err := grant.ParseOffer(text); err == nil && o.Company == c.ID && now.Before(o.Expires) {
-				all = append(all, Listed{o, party})
+				all = append(all, ListedOffer{o, party})
 			}
 		}
 	}

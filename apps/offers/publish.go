@@ -18,7 +18,7 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 	for {
 		began := time.Now()
 		companies, until := c.inForce(began)
-		list := limited(companies, MaxListed, MaxListBytes)
+		list := limited(companies, MaxListedOffers, MaxListBytes)
 		publish(list)
 
 		count := 0

@@ -14,8 +14,8 @@ import (
 )
 
 // RankedOffer is an offer with the wishes and tags that it matches. Both are empty if the offer matches nothing.
-type Ranked struct {
-	Listed
+type RankedOffer struct {
+	ListedOffer
 	Wishes, Tags []string // the holder's wishes and tags that match the offer
 
 	worth *big.Int // money in ten-thousandths, or a discount in percent
@@ -23,32 +23,32 @@ type Ranked struct {
 }
 
 // Matches reports whether the offer matches any of the holder's wishes or tags.
-func (r Ranked) Matches() bool { return len(r.Wishes)+len(r.Tags) > 0 }
+func (r RankedOffer) Matches() bool { return len(r.Wishes)+len(r.Tags) > 0 }
 
 // Rank matches offers against the holder's tags and wishes, and sorts them by their value to the holder. See apps/DESIGN.md for
 // the rules. registry/client/js/matching.js implements the same ranking, and both are tested against testdata/vectors.json.
-func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked {
-	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Over(today) })
+func Rank(all []ListedOffer, tags []string, wishes []Wish, today time.Time) []RankedOffer {
+	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Expired(today) })
 	tags = slices.Compact(slices.Sorted(slices.Values(tags)))
 	wished := make([][]string, len(wishes))
 	tagged := make([]string, len(tags))
 	for i, w := range wishes {
-		wished[i] = Words(w.Text)
+		wished[i] = Keywords(w.Text)
 	}
 	for i, tag := range tags {
 		tagged[i] = stem(tag)
 	}
 
-	ranked := make([]Ranked, len(all))
+	ranked := make([]RankedOffer, len(all))
 	uses := map[string]int{}
 	for i, o := range all {
-		r := Ranked{Listed: o}
+		r := RankedOffer{ListedOffer: o}
 		var own []string
 		for _, tag := range o.Tags {
 			own = append(own, stem(tag))
 		}
 
-		words := Words(o.Title + " " + strings.Join(o.Tags, " "))
+		words := Keywords(o.Title + " " + strings.Join(o.Tags, " "))
 		for i, wish := range wished {
 			isTag := func(word string) bool { return slices.Contains(own, word) }
 			lacks := func(word string) bool { return !slices.Contains(words, word) }
@@ -69,7 +69,7 @@ func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked 
 		ranked[i] = r
 	}
 
-	slices.SortFunc(ranked, func(a, b Ranked) int {
+	slices.SortFunc(ranked, func(a, b RankedOffer) int {
 		return cmp.Or(cmp.Compare(uses[b.group], uses[a.group]), cmp.Compare(a.group, b.group), b.worth.Cmp(a.worth),
 			cmp.Compare(a.Life, b.Life), cmp.Compare(a.Company, b.Company), cmp.Compare(a.ID, b.ID))
 	})
@@ -78,7 +78,7 @@ func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked 
 
 // worth returns the offer's value to the holder over the grant's whole lifetime. A per-access payment is counted once, since the
 // company may never access the data again.
-func worth(o Listed) (_ *big.Int, currency string) {
+func worth(o ListedOffer) (_ *big.Int, currency string) {
 	c := o.Consideration
 	if c == nil {
 		return new(big.Int), ""
@@ -105,7 +105,7 @@ var fillers = strings.Fields(`a an and for i in like my need new of on or some t
 	suche und von zu`)
 
 // Keywords returns the words of text that are used for matching: in lower case, without accents, plural s or stop words.
-func Words(text string) (words []string) {
+func Keywords(text string) (words []string) {
 	plain := strings.Map(func(c rune) rune {
 		if unicode.IsMark(c) || c == '\'' || c == '’' {
 			return -1

@@ -36,18 +36,18 @@ func TestMatchingVectors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range vectors.Words {
-		if got := Words(text); !slices.Equal(got, want) {
+		if got := Keywords(text); !slices.Equal(got, want) {
 			t.Errorf("%s has the words %q, want %q", text, got, want)
 		}
 	}
 
 	// Pass the offers in reverse order, so that Rank has to sort them.
-	var all []Listed
+	var all []ListedOffer
 	for _, v := range slices.Backward(vectors.Rank.Offers) {
 		o := &grant.Offer{Listing: grant.Listing{ID: v.ID, Title: v.Title, Tags: v.Tags}}
 		o.Life = v.Life
 		o.Consideration = v.Gives
-		all = append(all, Listed{Offer: o})
+		all = append(all, ListedOffer{Offer: o})
 	}
 
 	ranked := Rank(all, vectors.Rank.Tags, vectors.Rank.Wishes, must(time.Parse(time.DateOnly, vectors.Rank.Today)))

@@ -11,8 +11,8 @@ import (
 
 // Limits on the number and the length of a holder's wishes.
 const (
-	MaxWishes = 100
-	MaxWish   = 100 // characters
+	MaxWishes     = 100
+	MaxWishLength = 100 // characters
 )
 
 // Wish is a holder's saved search for offers, such as "a bicycle".
@@ -22,21 +22,21 @@ type Wish struct {
 }
 
 // Expired reports whether the wish's last day is before today.
-func (w Wish) Over(today time.Time) bool {
+func (w Wish) Expired(today time.Time) bool {
 	return w.Until != "" && w.Until < today.Format(time.DateOnly)
 }
 
 // NewWish parses a wish as the holder typed it. until is empty, a day, or a month; a month without a year means its next
 // occurrence. If until is empty, text may include the end date: "a bicycle, until March". The error's kind is Invalid.
 func NewWish(text, until string, today time.Time) (Wish, error) {
-	w := Wish{Text: names.Normal(strings.Join(strings.Fields(text), " "))}
+	w := Wish{Text: names.Normalize(strings.Join(strings.Fields(text), " "))}
 	if what, when, ok := strings.Cut(w.Text, " until "); ok && until == "" {
 		w.Text = strings.TrimSuffix(what, ",")
 		until = when
 	}
 
-	if len(Words(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWish {
-		return w, registry.Errorf(registry.Invalid, "describe what you are looking for in at most %d characters", MaxWish)
+	if len(Keywords(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWishLength {
+		return w, registry.Errorf(registry.Invalid, "describe what you are looking for in at most %d characters", MaxWishLength)
 	}
 	if err := names.CheckText(w.Text); err != nil {
 		return w, registry.Errorf(registry.Invalid, "the wish: %v", err)
@@ -50,7 +50,7 @@ func NewWish(text, until string, today time.Time) (Wish, error) {
 	case w.Until == "":
 		return w, registry.Errorf(registry.Invalid, "invalid end date %.40q: expected a day such as 2027-03-15, "+
 			"or a month such as March", until)
-	case w.Over(today):
+	case w.Expired(today):
 		return w, registry.Errorf(registry.Invalid, "invalid end date %s: the date is in the past", w.Until)
 	}
 	return w, nil

@@ -29,7 +29,7 @@ func TestCachePersistsOnlyEvidence(t *testing.T) {
 
 // Every read needs the provider's record. That record must not be evicted while three times the cache's capacity in passports is
 // inserted.
-func TestCacheKeepsTheRecordInUse(t *testing.T) {
+func TestCacheDoesNotEvictFrequentlyUsedRecord(t *testing.T) {
 	c := newCache(nil)
 	put := func(i int) (k resolver.Key) {
 		binary.BigEndian.PutUint32(k[:], uint32(i))

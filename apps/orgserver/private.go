@@ -28,10 +28,10 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error
 	defer opened()
 
 	answering.Go(func() {
-		if s.Monitor == "" || !timeutil.Sleep(opening, slowOpening) {
+		if s.MonitorAddress == "" || !timeutil.Sleep(opening, slowOpening) {
 			return
 		}
-		l, err := httpservice.ListenTCP(s.Monitor)
+		l, err := httpservice.ListenTCP(s.MonitorAddress)
 		if err != nil {
 			return // listenPrivately will report the same error
 		}
@@ -39,7 +39,7 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error
 		starting := fmt.Errorf("the %s %w", s.Name, readiness.ErrStarting)
 		scrape := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			requestlog.Skip(w)
-			server.Text(w, http.StatusServiceUnavailable, starting.Error())
+			server.WriteText(w, http.StatusServiceUnavailable, starting.Error())
 		})
 		probes := s.Probes(readiness.Operator, nil, scrape)
 		probes.Checks = func() readiness.List { return readiness.List{readiness.Fail.Check("serving", starting)} }
@@ -62,21 +62,21 @@ func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error)
 	}
 
 	var socket net.Listener
-	if s.Socket != "" {
-		bound.Admin = "unix:" + s.Socket
+	if s.AdminSocket != "" {
+		bound.Admin = "unix:" + s.AdminSocket
 		if socket, err = httpservice.ListenAdmin(bound.Admin); err != nil {
 			return bound, err
 		}
 		httpservice.LogCalls(serve(socket, own.Admin), s.Log)
 	}
 
-	if s.Monitor != "" {
-		l, err := httpservice.ListenTCP(s.Monitor)
+	if s.MonitorAddress != "" {
+		l, err := httpservice.ListenTCP(s.MonitorAddress)
 		if err != nil {
 			if socket != nil {
 				_ = socket.Close() // no request has been served yet
 			}
-			return bound, httpservice.Unopened("monitor "+s.Monitor, err)
+			return bound, httpservice.OpenError("monitor "+s.MonitorAddress, err)
 		}
 		bound.Monitor = "http://" + l.Addr().String()
 		serve(l, http.NotFoundHandler())

@@ -37,15 +37,15 @@ func TestSlowStartupServesProbes(t *testing.T) {
 		}
 	}
 
-	s := &Server{HTTP: &server.HTTP{Process: &server.Process{Log: slog.New(slog.DiscardHandler)}}, Monitor: testkit.Address(t)}
+	s := &Server{HTTP: &server.HTTP{Process: &server.Process{Log: slog.New(slog.DiscardHandler)}}, MonitorAddress: testkit.FreeAddress(t)}
 	_, err := s.openWithProbes(t.Context(), func(context.Context, *Server) (*Parts, error) {
-		testkit.Until(t, func() error { return expectStatus("http://"+s.Monitor+"/livez", http.StatusOK) })
-		return new(Parts), expectStatus("http://"+s.Monitor+"/readyz", http.StatusServiceUnavailable)
+		testkit.Until(t, func() error { return expectStatus("http://"+s.MonitorAddress+"/livez", http.StatusOK) })
+		return new(Parts), expectStatus("http://"+s.MonitorAddress+"/readyz", http.StatusServiceUnavailable)
 	})
 	check(err)
 
 	// The temporary listener for the probes must have released its address.
-	again, err := net.Listen("tcp", s.Monitor)
+	again, err := net.Listen("tcp", s.MonitorAddress)
 	check(err)
 	check(again.Close())
 }

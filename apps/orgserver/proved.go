@@ -29,7 +29,9 @@ import (
 //
 // It also sets Server.Resolver, counts public requests, and limits each client address to rate requests per second if rate is
 // positive. Only Public, Admin, Run, Close, Checks and Describe are used from the Parts that open returns.
-func Proved(open Opener, rate float64) Opener { return (&proved{openRole: open, rate: rate}).open }
+func OpenWhenKeyVerified(open Opener, rate float64) Opener {
+	return (&proved{openRole: open, rate: rate}).open
+}
 
 type proved struct {
 	openRole Opener
@@ -50,7 +52,7 @@ func (p *proved) open(_ context.Context, s *Server) (*Parts, error) {
 	s.Metrics.MustRegister(s.traffic)
 
 	p.waiting.Store(new(fmt.Errorf("the server %w", readiness.ErrStarting)))
-	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(s), Checks: p.checks,
+	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Middleware: p.front(s), Checks: p.checks,
 		Run: func(ctx context.Context) error { return p.run(ctx, s) },
 		Describe: func(r *server.Addresses) {
 			if parts := p.parts.Load(); parts != nil && parts.Describe != nil {
@@ -92,7 +94,7 @@ func (p *proved) front(s *Server) func(http.Handler) http.Handler {
 			s.Clients.WarnOfProxy(r, s.Log)
 			if wait := rates.Take(s.Clients.Source(r), 1, time.Now()); wait > 0 {
 				w.Header().Set("Retry-After", strconv.Itoa(int(wait/time.Second)+1))
-				server.Text(w, http.StatusTooManyRequests, "too many requests from this address")
+				server.WriteText(w, http.StatusTooManyRequests, "too many requests from this address")
 				return
 			}
 			next.ServeHTTP(w, r)
@@ -106,7 +108,7 @@ func (p *proved) public(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	requestlog.SetReason(w, "not ready")
-	server.Text(w, http.StatusServiceUnavailable, "not ready")
+	server.WriteText(w, http.StatusServiceUnavailable, "not ready")
 }
 
 func (p *proved) admin(w http.ResponseWriter, r *http.Request) {
@@ -114,7 +116,7 @@ func (p *proved) admin(w http.ResponseWriter, r *http.Request) {
 		parts.Admin.ServeHTTP(w, r)
 		return
 	}
-	adminrpc.Refuse(w, r, registry.Errorf(registry.Unavailable, "not ready: %v", *p.waiting.Load()))
+	adminrpc.WriteError(w, r, registry.Errorf(registry.Unavailable, "not ready: %v", *p.waiting.Load()))
 }
 
 func (p *proved) checks() readiness.List {

@@ -45,7 +45,7 @@ func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.
 		if r.zone, err = zonewatch.Open(r.Zone, data, metrics); err != nil {
 			return err
 		}
-		r.Trust = trustfile.Demanding(r.zone, r.File.Signers)
+		r.Trust = trustfile.OverrideSigners(r.zone, r.File.Signers)
 	}
 
 	fetchLog := telemetry.NewFetchLog(log, r.cache, metrics)

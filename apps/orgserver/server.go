@@ -31,10 +31,10 @@ type Server struct {
 	Registries *Registries
 	Clients    *limit.Clients
 
-	Title   string // the key for the organisation's ID in the server log, such as "provider"
-	Contact string // the e-mail address to publish at pathDomain, or ""
-	Socket  string // the path of the admin socket, or ""
-	Monitor string // the monitoring address as host:port, or ""
+	RoleName       string // the key for the organisation's ID in the server log, such as "provider"
+	Contact        string // the e-mail address to publish at pathDomain, or ""
+	AdminSocket    string // the path of the admin socket, or ""
+	MonitorAddress string // the monitoring address as host:port, or ""
 
 	Resolver  *resolver.Resolver          // set by OpenWhenKeyVerified; caches passports only in memory
 	resolving resolver.Options            // the options that Resolver was created with
@@ -54,7 +54,7 @@ type Opener func(context.Context, *Server) (*Parts, error)
 // Open opens the application, and returns its parts combined with those that all organisations' servers share. The public address
 // serves no metrics, because they would reveal when customers are active.
 func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
-	if err := s.Registries.open(s.Listener.Data(), s.Metrics, s.Log); err != nil {
+	if err := s.Registries.open(s.Listener.DataDir(), s.Metrics, s.Log); err != nil {
 		return nil, err
 	}
 	own, err := s.openWithProbes(ctx, open)
@@ -70,22 +70,22 @@ func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
 	if err != nil {
 		return nil, errors.Join(err, closeAll())
 	}
-	s.Log.Info("listening", "http", s.Listener.URL(), s.Title, string(s.Signer.ID), "version", s.Version)
+	s.Log.Info("listening", "http", s.Listener.URL(), s.RoleName, string(s.Signer.ID), "version", s.Version)
 
 	parts := own.Parts
 	parts.Close = closeAll
-	parts.Discreet = true
+	parts.HideDetails = true
 	parts.AnnouncesLater = true
 	parts.Checks = func() readiness.List { return append(s.Registries.checks(own.FaultLevel), own.Checks()...) }
-	parts.Jobs = append(parts.Jobs, server.Runs(s.watch))
+	parts.Jobs = append(parts.Jobs, server.AsJob(s.watch))
 	if r := s.Registries; r.zone != nil {
-		follow := func(ctx context.Context) { r.zone.Run(ctx, r.ZoneRefresh, zonewatch.Reporter(r.zone, s.Log)) }
-		parts.Jobs = append(parts.Jobs, server.Runs(follow))
+		follow := func(ctx context.Context) { r.zone.Run(ctx, r.ZoneRefresh, zonewatch.RefreshLogger(r.zone, s.Log)) }
+		parts.Jobs = append(parts.Jobs, server.AsJob(follow))
 	}
 
-	parts.Front = s.confirmDomain
-	if own.Front != nil {
-		parts.Front = func(next http.Handler) http.Handler { return own.Front(s.confirmDomain(next)) }
+	parts.Middleware = s.confirmDomain
+	if own.Middleware != nil {
+		parts.Middleware = func(next http.Handler) http.Handler { return own.Middleware(s.confirmDomain(next)) }
 	}
 	parts.Describe = func(a *server.Addresses) {
 		a.Admin = private.Admin
@@ -124,7 +124,7 @@ func (s *Server) confirmDomain(next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == pathDomain && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
-			server.Text(w, http.StatusOK, text)
+			server.WriteText(w, http.StatusOK, text)
 			return
 		}
 		next.ServeHTTP(w, r)

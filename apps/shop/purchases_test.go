@@ -43,12 +43,12 @@ func newCustomer(t *testing.T) *customer {
 		line := `{"id":"1","orderDate":"` + month + `-01","seller":"Corner Shop","name":"<b>Tea","orderQuantity":1,"price":"20.00",` +
 			`"priceCurrency":"` + currency + `","PRICE":"1"}`
 		u := vault.Upload{Body: strings.NewReader(line), Size: -1}
-		if err := alice.At(v).Put(t.Context(), path, "purchase/"+month+".amazon.ndjson", u); err != nil {
+		if err := alice.SessionAt(v).Put(t.Context(), path, "purchase/"+month+".amazon.ndjson", u); err != nil {
 			t.Fatal(err)
 		}
 	}
 	note := vault.Upload{Body: strings.NewReader(`{"added":{}}`), Size: -1}
-	if err := alice.At(v).Put(t.Context(), path, "imports/1.purchase.amazon.json", note); err != nil {
+	if err := alice.SessionAt(v).Put(t.Context(), path, "imports/1.purchase.amazon.json", note); err != nil {
 		t.Fatal(err)
 	}
 
@@ -56,7 +56,7 @@ func newCustomer(t *testing.T) *customer {
 	t.Cleanup(func() { c.Close() })
 	s := &Shop{URL: "https://shop.example", Wallet: "https://wallet.example/", Company: c, Resolver: r, Show: ShowHTML}
 	approve := func(request *grant.Request) *grant.Grant {
-		return alice.Give(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now()))
+		return alice.GiveGrant(v, request.Approve(v.ID, []string{path}, 1, 0, w.Now()))
 	}
 	return &customer{t: t, shop: s, site: s.Handler(), cookies: map[string]string{}, vault: v, alice: alice, approve: approve}
 }
@@ -109,7 +109,7 @@ func (c *customer) signIn(device grant.Signer, g *grant.Grant, want ...string) {
 
 // Alice approves a grant on her tablet, and signs in on her phone with that grant. Removing the phone from her passport ends only
 // the phone's session.
-func TestSessionEndsWithDeviceThatSignedIn(t *testing.T) {
+func TestRemovingDeviceEndsOnlyItsSession(t *testing.T) {
 	for _, next := range []struct{ method, address string }{{"GET", "/"}, {"POST", "/buy"}} {
 		tablet := newCustomer(t)
 		g := tablet.connect("/ask-records", "Your purchases")
@@ -129,10 +129,10 @@ func TestSessionEndsWithDeviceThatSignedIn(t *testing.T) {
 	}
 }
 
-func TestSignInRevivesNoRevokedGrant(t *testing.T) {
+func TestSignInWithRevokedGrantFails(t *testing.T) {
 	c := newCustomer(t)
 	g := c.connect("/ask-records", "Your purchases")
-	rogue.Must(c.alice.At(c.vault).Revoke(t.Context(), g.Name))
+	rogue.Must(c.alice.SessionAt(c.vault).Revoke(t.Context(), g.Name))
 
 	c.signIn(c.alice.Grant, g, "You have stopped sharing")
 	c.visit("GET", "/read", "not connected")
@@ -155,7 +155,7 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	c.visit("GET", "/", "€62.00", "4 purchases, including 1 from", "also includes 1 other file.")
 }
 
-func TestDeclinedNumberKeepsCustomerConnected(t *testing.T) {
+func TestDecliningToShareMobileNumberKeepsSession(t *testing.T) {
 	c := newCustomer(t)
 	c.connect("/ask-records", "Your purchases")
 
@@ -165,7 +165,7 @@ func TestDeclinedNumberKeepsCustomerConnected(t *testing.T) {
 	c.visit("GET", "/confirmed?state=number&error=access_denied", "You declined to share your mobile number.", "€20.00", "Buy Olive oil")
 }
 
-func TestBuyGivesUpOnStalledVault(t *testing.T) {
+func TestPurchaseTimesOutOnStalledVault(t *testing.T) {
 	c := newCustomer(t)
 	c.connect("/ask-records", "Your purchases")
 	c.shop.timeout = 50 * time.Millisecond
@@ -183,8 +183,8 @@ func TestBuyGivesUpOnStalledVault(t *testing.T) {
 	}
 }
 
-func TestSinceCoversTwelveMonths(t *testing.T) {
-	if got := Since(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
+func TestShopRequestsTwelveMonths(t *testing.T) {
+	if got := FirstRequestedMonth(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
 		t.Errorf("Since(31 March 2027) = %s, want 2026-04", got)
 	}
 }

@@ -126,7 +126,7 @@ func (s *Shop) home(w http.ResponseWriter, r *http.Request) error {
 }
 
 // FirstRequestedMonth returns the start of the twelve months of purchases that the shop requests, as YYYY-MM.
-func Since(now time.Time) string {
+func FirstRequestedMonth(now time.Time) string {
 	year, month, _ := now.UTC().Date()
 	return time.Date(year, month-11, 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 }
@@ -136,7 +136,7 @@ func Since(now time.Time) string {
 func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
 	ask := s.purchasesAsk()
 	ask.Shapes = []string{Shape}
-	ask.Since = Since(time.Now())
+	ask.Since = FirstRequestedMonth(time.Now())
 	ask.SignIn = true
 	return s.ask(w, r, ask)
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // The shop accepts a wallet's response only from the browser that made the request, and only with that request's state parameter.
-func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
+func TestShopRejectsWalletResponseFromAnotherBrowser(t *testing.T) {
 	key := testkit.Key()
 	c := company.New(grant.Signer{ID: registry.NewID("xz", registry.OpID(jws.NameOf(nil))), KeyID: "sign-1", Key: key}, nil, company.Options{})
 	defer c.Close()
@@ -52,7 +52,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 
 // Sign-out and device removal delete the session on the server, so that a copied cookie stops working. Other sessions are
 // unaffected, and other errors end no session.
-func TestSessionEnds(t *testing.T) {
+func TestSignOutAndDeviceRemovalDeleteSession(t *testing.T) {
 	failWith := func(reason grant.Reason) func(*Shop, http.ResponseWriter, *http.Request) {
 		return func(s *Shop, w http.ResponseWriter, r *http.Request) {
 			s.fail(w, r, Page{Err: grant.Errorf(reason, "refused")})

@@ -28,7 +28,7 @@ var (
 
 // WrapIfDiskFull wraps a local file's out-of-space error with ErrFull, and returns other errors unchanged. It also matches the
 // error text, because bbolt does not always wrap the underlying error.
-func MarkFull(err error) error {
+func WrapIfDiskFull(err error) error {
 	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
 		if errors.Is(err, full) || err != nil && strings.HasSuffix(err.Error(), full.Error()) {
 			return fmt.Errorf("%w: %w", ErrFull, err)
@@ -68,7 +68,7 @@ type Reconnector interface {
 	// lost writes. It increases with each new connection, and when a different server responds behind a connection pooler. It
 	// increases before a read from the new server returns, and before an Update or Snapshot on that server calls its function. A
 	// call costs one atomic load.
-	Epoch() uint64
+	Generation() uint64
 }
 
 // Exclusive is implemented by a Rows that only one process can open at a time, so no other gate can share it.
@@ -127,14 +127,14 @@ type Blobs interface {
 
 // HeartbeatStore is implemented by a Blobs on a remote server, which a restored copy of a gate can reach too. Running gates keep
 // rewriting a heartbeat there: a short text that is not listed as a blob. owner must consist of letters and digits.
-type Marker interface {
+type HeartbeatStore interface {
 	// ReadHeartbeat returns the text last written, or ErrNotFound.
-	ReadMark(ctx context.Context, owner string) (string, error)
-	WriteMark(ctx context.Context, owner, text string) error
+	ReadHeartbeat(ctx context.Context, owner string) (string, error)
+	WriteHeartbeat(ctx context.Context, owner, text string) error
 }
 
 // LocalBlobs is implemented by a Blobs on a local disk, which gates on other machines may be unable to reach.
-type Local interface {
+type LocalBlobs interface {
 	// ID returns a random identifier that is stored with the blobs. The first call creates it.
 	ID(ctx context.Context) (string, error)
 }

@@ -13,7 +13,7 @@ import (
 	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
-func TestSlowListIsScannedInBackground(t *testing.T) {
+func TestSlowProviderScanDoesNotBlockVisitors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		type outcome struct {
 			providers []provider
@@ -113,7 +113,7 @@ func (s *timedScans) expectVault(t *testing.T, when string) {
 	}
 }
 
-func TestFirstVisitorIsOfferedVaultsOfLargeCountry(t *testing.T) {
+func TestSlowProviderListIsPrefetchedForFirstVisitor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startIdleHost(t, 30*time.Second)
 		time.Sleep(40 * time.Second)
@@ -127,7 +127,7 @@ func TestFirstVisitorIsOfferedVaultsOfLargeCountry(t *testing.T) {
 	})
 }
 
-func TestIdleHostRepeatsScanOfRegistryThatWasDown(t *testing.T) {
+func TestIdleHostRetriesScanAfterRegistryOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startIdleHost(t, 30*time.Second)
 		s.down.Store(true)
@@ -139,7 +139,7 @@ func TestIdleHostRepeatsScanOfRegistryThatWasDown(t *testing.T) {
 	})
 }
 
-func TestIdleHostBacksOffToHourlyScansWhileTheyFail(t *testing.T) {
+func TestFailingBackgroundScansBackOffToHourly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startIdleHost(t, 30*time.Second)
 		s.down.Store(true)
@@ -156,7 +156,7 @@ func TestIdleHostBacksOffToHourlyScansWhileTheyFail(t *testing.T) {
 }
 
 // If scans are fast, the first visitor triggers a fresh scan, whether the earlier prefetch succeeded or failed.
-func TestScanInAdvanceDoesNotReplaceVisitorsScan(t *testing.T) {
+func TestFirstVisitorTriggersFreshScanIfScansAreFast(t *testing.T) {
 	for name, down := range map[string]bool{"succeeded": false, "failed": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -175,7 +175,7 @@ func TestScanInAdvanceDoesNotReplaceVisitorsScan(t *testing.T) {
 	}
 }
 
-func TestVisitorWaitsForScanThatBeganEarlier(t *testing.T) {
+func TestVisitorWaitsForRunningBackgroundScan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startIdleHost(t, 30*time.Second)
 		time.Sleep(31 * time.Second)

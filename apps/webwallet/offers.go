@@ -54,17 +54,17 @@ func (c companies) Countries(ctx context.Context) []registry.Country {
 	return c.host.resolver.CountryCodes(ctx)
 }
 
-func (c companies) Recipients(ctx context.Context, code registry.Country) ([]registry.ID, error) {
+func (c companies) Companies(ctx context.Context, code registry.Country) ([]registry.ID, error) {
 	for _, country := range c.host.resolver.Countries(ctx) {
 		if country.Code == code {
-			return c.host.resolver.Recipients(ctx, country)
+			return c.host.resolver.Companies(ctx, country)
 		}
 	}
 	return nil, nil
 }
 
 func (c companies) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
-	return c.host.resolver.Prove(ctx, id)
+	return c.host.resolver.FindFresh(ctx, id)
 }
 
 // Transport allows localhost only if all countries are test countries. Otherwise a company in a test country could make

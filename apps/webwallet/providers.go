@@ -38,14 +38,14 @@ func providerOf(c resolverserver.Country, r *resolver.Result) provider {
 func listsOf(server *resolverserver.Server, role registry.Role) *providerLists {
 	return &providerLists{
 		list: func(ctx context.Context, c resolverserver.Country) (all []provider, _ error) {
-			found, err := server.Active(ctx, c, role)
+			found, err := server.ActiveOrganisations(ctx, c, role)
 			for _, r := range found {
 				all = append(all, providerOf(c, r))
 			}
 			return all, err
 		},
 		prove: func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
-			r, err := server.Prove(ctx, id)
+			r, err := server.FindFresh(ctx, id)
 			if !resolverserver.IsActive(resolver.Party(r, err), role) {
 				return provider{}, false
 			}

@@ -52,8 +52,8 @@ type Config struct {
 	Nodes []*client.Client // nodes of one registry; at least one of them must serve the signed log
 	Now   func() time.Time
 
-	Log    *slog.Logger       // optional; receives warnings about damage to the auditor's own files
-	Budget *auditstore.Budget // optional memory budget, shared by all auditors in a process
+	Log    *slog.Logger             // optional; receives warnings about damage to the auditor's own files
+	Budget *auditstore.MemoryBudget // optional memory budget, shared by all auditors in a process
 }
 
 // Auditor audits the log of one registry. After a restore from a backup, the registry starts a new log with a higher timeline
@@ -74,9 +74,9 @@ type Auditor struct {
 
 // status is the state that an Auditor shares with its mirrors. Its fields are atomic, so it needs no lock.
 type status struct {
-	progress atomic.Pointer[Progress]
-	epoch    atomic.Uint64 // timeline number of the registry's newest published log
-	settled  atomic.Bool   // no stored suspicion of a rule violation is left to check
+	progress       atomic.Pointer[Progress]
+	timelineNumber atomic.Uint64 // timeline number of the registry's newest published log
+	settled        atomic.Bool   // no stored suspicion of a rule violation is left to check
 }
 
 // registryConfig is the part of Config that SetRegistry can replace.
@@ -124,7 +124,7 @@ func New(c Config) *Auditor {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	if c.Budget == nil {
-		c.Budget = new(auditstore.Budget)
+		c.Budget = new(auditstore.MemoryBudget)
 	}
 
 	a := &Auditor{
@@ -183,7 +183,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 
 	err := errs[0] // returned if every node has failed
 	for _, c := range all {
-		a.status.epoch.Store(all[len(all)-1].Epoch) // from here on, Audit rejects checkpoints of older timelines
+		a.status.timelineNumber.Store(all[len(all)-1].Epoch) // from here on, Audit rejects checkpoints of older timelines
 		err = a.Audit(ctx, c.Note)
 		if f, found := errors.AsType[*Finding](err); found && f.Final {
 			break
@@ -199,7 +199,7 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 		return c, registry.Errorf(registry.Unavailable, "cannot fetch the checkpoint: %v", err)
 	}
 	if c, err = a.registry.Load().trust.Open(signed); err != nil {
-		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", outbound.Shown(node.Base()), err)
+		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", outbound.RedactURL(node.Base()), err)
 	}
 	c.Note = signed
 	return c, nil
@@ -219,7 +219,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
-	if c.Epoch < a.status.epoch.Load() { // else a replayed checkpoint would load an ended log
+	if c.Epoch < a.status.timelineNumber.Load() { // else a replayed checkpoint would load an ended log
 		return errEnded(c.Origin)
 	}
 
@@ -237,7 +237,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 			if err := a.catchUp(ctx, long, m, c); err != nil {
 				return err
 			}
-			if err := m.state.LimitTail(); err != nil {
+			if err := m.state.FlushIfBehind(); err != nil {
 				return err
 			}
 

@@ -39,7 +39,7 @@ type fixture struct {
 func newFixture(t testing.TB) *fixture {
 	f := &fixture{TB: t, Registry: rogue.New(), node: rogue.NewNode()}
 	f.Auditor = New(Config{
-		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + f.Key()))), Now: time.Now,
+		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + f.VerifierKey()))), Now: time.Now,
 		Nodes: []*client.Client{clientOf(f.node)},
 	})
 	t.Cleanup(func() {
@@ -66,7 +66,7 @@ func (f *fixture) restart() {
 // success.
 func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 	f.Helper()
-	f.node.Show(h)
+	f.node.SetHandler(h)
 	err := f.AuditPublished(f.Context())
 	if !errors.Is(err, kind) || err != nil && !strings.Contains(err.Error(), text) {
 		f.Fatalf("audit: got %v, want %v with %q", err, kind, text)
@@ -116,21 +116,21 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	// Each map key is a substring of the expected finding. earlier is a copy of the registry from before its last 600 entries.
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.View{
 		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.View {
-			r.TakeMap(earlier)
+			r.ReplaceMap(earlier)
 			return r.Seal()
 		},
 		"was not deactivated": func(r, _ *rogue.Registry) rogue.View {
-			r.Erase()
+			r.EraseAlice()
 			return r.Seal()
 		},
 		"final only after 72h": func(r, _ *rogue.Registry) rogue.View {
-			r.Deactivate()
+			r.DeactivateAlice()
 			r.Skew = time.Minute
-			r.Erase()
+			r.EraseAlice()
 			return r.Seal()
 		},
 		"under its old origin": func(r, _ *rogue.Registry) rogue.View {
-			r.Epoch++
+			r.TimelineNumber++
 			return r.Seal()
 		},
 		// These three are forks that are shorter than, as long as, and longer than the audited log of 607 leaves.
@@ -167,12 +167,12 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 }
 
 // Bad data that is not signed with the log's key fails one audit, but does not stop later audits.
-func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
+func TestUnsignedBadDataIsNotReportedAsMisbehaviour(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	forged := f.Fork()
-	forged.Erase()
-	f.Update()
+	forged.EraseAlice()
+	f.UpdateAlice()
 	v := f.Seal()
 	altered := v
 	altered.Leaves = forged.Seal().Leaves
@@ -180,7 +180,7 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	// The node serves forged leaves, then a log with another key, then errors, and at last the honest log.
 	f.expectAudit(altered, registry.Unavailable, "do not fit")
 	f.expectAudit(rogue.New().Seal(), registry.Unverifiable, "trusted key")
-	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Invalid) }), registry.Unavailable, "")
+	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(out, registry.Invalid) }), registry.Unavailable, "")
 	f.expectAudit(v, nil, "")
 
 	// Corrupt the auditor's leaves file and delete its state. Once auditedFile is removed too, it audits the log from the start.
@@ -195,7 +195,7 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 }
 
 // The audit reaches the end of the log even if the first of two nodes is faulty.
-func TestOneHonestNodeIsEnough(t *testing.T) {
+func TestAuditFailsOverFromFaultyNode(t *testing.T) {
 	t.Parallel()
 	f, bad := newFixture(t), rogue.NewNode()
 	defer bad.Close()
@@ -203,7 +203,7 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 
 	// The faulty node lags, serves another registry, or responds with 404.
 	for _, badHandler := range []http.Handler{f.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
-		bad.Show(badHandler)
+		bad.SetHandler(badHandler)
 		f.restart()
 		v := f.Seal()
 		f.expectAudit(v, nil, "")
@@ -218,10 +218,10 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 func TestAuditorRemembersWithheldPolicy(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Deactivate()
+	f.DeactivateAlice()
 	f.expectAudit(f.Seal(), nil, "")
 	f.Skew = time.Minute
-	f.Erase()
+	f.EraseAlice()
 	v := f.Seal()
 	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if !strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {

@@ -47,7 +47,7 @@ func BenchmarkAudit(b *testing.B) {
 		}
 	}
 
-	passports := testkit.Size(*subjects, 2000) / 4
+	passports := testkit.BenchSize(*subjects, 2000) / 4
 	c.grow(passports / 8)
 	runAll("first audit, first eighth")
 	smallHeap, smallSubjects := c.liveHeap(programs[0])
@@ -93,8 +93,8 @@ type benchCountry struct {
 
 func newBenchCountry(b *testing.B) *benchCountry {
 	c := &benchCountry{fixture: newFixture(b), trustFile: filepath.Join(b.TempDir(), "trust.txt")}
-	c.ledger = &ledger{random: rand.New(rand.NewPCG(1, 1)), epoch: c.Epoch, now: time.Now().UnixMilli()}
-	c.view = c.Seal().With(nil)
+	c.ledger = &ledger{random: rand.New(rand.NewPCG(1, 1)), timeline: c.TimelineNumber, now: time.Now().UnixMilli()}
+	c.view = c.Seal().WithLeaves(nil)
 	return c
 }
 
@@ -108,18 +108,18 @@ func (c *benchCountry) publish() {
 	g := c.ledger
 	root, _, _ := g.leaves[len(g.leaves)-1].Seal()
 	g.now = time.Now().UnixMilli()
-	g.leaves = append(g.leaves, rogue.Must(merkle.NewSeal(root, g.epoch, g.now)))
+	g.leaves = append(g.leaves, rogue.Must(merkle.NewSeal(root, g.timeline, g.now)))
 
 	c.view = c.view.GrownTo(g.leaves)
-	c.node.Show(c.view)
-	mustSucceed(os.WriteFile(c.trustFile, []byte("log "+c.Key()+"\nquorum none\n"), 0o600))
+	c.node.SetHandler(c.view)
+	mustSucceed(os.WriteFile(c.trustFile, []byte("log "+c.VerifierKey()+"\nquorum none\n"), 0o600))
 }
 
 // restore starts a new log from backup. The new ledger has no map, so publish still works but grow does not.
 func (c *benchCountry) restore(backup rogue.View) {
 	c.Registry = c.Restore(c.Registry)
-	c.ledger = &ledger{epoch: c.Epoch, leaves: slices.Clone(backup.Leaves)}
-	c.view = c.Seal().With(c.ledger.leaves)
+	c.ledger = &ledger{timeline: c.TimelineNumber, leaves: slices.Clone(backup.Leaves)}
+	c.view = c.Seal().WithLeaves(c.ledger.leaves)
 }
 
 func (c *benchCountry) command(p *program, flags ...string) *exec.Cmd {
@@ -198,7 +198,7 @@ func (c *benchCountry) liveHeap(p *program) (bytes int64, subjects int) {
 	c.publish()
 	config := c.config
 	config.Data = p.data
-	config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + c.Key())))
+	config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + c.VerifierKey())))
 	before := heap()
 	a := New(config)
 	defer a.Close()

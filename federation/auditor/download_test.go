@@ -25,7 +25,7 @@ func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 	f := newFixture(t)
 	f.Grow(5 * tileWidth)
 	backup := f.Fork()
-	f.Update()
+	f.UpdateAlice()
 	f.Grow(3 * tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 
@@ -60,14 +60,14 @@ func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 
 // Each response takes one round trip of virtual time. The checkpoint and the policy need one round trip each, and the log has 41
 // tiles.
-func TestDistantAuditFetchesManyTilesAtOnce(t *testing.T) {
+func TestAuditFetchesTilesConcurrentlyOnHighLatencyLink(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		const roundTrip = 300 * time.Millisecond
 		r := rogue.New()
 		r.Grow(40 * tileWidth)
 		view := r.Seal()
-		trust := rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
+		trust := rogue.Must(proof.ParseLogs([]byte("log " + r.VerifierKey())))
 
 		// roundTrips audits a node that accepts at most capacity concurrent requests, and returns the number of round trips
 		// taken.
@@ -80,7 +80,7 @@ func TestDistantAuditFetchesManyTilesAtOnce(t *testing.T) {
 				time.Sleep(time.Millisecond)
 
 				if overloaded {
-					rogue.Refuse(w, registry.Quota)
+					rogue.WriteProblem(w, registry.Quota)
 					return
 				}
 				view.ServeHTTP(w, r)

@@ -10,7 +10,7 @@ import (
 // auditor's directory may also have written such a file.
 func (m *mirror) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
-		if path, kept := m.dir.Evidence(claim); kept && m.failed == nil {
+		if path, kept := m.dir.FindEvidence(claim); kept && m.failed == nil {
 			m.failed = &Finding{Detail: "the log " + m.target.Origin + " was found to misbehave", Evidence: path, Final: true}
 		}
 	}
@@ -24,7 +24,7 @@ func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 	if e.Claim == audit.Rule { // to confirm a broken rule, a third party must replay the leaves
 		leafCount = e.Prefix.Size
 	}
-	path, err := m.dir.Keep(e, section(m.file, 0, leafCount))
+	path, err := m.dir.SaveEvidence(e, section(m.file, 0, leafCount))
 
 	// A wrong clock can be corrected. Every other finding permanently ends the audit of this log.
 	f := &Finding{Detail: misbehaviour.Detail, Evidence: path, Final: e.Claim != audit.Clock}

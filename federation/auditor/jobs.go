@@ -130,5 +130,5 @@ func (a *Auditor) closeEndedLogs() {
 // hasEnded reports whether the registry has published a log with a higher timeline number, and this log has no pending suspicion.
 func (m *mirror) hasEnded() bool {
 	_, timeline := proof.SplitOrigin(m.target.Origin)
-	return timeline < m.status.epoch.Load() && m.suspicion == nil
+	return timeline < m.status.timelineNumber.Load() && m.suspicion == nil
 }

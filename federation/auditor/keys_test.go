@@ -21,7 +21,7 @@ import (
 // registry's new checkpoint key.
 func (f *fixture) missRotation() {
 	f.LogKey = testkit.Key()
-	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key())))
+	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.VerifierKey())))
 	f.restart()
 }
 
@@ -34,7 +34,7 @@ func (f *fixture) expectNoEvidence() {
 
 // After a checkpoint signed with the new key has proved consistent with the stored checkpoint, forks are reported as findings
 // again.
-func TestAuditContinuesAfterMissedRotation(t *testing.T) {
+func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 	t.Parallel()
 	for _, grown := range []int{0, 10} {
 		f := newFixture(t)
@@ -63,7 +63,7 @@ func TestAuditContinuesAfterMissedRotation(t *testing.T) {
 
 // The stored checkpoint is ahead of the audited leaves, as after an interrupted audit, so only its signature can reveal a corrupt
 // root hash.
-func TestDamagedCheckpointAccusesNobody(t *testing.T) {
+func TestCorruptStoredCheckpointProducesNoEvidence(t *testing.T) {
 	t.Parallel()
 	for _, rotated := range []bool{false, true} {
 		f := newFixture(t)
@@ -89,12 +89,12 @@ func TestDamagedCheckpointAccusesNobody(t *testing.T) {
 
 // Without the old key, the auditor cannot distinguish a fork from local damage, so it approves nothing and writes no evidence.
 // Once the old key is trusted again, it reports the fork.
-func TestForkDuringMissedRotationIsRefused(t *testing.T) {
+func TestForkDuringMissedKeyRotationIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	formerKey := f.Key()
+	formerKey := f.VerifierKey()
 	fork := f.Fork()
-	f.Update()
+	f.UpdateAlice()
 	f.expectAudit(f.Seal(), nil, "")
 	f.missRotation()
 
@@ -104,7 +104,7 @@ func TestForkDuringMissedRotationIsRefused(t *testing.T) {
 	f.expectAudit(forked, registry.Invalid, "add the former key")
 	f.expectNoEvidence()
 
-	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key() + "\nlog " + formerKey)))
+	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.VerifierKey() + "\nlog " + formerKey)))
 	f.restart()
 	f.expectAudit(forked, registry.Unverifiable, "has forked")
 }
@@ -123,10 +123,10 @@ func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	fork := f.Fork()
-	f.Update()
+	f.UpdateAlice()
 	honest := f.Seal()
-	f.node.Show(honest)
-	rogue.Must(rogue.Must(f.openWitness()).Add(t.Context(), honest.Request(0)))
+	f.node.SetHandler(honest)
+	rogue.Must(rogue.Must(f.openWitness()).Add(t.Context(), honest.WitnessRequest(0)))
 	audited := rogue.Must(os.ReadFile(f.file(auditedFile)))
 
 	f.restart()
@@ -140,8 +140,8 @@ func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 
 	fork.Grow(10)
 	forked := fork.Seal()
-	f.node.Show(forked)
-	_, err := rogue.Must(f.openWitness()).Add(t.Context(), forked.Request(0))
+	f.node.SetHandler(forked)
+	_, err := rogue.Must(f.openWitness()).Add(t.Context(), forked.WitnessRequest(0))
 	if found, ok := errors.AsType[*Finding](err); !ok || !found.Final {
 		t.Errorf("the first checkpoint for the new key is a fork: got %v, want a final finding", err)
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// ledger generates the leaves of a test log, without any signed objects. It computes map roots with merkle.WholeMap, which shares
+// ledger generates the leaves of a test log, without any signed objects. It computes map roots with merkle.InMemoryMap, which shares
 // no code with the auditor's map.
 type ledger struct {
-	random *rand.Rand
-	epoch  uint64
-	now    int64 // in ms
-	leaves []merkle.Leaf
-	whole  merkle.WholeMap[struct{}]
+	random   *rand.Rand
+	timeline uint64
+	now      int64 // in ms
+	leaves   []merkle.Leaf
+	whole    merkle.InMemoryMap[struct{}]
 }
 
 func (g *ledger) newKey() (k merkle.Key) {
@@ -39,11 +39,11 @@ func (g *ledger) append(leaf merkle.Leaf) {
 	}
 }
 
-func (g *ledger) seal() { g.append(rogue.Must(merkle.NewSeal(g.whole.Root(), g.epoch, g.now))) }
+func (g *ledger) seal() { g.append(rogue.Must(merkle.NewSeal(g.whole.Root(), g.timeline, g.now))) }
 
 // restored returns a ledger for the next timeline that contains only the first size leaves.
 func (g *ledger) restored(size int) *ledger {
-	next := &ledger{random: g.random, epoch: g.epoch + 1, now: g.now}
+	next := &ledger{random: g.random, timeline: g.timeline + 1, now: g.now}
 	for _, leaf := range g.leaves[:size] {
 		next.append(leaf)
 	}

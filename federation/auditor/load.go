@@ -51,7 +51,7 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	m.former, err = formerLog(a.config.Data, origin)
 	_, timeline := proof.SplitOrigin(origin)
 	needsRewind := timeline > 1 && m.audited.Size == 0
-	if needsRewind && m.former.size == 0 && isOfSystem(err) {
+	if needsRewind && m.former.size == 0 && isTransientOSError(err) {
 		return nil, adviseOnFormer(errFormerFile(err), "that log's directory")
 	}
 

@@ -140,7 +140,7 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 }
 
 // maxLeavesPerMillisecond bounds a leafFinder's memory. Any further leaves with the same timestamp are counted as lost.
-const maxLeavesOfOneTime = 100_000
+const maxLeavesPerMillisecond = 100_000
 
 // leafFinder searches an audited log for leaves in a single pass. It relies on leaf times never decreasing.
 type leafFinder struct {
@@ -170,7 +170,7 @@ func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
 		if err != nil || next.Time() > f.time {
 			return f.leaves[leaf], err
 		}
-		if next.Time() == f.time && len(f.leaves) < maxLeavesOfOneTime {
+		if next.Time() == f.time && len(f.leaves) < maxLeavesPerMillisecond {
 			f.leaves[next] = true
 		}
 		_, _ = f.rest.Discard(merkle.LeafSize) // cannot fail after Peek

@@ -22,12 +22,12 @@ func (f *fixture) restore(backup *rogue.Registry) {
 
 // continueFrom is like restore, but runs no audit.
 func (f *fixture) continueFrom(backup *rogue.Registry) {
-	timeline := f.Epoch + 1
+	timeline := f.TimelineNumber + 1
 	f.Registry = backup.Fork()
-	f.Epoch = timeline
+	f.TimelineNumber = timeline
 	f.Origin = proof.Origin("heir.example", rogue.Country, timeline)
 
-	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.Key())))
+	f.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + f.VerifierKey())))
 	f.restart()
 }
 
@@ -53,12 +53,12 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 	expectLoss("only a seal is lost", f.Fork(), counts{})
 
 	backup := f.Fork()
-	f.Update()
-	f.Update()
-	f.Deactivate()
+	f.UpdateAlice()
+	f.UpdateAlice()
+	f.DeactivateAlice()
 	expectLoss("a shorter log", backup, counts{registry.EntryUpdate: 2, registry.EntryDeactivate: 1})
 
-	f.Update()
+	f.UpdateAlice()
 	longer := backup.Fork()
 	longer.Grow(10)
 	expectLoss("a longer log, from the same backup", longer, counts{registry.EntryUpdate: 1})
@@ -95,14 +95,14 @@ func (h *history) restoreReplacing(index, others int) {
 	former := h.leaves
 	h.restoreTo(index)
 	h.ledger = h.restored(index)
-	h.epoch = h.Epoch
+	h.timeline = h.TimelineNumber
 
 	for range others {
 		h.append(rogue.Must(merkle.NewLeaf(merkle.TypeCreate, h.newKey(), 0, former[index].Time(), h.newKey())))
 	}
 	for _, leaf := range former[index+1:] {
 		if leaf.Type() == merkle.TypeSeal {
-			leaf = rogue.Must(merkle.NewSeal(h.whole.Root(), h.epoch, leaf.Time()))
+			leaf = rogue.Must(merkle.NewSeal(h.whole.Root(), h.timeline, leaf.Time()))
 		}
 		h.append(leaf)
 	}
@@ -110,7 +110,7 @@ func (h *history) restoreReplacing(index, others int) {
 
 // After a dishonest restore, the two logs can diverge and then agree again, so that only their seals differ. An honest restore
 // omits a write that it cannot verify, which shifts the later entries.
-func TestLossCountsOnlyTheMissingEntry(t *testing.T) {
+func TestLossReportsSingleEntryDroppedMidLog(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ index, others int }{{0, 1}, {7, 1}, {301, 1}, {598, 1}, {301, 0}, {7, 2}} {
 		h := newHistory(t, 1)

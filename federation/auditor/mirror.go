@@ -62,7 +62,7 @@ type step struct {
 	update *auditstore.Update
 	rules  audit.Checker
 	log    merkle.Log
-	pieces []merkle.Piece
+	pieces []merkle.TileSegment
 }
 
 // extend stores and validates the next leaves. p is the size and root that the log must have with these leaves; the caller

@@ -28,12 +28,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-var seeds = flag.Int("seeds", 6, "how many histories TestStoredAuditorAgreesWithReplay tries")
+var seeds = flag.Int("seeds", 6, "how many histories TestAuditorMatchesInMemoryReplayUnderFaults tries")
 
 // The on-disk auditor and the in-memory audit.Replay process the same logs. The auditor also suffers crashes, restores, a full
-// disk and corrupt rows. It must approve every honest checkpoint, whose map roots come from an independent WholeMap. Each history
+// disk and corrupt rows. It must approve every honest checkpoint, whose map roots come from an independent InMemoryMap. Each history
 // ends in misbehaviour, which both must report with the same message.
-func TestStoredAuditorAgreesWithReplay(t *testing.T) {
+func TestAuditorMatchesInMemoryReplayUnderFaults(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -68,7 +68,7 @@ type history struct {
 
 func newHistory(t *testing.T, seed uint64) *history {
 	h := &history{fixture: newFixture(t), disk: new(faultyDisk)}
-	h.ledger = &ledger{random: rand.New(rand.NewPCG(seed, 0)), epoch: h.Epoch, now: time.Now().UnixMilli()}
+	h.ledger = &ledger{random: rand.New(rand.NewPCG(seed, 0)), timeline: h.TimelineNumber, now: time.Now().UnixMilli()}
 	h.config.Now = func() time.Time { return time.UnixMilli(h.now) }
 	h.reopen()
 	return h
@@ -86,7 +86,7 @@ func (h *history) grow() {
 }
 
 func (h *history) audit() error {
-	h.node.Show(h.Seal().With(h.leaves))
+	h.node.SetHandler(h.Seal().WithLeaves(h.leaves))
 	return h.AuditPublished(h.Context())
 }
 
@@ -217,7 +217,7 @@ func (h *history) restoreTo(size int) {
 	h.expectApproval()
 	h.ledger = h.restored(size)
 	h.Registry = h.Restore(h.Registry)
-	h.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + h.Key())))
+	h.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + h.VerifierKey())))
 	h.SetRegistry(h.config.Trust, h.config.Nodes)
 	h.seal()
 	h.grow()

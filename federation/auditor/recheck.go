@@ -38,7 +38,7 @@ func (a *Auditor) RecheckLeaves(ctx context.Context) error {
 }
 
 func (s source) recheck(ctx context.Context, m *mirror, now time.Time) error {
-	pass, err := m.state.Recheck()
+	pass, err := m.state.RecheckProgress()
 	if err != nil {
 		return err
 	}
@@ -56,12 +56,12 @@ func (s source) recheck(ctx context.Context, m *mirror, now time.Time) error {
 
 	pass.NextTile = end
 	if end == fullTiles {
-		pass = auditstore.Recheck{Finished: now.Unix()}
+		pass = auditstore.RecheckProgress{Finished: now.Unix()}
 	}
 	m.rechecked = end * tileWidth
 	m.publishProgress()
 
-	if err := m.state.SetRecheck(pass); err != nil {
+	if err := m.state.SetRecheckProgress(pass); err != nil {
 		return err
 	}
 	if end > 0 && end%flushEveryTiles == 0 {

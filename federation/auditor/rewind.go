@@ -75,7 +75,7 @@ func isUnusable(err error) bool {
 // errFormerFile classifies an error from reading a file of the former log. After an OS error, the next audit retries the rewind,
 // because auditing a large log from its first leaf takes days. After any other error, the rewind is abandoned.
 func errFormerFile(err error) error {
-	if isOfSystem(err) {
+	if isTransientOSError(err) {
 		return fmt.Errorf("%w: %w", errFormerUnreadable, err)
 	}
 	return fmt.Errorf("%w: %v", errNoRewind, err)
@@ -83,7 +83,7 @@ func errFormerFile(err error) error {
 
 // isTransientOSError reports whether err is an OS error that may go away on a retry. Only a missing file is taken to be
 // permanent.
-func isOfSystem(err error) bool {
+func isTransientOSError(err error) bool {
 	_, ofSystem := errors.AsType[syscall.Errno](err)
 	return ofSystem && !errors.Is(err, fs.ErrNotExist)
 }
@@ -208,8 +208,8 @@ func (s source) copyLeaves(ctx context.Context, m *mirror, from *os.File, shared
 }
 
 // hasTileHash reports whether pieces, the result of appending one full tile of leaves, contains want as a level-1 hash.
-func hasTileHash(pieces []merkle.Piece, want merkle.Hash) bool {
-	return slices.ContainsFunc(pieces, func(p merkle.Piece) bool { return p.Level == 1 && merkle.Hash(p.Hashes) == want })
+func hasTileHash(pieces []merkle.TileSegment, want merkle.Hash) bool {
+	return slices.ContainsFunc(pieces, func(p merkle.TileSegment) bool { return p.Level == 1 && merkle.Hash(p.Hashes) == want })
 }
 
 // publishCopied reports the number of copied leaves as Progress.Audited.

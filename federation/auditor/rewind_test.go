@@ -22,23 +22,23 @@ import (
 
 // After a restore, the auditor finishes rewinding its state even if the request that triggered the rewind is cancelled. It also
 // closes the former log. The lost entries include a change to an old passport, and new passports.
-func TestRewindOutlivesItsRequest(t *testing.T) {
+func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	log := f.captureLog()
 	f.Grow(4 * tileWidth)
 	backup := f.Fork()
-	f.Deactivate()
+	f.DeactivateAlice()
 	f.Grow(2 * tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 
 	f.Registry = f.Restore(backup)
-	f.SetRegistry(rogue.Must(proof.ParseLogs([]byte("log "+f.Key()))), f.config.Nodes)
-	f.Update()
+	f.SetRegistry(rogue.Must(proof.ParseLogs([]byte("log "+f.VerifierKey()))), f.config.Nodes)
+	f.UpdateAlice()
 	restored := f.Seal()
 
 	request, endRequest := context.WithCancel(t.Context())
-	f.node.Answer(func(w http.ResponseWriter, r *http.Request) {
+	f.node.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		endRequest()
 		restored.ServeHTTP(w, r)
 	})
@@ -58,7 +58,7 @@ func TestRewindOutlivesItsRequest(t *testing.T) {
 
 // If a restore affects many subjects, the rewind recomputes them in several passes. It must not fall back to a full audit. The
 // test changes minPassSubjects, so it cannot run in parallel.
-func TestRewindInSeveralPasses(t *testing.T) {
+func TestStateRewindHandlesManySubjectsInSeveralPasses(t *testing.T) {
 	defer func(usual int64) { minPassSubjects = usual }(minPassSubjects)
 	minPassSubjects = 50
 
@@ -75,7 +75,7 @@ func TestRewindInSeveralPasses(t *testing.T) {
 }
 
 // If a leaf in the shared prefix is damaged locally, the rewind fetches it from the registry and continues.
-func TestRewindReplacesDamagedSharedLeaf(t *testing.T) {
+func TestStateRewindRefetchesCorruptLeafFromRegistry(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	log := f.captureLog()
@@ -100,7 +100,7 @@ func TestRewindReplacesDamagedSharedLeaf(t *testing.T) {
 
 // The registry cannot serve the leaves that a restore has lost. If the local copy of such a leaf is damaged, the auditor cannot
 // know which subjects to rewind.
-func TestDamagedLostLeafLeadsToFullAudit(t *testing.T) {
+func TestFullAuditAfterRestoreIfRolledBackLeafIsCorrupt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	log := f.captureLog()
@@ -118,7 +118,7 @@ func TestDamagedLostLeafLeadsToFullAudit(t *testing.T) {
 }
 
 // The disk fills up at each stage of a rewind, from opening the former state to recording the result.
-func TestRewindOutlastsFullDisk(t *testing.T) {
+func TestStateRewindRecoversFromFullDisk(t *testing.T) {
 	t.Parallel()
 	for _, writes := range []int{0, 3, 8, 13, 21, 34} {
 		t.Run(fmt.Sprint(writes, " writes"), func(t *testing.T) {
@@ -131,9 +131,9 @@ func TestRewindOutlastsFullDisk(t *testing.T) {
 			h.restoreTo(2*tileWidth + 10)
 
 			// Make the auditor create the new log's files first, by serving the checkpoint but no tiles.
-			h.node.Answer(func(w http.ResponseWriter, r *http.Request) {
+			h.node.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == wire.PathCheckpoint {
-					h.Seal().With(h.leaves).ServeHTTP(w, r)
+					h.Seal().WithLeaves(h.leaves).ServeHTTP(w, r)
 				}
 			})
 			if err := h.AuditPublished(t.Context()); !errors.Is(err, registry.Unavailable) {
@@ -157,7 +157,7 @@ func TestRewindOutlastsFullDisk(t *testing.T) {
 }
 
 // An OS error may be transient, so the rewind is retried. A missing file is permanent, so the auditor falls back to a full audit.
-func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
+func TestStateRewindRetriesOSErrorsButNotMissingFiles(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{leavesFile, stateDir, auditedFile} {
 		for _, returns := range []bool{true, false} {
@@ -187,7 +187,7 @@ func TestRewindWaitsOnlyForErrorsOfTheSystem(t *testing.T) {
 	}
 }
 
-func TestPassingErrorAdvisesNoMoveOfFormerLog(t *testing.T) {
+func TestTransientErrorDoesNotAdviseRemovingOldLog(t *testing.T) {
 	t.Parallel()
 	for _, err := range []error{errFormerFile(syscall.EMFILE), syscall.ENOSPC} {
 		if got := adviseOnFormer(err, "data/former"); got.Error() != err.Error() {
@@ -197,7 +197,7 @@ func TestPassingErrorAdvisesNoMoveOfFormerLog(t *testing.T) {
 }
 
 // An auditor of the whole zone keeps all countries' logs in one data directory.
-func TestDamageInAnotherLogDoesNotHideFormerOne(t *testing.T) {
+func TestPreRestoreLogIsFoundDespiteOtherCorruptLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.expectAudit(f.Seal(), nil, "")

@@ -45,7 +45,7 @@ func (a *Auditor) fromAnyNode(ctx context.Context, try func(source) error) (err 
 		if !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			return err
 		}
-		err = fmt.Errorf("node %s: %w", outbound.Shown(node.Base()), err)
+		err = fmt.Errorf("node %s: %w", outbound.RedactURL(node.Base()), err)
 		a.preferred++
 	}
 	return err

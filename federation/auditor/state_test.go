@@ -51,7 +51,7 @@ func (f *fixture) alterAlice(fixChecksum bool, change func(value []byte)) {
 
 // An early leaf is damaged, so a full replay at startup would fail. The state is behind the audited leaves, as after a crash or
 // after running an earlier release.
-func TestStartReplaysOnlyTheTail(t *testing.T) {
+func TestStartupReplaysOnlyLeavesMissingFromState(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.Grow(2 * tileWidth)
@@ -59,7 +59,7 @@ func TestStartReplaysOnlyTheTail(t *testing.T) {
 	f.restart()
 	older := copyTree(f.file(stateDir), t.TempDir())
 
-	f.Update()
+	f.UpdateAlice()
 	f.Grow(tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 	f.restart()
@@ -67,7 +67,7 @@ func TestStartReplaysOnlyTheTail(t *testing.T) {
 	mustSucceed(os.Rename(older, f.file(stateDir)))
 	f.damageLeaf(100)
 
-	f.Update()
+	f.UpdateAlice()
 	f.expectAudit(f.Seal(), nil, "")
 }
 
@@ -125,7 +125,7 @@ func TestDamagedStateFilesAreRebuilt(t *testing.T) {
 			content[10]++
 			mustSucceed(os.WriteFile(path, content, 0o600))
 		}
-		f.Update()
+		f.UpdateAlice()
 		f.expectAudit(f.Seal(), nil, "")
 		if !strings.Contains(log.String(), "rebuilding") {
 			t.Errorf("%s: the log has %q, want a warning about the rebuild", pattern, log)
@@ -141,7 +141,7 @@ func TestWrongStateDoesNotAccuseHonestRegistry(t *testing.T) {
 	f.alterAlice(true, func(value []byte) { value[lastByteOfSeq]++ })
 	log := f.captureLog()
 
-	f.Update()
+	f.UpdateAlice()
 	f.expectAudit(f.Seal(), nil, "")
 	if !strings.Contains(log.String(), "the log keeps the rules") {
 		t.Errorf("the log has %q, want a warning about the dropped suspicion", log)
@@ -152,7 +152,7 @@ func TestWrongStateDoesNotAccuseHonestRegistry(t *testing.T) {
 }
 
 // If the auditor trusted the corrupt row, it would miss the gap in the sequence numbers.
-func TestAlteredRowHidesNoViolation(t *testing.T) {
+func TestCorruptStateRowDoesNotHideRuleViolation(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.expectAudit(f.Seal(), nil, "")
@@ -175,7 +175,7 @@ func (f *fixture) suspect() {
 			copyOnce()
 		}
 	}})
-	f.Erase()
+	f.EraseAlice()
 	f.expectAudit(f.Seal(), registry.Unverifiable, "was not deactivated")
 
 	f.config.Data = image
@@ -183,7 +183,7 @@ func (f *fixture) suspect() {
 }
 
 // A registry cannot escape a finding by going offline or by starting a new log while the auditor restarts.
-func TestSuspicionIsConfirmedAfterRestart(t *testing.T) {
+func TestSuspectedViolationIsConfirmedAfterRestart(t *testing.T) {
 	t.Parallel()
 	for _, newLog := range []bool{false, true} {
 		f := newFixture(t)
@@ -204,7 +204,7 @@ func TestSuspicionIsConfirmedAfterRestart(t *testing.T) {
 }
 
 // Damage to the stored leaves, before or among the suspect ones, is reported as a local fault and produces no evidence.
-func TestDamagedLeavesConfirmNoSuspicion(t *testing.T) {
+func TestCorruptLocalLeavesDoNotConfirmSuspectedViolation(t *testing.T) {
 	t.Parallel()
 	for _, damaged := range []int{100, tileWidth + 7} {
 		f := newFixture(t)
@@ -235,7 +235,7 @@ func TestRecheckRepairsLeaves(t *testing.T) {
 	if err := f.RecheckLeaves(t.Context()); !errors.Is(err, registry.Unavailable) {
 		t.Errorf("while the registry is down: got %v, want Unavailable", err)
 	}
-	f.node.Show(v)
+	f.node.SetHandler(v)
 	mustSucceed(f.RecheckLeaves(t.Context()))
 
 	f.restart()
@@ -257,7 +257,7 @@ func TestRecheckRepairsLeaves(t *testing.T) {
 	}
 }
 
-func TestRecheckRejectsOtherLeaves(t *testing.T) {
+func TestLeafRepairRejectsLeavesThatDifferFromAudited(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.Grow(2 * tileWidth)
@@ -268,7 +268,7 @@ func TestRecheckRejectsOtherLeaves(t *testing.T) {
 
 	swapped := slices.Clone(v.Leaves)
 	slices.Reverse(swapped[10:20])
-	f.node.Show(v.With(swapped))
+	f.node.SetHandler(v.WithLeaves(swapped))
 
 	err := f.RecheckLeaves(t.Context())
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "differ from the audited ones") {

@@ -182,8 +182,8 @@ func (a *Auditor) suspectedLogs() (origins []string, _ error) {
 		if err != nil {
 			continue // a damaged file is reported when that log is audited
 		}
-		_, confirmed := dir.Evidence(audit.Rule)
-		_, forked := dir.Evidence(audit.Fork)
+		_, confirmed := dir.FindEvidence(audit.Rule)
+		_, forked := dir.FindEvidence(audit.Fork)
 		origin := originOf(e.Checkpoints[0])
 		if !confirmed && !forked && a.mirrors[origin] == nil && a.auditsCountryOf(origin) {
 			origins = append(origins, origin)

@@ -102,7 +102,7 @@ func TestRepairOfNewestLeavesWaitsForHonestNode(t *testing.T) {
 
 // The state is replaced by that of another registry, so its checksums are valid. The registry's proofs show that the state is
 // wrong, rather than the leaves.
-func TestForeignStateIsRebuilt(t *testing.T) {
+func TestStateFromAnotherRegistryIsRebuilt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	other := newFixture(t)

@@ -35,7 +35,7 @@ const namesField = "x-dcann-members"
 const maxMembers = 32
 
 // FromZone returns the board that a zone's root file defines. The caller may modify the result.
-func Of(z *federation.Zone) *Board {
+func FromZone(z *federation.Zone) *Board {
 	root := z.Root.Signed
 	key := func(id string) jws.Multikey {
 		raw, _ := hex.DecodeString(root.Keys[id].Value.PublicKey)

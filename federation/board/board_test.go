@@ -25,7 +25,7 @@ func boardOf(threshold int, members string) *Board {
 	return b
 }
 
-func TestBoardCheck(t *testing.T) {
+func TestBoardValidatesThresholdNamesAndKeys(t *testing.T) {
 	for name, test := range map[string]struct {
 		board       *Board
 		testNetwork bool
@@ -66,14 +66,14 @@ func publishedZone(t *testing.T) *federation.Zone {
 	if err := Publish(dir, p, keyOf("online"), now); err != nil {
 		t.Fatal(err)
 	}
-	zone, err := Published(dir, nil)
+	zone, err := OpenPublished(dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return zone
 }
 
-func TestMissingSignatures(t *testing.T) {
+func TestMissingSignaturesListsMembersWhoMustStillSign(t *testing.T) {
 	base := publishedZone(t)
 	for name, test := range map[string]struct {
 		board   *Board
@@ -97,13 +97,13 @@ func TestMissingSignatures(t *testing.T) {
 			p.Expires = p.Expires.Add(-time.Hour)
 		}
 
-		if got := strings.Join(p.Missing(base), "; "); got != test.want {
+		if got := strings.Join(p.MissingSignatures(base), "; "); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 	}
 }
 
-func TestSignRefuses(t *testing.T) {
+func TestSignRejectsNonMemberAndInvalidProposal(t *testing.T) {
 	const year = federation.BoardValidity
 	base := publishedZone(t)
 	for name, test := range map[string]struct {

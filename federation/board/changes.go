@@ -13,13 +13,13 @@ import (
 
 // Changes describes everything that the proposal would change in the root zone, for the members of the board to review before
 // they sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds.
-// base is the current zone, or nil for the first proposal. TestDiffShowsEveryField checks that no field is missing.
+// base is the current zone, or nil for the first proposal. TestProposalDiffShowsEveryField checks that no field is missing.
 func (p *Proposal) Changes(base *federation.Zone) []string {
 	var before, after textLines
 	if p.Board != nil {
 		after.addBoard(p.Board)
 		if base != nil {
-			before.addBoard(Of(base))
+			before.addBoard(FromZone(base))
 		}
 	}
 	after.addCountries(p.Countries)
@@ -76,7 +76,7 @@ func (s *textLines) addCountries(cs federation.Countries) {
 		s.add("test network: yes")
 	}
 	s.add("required cosignatures: %s, %s",
-		text.Counted(cs.Quorum.Witnesses, "witness", "witnesses"), text.Counted(cs.Quorum.Auditors, "auditor", "auditors"))
+		text.Plural(cs.Quorum.Witnesses, "witness", "witnesses"), text.Plural(cs.Quorum.Auditors, "auditor", "auditors"))
 	for _, a := range cs.Auditors {
 		s.add("auditor: %s at %s", a.Key, a.URL)
 	}

@@ -26,22 +26,22 @@ type Entry struct {
 	// an entry must list every key that the country should keep.
 	Created time.Time `json:"created,omitzero"`
 
-	Drop         []string `json:"dropKeys,omitempty"` // accreditation keys and log keys to retire
-	DropCosigner bool     `json:"dropCosigner,omitzero"`
-	AllWitnesses bool     `json:"witnessedByAll,omitzero"` // clears WitnessedBy
+	DropKeys       []string `json:"dropKeys,omitempty"` // accreditation keys and log keys to retire
+	DropCosigner   bool     `json:"dropCosigner,omitzero"`
+	WitnessedByAll bool     `json:"witnessedByAll,omitzero"` // clears WitnessedBy
 
 	// PolicyLogKeys lists the checkpoint keys in the country's verified policy. Older keys of the same logs are retired.
-	Allowed []string `json:"policyLogKeys,omitempty"`
+	PolicyLogKeys []string `json:"policyLogKeys,omitempty"`
 
 	// UnverifiedKeys lists the accreditation keys that the nodes report, and is set only if no signed policy confirms them. It is
 	// used only for warnings, and never changes the zone.
-	Claimed []jws.Multikey `json:"unverifiedKeys,omitempty"`
+	UnverifiedKeys []jws.Multikey `json:"unverifiedKeys,omitempty"`
 }
 
 // Merge applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for the board.
 // versions is the result of ReadVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or
 // undo a later decision of the board.
-func (e Entry) Merge(versions []Version) (merged federation.Country, notes []string, _ error) {
+func (e Entry) Merge(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
 	published := versions[0].Countries.Find(e.Code)
 	if published == nil {
 		return e.Country, nil, nil
@@ -53,7 +53,7 @@ func (e Entry) Merge(versions []Version) (merged federation.Country, notes []str
 		return e.Country, nil, nil
 	}
 
-	merged = e.mergeMembers(published)
+	merged = e.mergeFields(published)
 	merged.Logs = e.mergeLogs(versions)
 	merged.Accreditation = e.mergeAccreditation(published)
 	if len(merged.Accreditation) == 0 || len(merged.Logs) == 0 {
@@ -106,7 +106,7 @@ func (e Entry) checkLogs(published *federation.Country) error {
 		}
 	}
 
-	if len(e.Logs) > 0 && lastEpoch(&e.Country) < lastEpoch(published) {
+	if len(e.Logs) > 0 && lastTimeline(&e.Country) < lastTimeline(published) {
 		return invalid("its log %s is older than the published %s, so it was made before a restore, or with --offline: "+
 			"ask the operator for a new entry, made while the nodes run",
 			originOf(e.Logs[0]), strings.Join(currentOrigins(published), ", "))
@@ -115,7 +115,7 @@ func (e Entry) checkLogs(published *federation.Country) error {
 }
 
 // lastTimeline returns the highest timeline number among a country's current logs.
-func lastEpoch(c *federation.Country) (last uint64) {
+func lastTimeline(c *federation.Country) (last uint64) {
 	for _, origin := range currentOrigins(c) {
 		_, timeline := proof.SplitOrigin(origin)
 		last = max(last, timeline)
@@ -124,7 +124,7 @@ func lastEpoch(c *federation.Country) (last uint64) {
 }
 
 // mergeFields merges all of the entry's fields into published, except the log keys and accreditation keys.
-func (e Entry) mergeMembers(published *federation.Country) federation.Country {
+func (e Entry) mergeFields(published *federation.Country) federation.Country {
 	merged := *published
 	merged.Operator = cmp.Or(e.Operator, published.Operator)
 	merged.Contact = cmp.Or(e.Contact, published.Contact)
@@ -134,7 +134,7 @@ func (e Entry) mergeMembers(published *federation.Country) federation.Country {
 	if e.Cosigner != (federation.Cosigner{}) || e.DropCosigner {
 		merged.Cosigner = e.Cosigner
 	}
-	if len(e.WitnessedBy) > 0 || e.AllWitnesses {
+	if len(e.WitnessedBy) > 0 || e.WitnessedByAll {
 		merged.WitnessedBy = e.WitnessedBy
 	}
 	return merged
@@ -142,7 +142,7 @@ func (e Entry) mergeMembers(published *federation.Country) federation.Country {
 
 // mergeLogs returns the entry's log keys, plus the published keys of the same logs that are neither superseded nor dropped.
 // SetCountry marks all other published keys as ended.
-func (e Entry) mergeLogs(versions []Version) []federation.Log {
+func (e Entry) mergeLogs(versions []PublishedVersion) []federation.Log {
 	logs := slices.Clone(e.Logs)
 	origins := currentOrigins(&e.Country)
 	for _, old := range versions[0].Countries.Find(e.Code).Logs {
@@ -152,22 +152,22 @@ func (e Entry) mergeLogs(versions []Version) []federation.Log {
 			logs = append(logs, old)
 		}
 	}
-	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.Drop, l.Key) })
+	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.DropKeys, l.Key) })
 }
 
 // supersedes reports whether the published log key old should be retired in favour of PolicyLogKeys. That is so if the policy
 // does not list old, and the zone listed old before any of the policy's keys for the same log. DropKeys can miss such a key,
 // because an earlier policy without checkpoint keys allowed all keys. A key that the zone gained later is kept, because it is the
 // next key of a rotation.
-func (e Entry) supersedes(old federation.Log, versions []Version) bool {
+func (e Entry) supersedes(old federation.Log, versions []PublishedVersion) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
-	if slices.Contains(e.Allowed, old.Key) || !slices.ContainsFunc(e.Allowed, ofSameLog) {
+	if slices.Contains(e.PolicyLogKeys, old.Key) || !slices.ContainsFunc(e.PolicyLogKeys, ofSameLog) {
 		return false
 	}
 
 	isOld := func(l federation.Log) bool { return l.Key == old.Key }
-	isAllowed := func(l federation.Log) bool { return ofSameLog(l.Key) && slices.Contains(e.Allowed, l.Key) }
-	return slices.ContainsFunc(versions, func(v Version) bool {
+	isAllowed := func(l federation.Log) bool { return ofSameLog(l.Key) && slices.Contains(e.PolicyLogKeys, l.Key) }
+	return slices.ContainsFunc(versions, func(v PublishedVersion) bool {
 		c := v.Countries.Find(e.Code)
 		return c != nil && slices.ContainsFunc(c.Logs, isOld) && !slices.ContainsFunc(c.Logs, isAllowed)
 	})
@@ -180,15 +180,15 @@ func (e Entry) mergeAccreditation(published *federation.Country) []jws.Multikey 
 			keys = append(keys, key)
 		}
 	}
-	return slices.DeleteFunc(keys, func(key jws.Multikey) bool { return slices.Contains(e.Drop, string(key)) })
+	return slices.DeleteFunc(keys, func(key jws.Multikey) bool { return slices.Contains(e.DropKeys, string(key)) })
 }
 
 // checkRevivedKeys rejects an entry with an accreditation key that the board has removed, that is, a key which only earlier
 // versions of the zone list.
-func (e Entry) checkRevivedKeys(versions []Version) error {
+func (e Entry) checkRevivedKeys(versions []PublishedVersion) error {
 	published := versions[0].Countries.Find(e.Code)
 	for _, key := range e.Accreditation {
-		listedIn := func(v Version) bool {
+		listedIn := func(v PublishedVersion) bool {
 			c := v.Countries.Find(e.Code)
 			return c != nil && slices.Contains(c.Accreditation, key)
 		}
@@ -201,16 +201,16 @@ func (e Entry) checkRevivedKeys(versions []Version) error {
 }
 
 // checkLaterChanges rejects an entry that would overwrite a field which the board has changed since the entry was created.
-func (e Entry) checkLaterChanges(merged federation.Country, versions []Version) error {
+func (e Entry) checkLaterChanges(merged federation.Country, versions []PublishedVersion) error {
 	if e.Created.IsZero() {
 		return nil
 	}
 
-	wanted := membersOf(&merged)
-	published := membersOf(versions[0].Countries.Find(e.Code))
+	wanted := fieldsOf(&merged)
+	published := fieldsOf(versions[0].Countries.Find(e.Code))
 	for i := 0; i+1 < len(versions) && versions[i].Proposed.After(e.Created); i++ {
-		before := membersOf(versions[i+1].Countries.Find(e.Code))
-		for m, name := range memberNames {
+		before := fieldsOf(versions[i+1].Countries.Find(e.Code))
+		for m, name := range fieldNames {
 			if before[m] != published[m] && wanted[m] != published[m] {
 				return invalid("it was made at %s, and would undo the change of its %s that the board proposed at %s: "+
 					"ask the operator for a new entry", e.Created.Format(time.RFC3339), name, versions[i].Proposed.Format(time.RFC3339))
@@ -220,10 +220,10 @@ func (e Entry) checkLaterChanges(merged federation.Country, versions []Version) 
 	return nil
 }
 
-var memberNames = [...]string{"operator", "contact", "endpoints", "cosigner", "witnessedBy"}
+var fieldNames = [...]string{"operator", "contact", "endpoints", "cosigner", "witnessedBy"}
 
 // fieldsOf returns the values of the fields listed in fieldNames, as text. c may be nil.
-func membersOf(c *federation.Country) (members [len(memberNames)]string) {
+func fieldsOf(c *federation.Country) (members [len(fieldNames)]string) {
 	if c == nil {
 		return members
 	}
@@ -239,7 +239,7 @@ func (e Entry) unlistedKeys(merged federation.Country) (keys []string) {
 		}
 	}
 	for _, key := range merged.Accreditation {
-		if len(e.Accreditation) > 0 && len(e.Claimed) == 0 && !slices.Contains(e.Accreditation, key) {
+		if len(e.Accreditation) > 0 && len(e.UnverifiedKeys) == 0 && !slices.Contains(e.Accreditation, key) {
 			keys = append(keys, string(key))
 		}
 	}
@@ -254,7 +254,7 @@ func (e Entry) notes(merged federation.Country, kept []string) (s textLines) {
 	}
 
 	for _, key := range merged.Accreditation {
-		if len(e.Claimed) > 0 && !slices.Contains(e.Claimed, key) && !slices.Contains(e.Accreditation, key) {
+		if len(e.UnverifiedKeys) > 0 && !slices.Contains(e.UnverifiedKeys, key) && !slices.Contains(e.Accreditation, key) {
 			s.add("WARNING: %s keeps the accreditation key %s, which its nodes no longer claim, so it may be stolen. %s",
 				e.Code, key, howToEnd)
 		}

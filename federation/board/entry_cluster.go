@@ -19,7 +19,7 @@ import (
 // This file builds a country's Entry from the operator's configuration files and the responses of the running nodes.
 
 // EntryEnv holds the dependencies that the caller supplies for building an Entry.
-type Env struct {
+type EntryEnv struct {
 	Say   func(format string, args ...any) // reports a warning or progress
 	Retry time.Duration                    // how long to wait for a leader
 	Keys  *keyring.Keyring
@@ -29,37 +29,37 @@ type Env struct {
 }
 
 // NodeConfig holds the settings of a registry node that are needed to build an Entry.
-type Node struct {
+type NodeConfig struct {
 	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
 
 	Country registry.Country // may be empty
 
-	Listed  bool // the node is in its own voter list, which may be outdated
-	Replica bool
+	ListedAsVoter bool // the node is in its own voter list, which may be outdated
+	Replica       bool
 }
 
 // ReadNodeFunc reads the configuration file of a node.
-type ReadNode func(path string) (Node, error)
+type ReadNodeFunc func(path string) (NodeConfig, error)
 
 // EntryBuilder builds a country's Entry from the configuration files of its nodes and the responses of its endpoints.
-type Cluster struct {
-	env     Env
+type EntryBuilder struct {
+	env     EntryEnv
 	dir     string
-	voter   Node             // a node that has the checkpoint key
+	voter   NodeConfig       // a node that has the checkpoint key
 	answers []endpointAnswer // nil until QueryEndpoints
 }
 
 // NewEntryBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from those files.
-func ReadCluster(env Env, entry *federation.Country, dir string, read ReadNode) (*Cluster, error) {
+func NewEntryBuilder(env EntryEnv, entry *federation.Country, dir string, read ReadNodeFunc) (*EntryBuilder, error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
-	var voter Node
-	var nodes []Node
+	var voter NodeConfig
+	var nodes []NodeConfig
 	for _, file := range files {
 		config, err := read(filepath.Join(dir, file))
 		if err != nil {
 			return nil, err
 		}
-		if config.CheckpointKey != "" && (config.Listed || !voter.Listed) {
+		if config.CheckpointKey != "" && (config.ListedAsVoter || !voter.ListedAsVoter) {
 			voter = config
 		}
 		nodes = append(nodes, config)
@@ -73,14 +73,14 @@ func ReadCluster(env Env, entry *federation.Country, dir string, read ReadNode) 
 	if len(entry.Endpoints) == 0 {
 		entry.Endpoints = defaultEndpoints(env, nodes)
 	}
-	return &Cluster{env: env, dir: dir, voter: voter}, nil
+	return &EntryBuilder{env: env, dir: dir, voter: voter}, nil
 }
 
 // warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen because a removed node's
 // stale configuration still lists the node as a voter.
-func warnOfOtherCheckpointKeys(env Env, voter Node, nodes []Node) {
+func warnOfOtherCheckpointKeys(env EntryEnv, voter NodeConfig, nodes []NodeConfig) {
 	for _, n := range nodes {
-		if !n.Listed || n.CheckpointKey == voter.CheckpointKey {
+		if !n.ListedAsVoter || n.CheckpointKey == voter.CheckpointKey {
 			continue
 		}
 
@@ -95,10 +95,10 @@ func warnOfOtherCheckpointKeys(env Env, voter Node, nodes []Node) {
 
 // defaultEndpoints returns the URLs of the listed voters and the read replicas. If no node is a listed voter, it returns the URLs
 // of all nodes.
-func defaultEndpoints(env Env, nodes []Node) (urls []string) {
-	anyListed := slices.ContainsFunc(nodes, func(n Node) bool { return n.Listed })
+func defaultEndpoints(env EntryEnv, nodes []NodeConfig) (urls []string) {
+	anyListed := slices.ContainsFunc(nodes, func(n NodeConfig) bool { return n.ListedAsVoter })
 	for _, n := range nodes {
-		if anyListed && !n.Listed && !n.Replica {
+		if anyListed && !n.ListedAsVoter && !n.Replica {
 			env.Say("the entry omits the endpoint of %s, which the setting node does not list. "+
 				"If it is a voter, run dcann cluster update-config, or use --endpoint", n.Name)
 			continue

@@ -28,7 +28,7 @@ import (
 
 // endpoint returns the node's public URL. If the node listens on all addresses, the host is taken from its peer address. With
 // TLS, it prefers a host that the node's certificate covers, if the certificate file is on this machine.
-func (n Node) endpoint() string {
+func (n NodeConfig) endpoint() string {
 	host, port, _ := net.SplitHostPort(n.HTTP) // both addresses were validated
 	peer, _, _ := net.SplitHostPort(n.Address)
 	if host == "" || net.ParseIP(host).IsUnspecified() {
@@ -60,7 +60,7 @@ func readCertificate(path string) *x509.Certificate {
 }
 
 // endpointTimeout is the timeout for a request to an endpoint.
-const tryWait = 3 * time.Second
+const endpointTimeout = 3 * time.Second
 
 // retryPause is the time between two rounds of requests to the endpoints.
 const retryPause = 250 * time.Millisecond
@@ -83,14 +83,14 @@ func (a endpointAnswer) unconfirmedError() error {
 
 // QueryEndpoints asks each endpoint which registry and log it serves. If it is not called, the entry gets the registry's first
 // log and the keys of its first policy.
-func (c *Cluster) Ask(ctx context.Context, urls []string) (err error) {
+func (c *EntryBuilder) QueryEndpoints(ctx context.Context, urls []string) (err error) {
 	c.answers, err = askEndpoints(ctx, c.env, urls)
 	return err
 }
 
 // askEndpoints queries all endpoints concurrently. It retries for up to EntryEnv.Retry, until a leader confirms that the reported
 // log is current.
-func askEndpoints(ctx context.Context, env Env, urls []string) ([]endpointAnswer, error) {
+func askEndpoints(ctx context.Context, env EntryEnv, urls []string) ([]endpointAnswer, error) {
 	var earlier error // the previous round's error
 	var ended error   // kept across rounds: the node that reported a restore may go down
 	deadline := time.Now().Add(env.Retry)
@@ -130,7 +130,7 @@ func askEndpoints(ctx context.Context, env Env, urls []string) ([]endpointAnswer
 
 // askEndpoint queries one endpoint, and checks that the log which it reports is current. A restored node keeps reporting the old
 // log until the first leader starts the new one.
-func askEndpoint(ctx context.Context, env Env, url string) endpointAnswer {
+func askEndpoint(ctx context.Context, env EntryEnv, url string) endpointAnswer {
 	a := endpointAnswer{url: url}
 	a.who, a.err = describe(ctx, env, url)
 	if a.who.RestorePending != nil && *a.who.RestorePending {
@@ -155,8 +155,8 @@ func askEndpoint(ctx context.Context, env Env, url string) endpointAnswer {
 
 // presentOrigin returns the origin of the log that a registry currently signs. The read is linearizable, so it waits for a
 // leader.
-func presentOrigin(ctx context.Context, env Env, url string) (string, error) {
-	c, err := env.Client(url, client.Options{Timeout: tryWait, Retry: tryWait, Consistency: wire.Linearizable})
+func presentOrigin(ctx context.Context, env EntryEnv, url string) (string, error) {
+	c, err := env.Client(url, client.Options{Timeout: endpointTimeout, Retry: endpointTimeout, Consistency: wire.Linearizable})
 	if err != nil {
 		return "", err
 	}
@@ -184,7 +184,7 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 
 // acceptUnconfirmed downgrades the error unconfirmed to a warning, if confirmation failed only because the registry is
 // unavailable, and some node reports that no restore is pending.
-func acceptUnconfirmed(env Env, answers []endpointAnswer, unconfirmed error) error {
+func acceptUnconfirmed(env EntryEnv, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {
 		if a.unconfirmed != nil && !errors.Is(a.unconfirmed, registry.Unavailable) {
@@ -205,7 +205,7 @@ func acceptUnconfirmed(env Env, answers []endpointAnswer, unconfirmed error) err
 
 // timelineOf returns the timeline number in the origin of a registry's current log. It also works before the registry has
 // published a checkpoint.
-func epochOf(who wire.Registry) uint64 {
+func timelineOf(who wire.Registry) uint64 {
 	if who.LogOrigin != "" {
 		_, timeline := proof.SplitOrigin(who.LogOrigin)
 		return timeline
@@ -218,11 +218,11 @@ func epochOf(who wire.Registry) uint64 {
 
 // latestTimeline returns the highest timeline number that a country's endpoints report. They can differ, because a node from
 // before a restore may still be running.
-func latestEpoch(env Env, country registry.Country, answers []endpointAnswer) uint64 {
+func latestTimeline(env EntryEnv, country registry.Country, answers []endpointAnswer) uint64 {
 	var timelines []uint64
 	for _, a := range answers {
 		if a.err == nil && a.who.Country == country {
-			timelines = append(timelines, epochOf(a.who))
+			timelines = append(timelines, timelineOf(a.who))
 		}
 	}
 
@@ -238,7 +238,7 @@ func latestEpoch(env Env, country registry.Country, answers []endpointAnswer) ui
 
 // ReportEndpoints checks each endpoint against entry, and reports the results through EntryEnv.Say. Problems are only warnings,
 // because the nodes may be started later.
-func (c *Cluster) ReportEndpoints(ctx context.Context, entry federation.Country) {
+func (c *EntryBuilder) ReportEndpoints(ctx context.Context, entry federation.Country) {
 	errs := make([]error, len(c.answers))
 	var work sync.WaitGroup
 	for i, a := range c.answers {
@@ -259,7 +259,7 @@ func (c *Cluster) ReportEndpoints(ctx context.Context, entry federation.Country)
 	}
 }
 
-func checkEndpoint(ctx context.Context, env Env, entry federation.Country, a endpointAnswer) error {
+func checkEndpoint(ctx context.Context, env EntryEnv, entry federation.Country, a endpointAnswer) error {
 	if rest, plain := strings.CutPrefix(a.url, "http://"); a.err != nil && plain {
 		if _, err := describe(ctx, env, "https://"+rest); err == nil {
 			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
@@ -278,7 +278,7 @@ func checkEndpoint(ctx context.Context, env Env, entry federation.Country, a end
 	case who.CheckpointKey != "" && who.CheckpointKey != entry.Logs[0].Key:
 		return fmt.Errorf("the endpoint differs from the country's entry: its log has the key %.200q, and the entry has %q",
 			who.CheckpointKey, entry.Logs[0].Key)
-	case epochOf(who) != timeline:
+	case timelineOf(who) != timeline:
 		return fmt.Errorf("the endpoint does not serve the log %s: its node was not restored with the others", origin)
 	case slices.ContainsFunc(entry.Accreditation, unlisted) && entry.Logs[0].Successor == "":
 		return fmt.Errorf("the endpoint differs from the country's entry: "+
@@ -296,7 +296,7 @@ func checkEndpoint(ctx context.Context, env Env, entry federation.Country, a end
 // isGuarded reports whether url has a private address, to which followers of a production zone refuse to connect.
 func isGuarded(ctx context.Context, url string) bool {
 	guarded := fetch.NewTransport(nil)
-	c, err := client.New(url, client.Options{Transport: guarded, Timeout: tryWait})
+	c, err := client.New(url, client.Options{Transport: guarded, Timeout: endpointTimeout})
 	if err != nil {
 		return false
 	}
@@ -305,8 +305,8 @@ func isGuarded(ctx context.Context, url string) bool {
 	return cause.Of(err) == cause.AddressNotPublic
 }
 
-func describe(ctx context.Context, env Env, url string) (wire.Registry, error) {
-	c, err := env.Client(url, client.Options{Timeout: tryWait})
+func describe(ctx context.Context, env EntryEnv, url string) (wire.Registry, error) {
+	c, err := env.Client(url, client.Options{Timeout: endpointTimeout})
 	if err != nil {
 		return wire.Registry{}, err
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // The timeline number is 0 until a registry is restored from a backup. After that, it is the new timeline's number.
-func TestEpochOfARegistry(t *testing.T) {
+func TestRegistryTimelineNumberIsZeroUntilRestore(t *testing.T) {
 	// Only a restored timeline begins at a position above 0. A restored log has its timeline number as the third part of its
 	// origin.
 	founded := &wire.Timeline{Epoch: 5}
@@ -30,7 +30,7 @@ func TestEpochOfARegistry(t *testing.T) {
 		"restored, nothing published": {wire.Registry{Timeline: restored}, 7},
 		"restored":                    {wire.Registry{Timeline: restored, LogOrigin: "h/xa/7"}, 7},
 	} {
-		if got := epochOf(c.who); got != c.want {
+		if got := timelineOf(c.who); got != c.want {
 			t.Errorf("%s: got %d: expected %d", name, got, c.want)
 		}
 	}
@@ -46,7 +46,7 @@ func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 }
 
 // A restored node without a leader still reports the old log, and cannot serve a linearizable read.
-func TestLogThatNoLeaderConfirmsIsRefused(t *testing.T) {
+func TestEndpointQueryFailsIfNoLeaderConfirmsCurrentLog(t *testing.T) {
 	ctx, stopRetrying := context.WithCancel(t.Context())
 	defer stopRetrying()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -60,7 +60,7 @@ func TestLogThatNoLeaderConfirmsIsRefused(t *testing.T) {
 	}))
 	defer node.Close()
 
-	answers, err := askEndpoints(ctx, Env{Client: client.New}, []string{node.URL})
+	answers, err := askEndpoints(ctx, EntryEnv{Client: client.New}, []string{node.URL})
 	if !errors.Is(err, registry.Unavailable) {
 		t.Errorf("got %v and %+v: expected that the log is not confirmed", err, answers)
 	}

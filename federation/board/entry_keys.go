@@ -20,7 +20,7 @@ import (
 
 // AddKeys adds the country code, the log key and the accreditation keys to entry. For a takeover, successor names the new
 // operator's key. Otherwise it is empty.
-func (c *Cluster) AddKeys(ctx context.Context, entry *Entry, successor string) (err error) {
+func (c *EntryBuilder) AddKeys(ctx context.Context, entry *Entry, successor string) (err error) {
 	entry.Logs = make([]federation.Log, 1)
 	own := keysInFiles(c.dir)
 
@@ -33,7 +33,7 @@ func (c *Cluster) AddKeys(ctx context.Context, entry *Entry, successor string) (
 	case slices.ContainsFunc(c.answers, func(a endpointAnswer) bool { return a.listsAny(c.voter.Country, own) }):
 		// This operator took the country over earlier, so the nodes' configuration has no first policy.
 		entry.Code = c.voter.Country
-		timeline = latestEpoch(c.env, entry.Code, c.answers)
+		timeline = latestTimeline(c.env, entry.Code, c.answers)
 		err = addPolicyKeys(ctx, c.env, entry, policyRoot{country: entry.Code, own: own}, timeline, c.answers)
 	default:
 		return errtag.Usagef("the configuration of node %s lacks the setting 'policy', and no endpoint's policy has a key of %s: "+
@@ -62,7 +62,7 @@ func (a endpointAnswer) listsAny(country registry.Country, keys []jws.Multikey) 
 
 // addFounderKeys adds the country code and the accreditation keys for the original operator, who has the registry's first policy
 // on file. It returns the log's timeline number.
-func addFounderKeys(ctx context.Context, env Env, entry *Entry, voter Node, own []jws.Multikey,
+func addFounderKeys(ctx context.Context, env EntryEnv, entry *Entry, voter NodeConfig, own []jws.Multikey,
 	answers []endpointAnswer) (timeline uint64, _ error) {
 	first, err := readFirstPolicy(voter.Policy)
 	if err != nil {
@@ -70,7 +70,7 @@ func addFounderKeys(ctx context.Context, env Env, entry *Entry, voter Node, own 
 	}
 
 	entry.Code = first.Country
-	timeline = latestEpoch(env, entry.Code, answers)
+	timeline = latestTimeline(env, entry.Code, answers)
 	err = addPolicyKeys(ctx, env, entry, policyRoot{country: entry.Code, first: first, own: own}, timeline, answers)
 	return timeline, err
 }
@@ -85,7 +85,7 @@ func readFirstPolicy(path string) (*registry.Policy, error) {
 
 // addSuccessorKeys adds the country code and the accreditation keys for an operator who is taking the country over, or already
 // has. It returns the log's timeline number.
-func addSuccessorKeys(ctx context.Context, env Env, entry *Entry, voter Node, successor string,
+func addSuccessorKeys(ctx context.Context, env EntryEnv, entry *Entry, voter NodeConfig, successor string,
 	own []jws.Multikey, answers []endpointAnswer) (timeline uint64, _ error) {
 	key, _, err := env.Keys.PublicKey(successor)
 	if err != nil {
@@ -119,7 +119,7 @@ func addSuccessorKeys(ctx context.Context, env Env, entry *Entry, voter Node, su
 // hasTakenOver reports whether the takeover has already happened: an earlier log's origin has this operator's host, or this
 // operator has signed a policy. Finding the operator's key in the policy is not enough, because the previous operator may have
 // listed it as a spare.
-func hasTakenOver(ctx context.Context, env Env, root policyRoot, voter Node, who wire.Registry,
+func hasTakenOver(ctx context.Context, env EntryEnv, root policyRoot, voter NodeConfig, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }
 	if slices.ContainsFunc(who.FormerCheckpoints, isOwn) {

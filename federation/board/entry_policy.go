@@ -58,7 +58,7 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 // earlier policies listed. If it cannot verify the current policy, the country keeps its keys in the root zone. Only a chain of
 // signed policies can add or remove a key. Otherwise an attacker who controls one node could add a key to the root zone, or break
 // all lookups by removing one.
-func addPolicyKeys(ctx context.Context, env Env, entry *Entry, root policyRoot, timeline uint64,
+func addPolicyKeys(ctx context.Context, env EntryEnv, entry *Entry, root policyRoot, timeline uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
 		hasNothingNew := root.first != nil && a.who.Policy.Version <= root.first.Version
@@ -70,16 +70,16 @@ func addPolicyKeys(ctx context.Context, env Env, entry *Entry, root policyRoot, 
 		return err
 	}
 	if len(chain) == 0 || !checkClaims(env, chain, timeline, answers) {
-		entry.Claimed = claimedKeys(timeline, answers)
+		entry.UnverifiedKeys = claimedKeys(timeline, answers)
 		env.Say("WARNING: the current policy could not be verified, so the country keeps the keys that the root zone has. "+
 			"The nodes claim %s. If you have withdrawn another key, name it with --drop-key. "+
-			"To join a zone, name each of your keys with --add-accreditation-key", entry.Claimed)
+			"To join a zone, name each of your keys with --add-accreditation-key", entry.UnverifiedKeys)
 		return nil
 	}
 
 	entry.Accreditation = slices.Clone(chain[len(chain)-1].Accreditation)
-	entry.Drop = droppedKeys(chain)
-	entry.Allowed = chain[len(chain)-1].Checkpoint
+	entry.DropKeys = droppedKeys(chain)
+	entry.PolicyLogKeys = chain[len(chain)-1].Checkpoint
 	if root.first == nil || !slices.Equal(entry.Accreditation, root.first.Accreditation) {
 		env.Say("the accreditation keys have changed since the first policy. Check that these are yours: %s", entry.Accreditation)
 		warnOfUnknownKeys(env, root, chain)
@@ -91,7 +91,7 @@ func addPolicyKeys(ctx context.Context, env Env, entry *Entry, root policyRoot, 
 func claimedKeys(timeline uint64, answers []endpointAnswer) []jws.Multikey {
 	var latest registry.Policy
 	for _, a := range answers {
-		if epochOf(a.who) == timeline && a.who.Policy.Version > latest.Version {
+		if timelineOf(a.who) == timeline && a.who.Policy.Version > latest.Version {
 			latest = a.who.Policy
 		}
 	}
@@ -120,7 +120,7 @@ func droppedKeys(chain []acceptedPolicy) (dropped []string) {
 // checkClaims compares the accreditation keys that the endpoints report with those in the verified chain, and warns of
 // differences. It returns false if an endpoint on the current timeline reports a policy that is newer than the chain and has
 // different keys.
-func checkClaims(env Env, chain []acceptedPolicy, timeline uint64, answers []endpointAnswer) (isCurrent bool) {
+func checkClaims(env EntryEnv, chain []acceptedPolicy, timeline uint64, answers []endpointAnswer) (isCurrent bool) {
 	newest := chain[len(chain)-1]
 	isCurrent = true
 
@@ -136,7 +136,7 @@ func checkClaims(env Env, chain []acceptedPolicy, timeline uint64, answers []end
 			continue
 		}
 
-		if claimed.Version > newest.Version && epochOf(a.who) == timeline {
+		if claimed.Version > newest.Version && timelineOf(a.who) == timeline {
 			isCurrent = false
 			continue
 		}
@@ -149,7 +149,7 @@ func checkClaims(env Env, chain []acceptedPolicy, timeline uint64, answers []end
 // warnOfUnknownKeys warns about each key in the newest policy that is not in the operator's files, because an attacker may have
 // added it using a stolen key. The entry keeps such keys, because resolvers reject a country whose entry lacks a key of its
 // policy.
-func warnOfUnknownKeys(env Env, root policyRoot, chain []acceptedPolicy) {
+func warnOfUnknownKeys(env EntryEnv, root policyRoot, chain []acceptedPolicy) {
 	known := root.own
 	if root.first != nil {
 		known = slices.Concat(known, root.first.Accreditation)
@@ -188,12 +188,12 @@ func keysInFiles(dir string) (keys []jws.Multikey) {
 
 // longestPolicyChain fetches the policies from each endpoint on the given timeline, and returns the longest chain that verifies
 // from root. The chain may be empty.
-func longestPolicyChain(ctx context.Context, env Env, root policyRoot, timeline uint64,
+func longestPolicyChain(ctx context.Context, env EntryEnv, root policyRoot, timeline uint64,
 	answers []endpointAnswer) ([]acceptedPolicy, error) {
 	longest := root.chain()
 	signed := map[uint64]string{} // by version
 	for _, a := range answers {
-		if epochOf(a.who) != timeline {
+		if timelineOf(a.who) != timeline {
 			continue
 		}
 		entries, err := fetchPolicies(ctx, env, a.url, root.country)
@@ -223,8 +223,8 @@ func longestPolicyChain(ctx context.Context, env Env, root policyRoot, timeline 
 }
 
 // fetchPolicies returns an endpoint's unverified history of policies, oldest first.
-func fetchPolicies(ctx context.Context, env Env, url string, country registry.Country) ([]proof.Entry, error) {
-	c, err := env.Client(url, client.Options{Timeout: tryWait})
+func fetchPolicies(ctx context.Context, env EntryEnv, url string, country registry.Country) ([]proof.Entry, error) {
+	c, err := env.Client(url, client.Options{Timeout: endpointTimeout})
 	if err != nil {
 		return nil, err
 	}

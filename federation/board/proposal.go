@@ -61,7 +61,7 @@ func Propose(base *federation.Zone, now time.Time) *Proposal {
 const clockSlack = time.Hour
 
 // MaxProposalSize is the maximum size of a proposal file, in bytes.
-const MaxProposal = 2 * federation.MaxCountries
+const MaxProposalSize = 2 * federation.MaxCountries
 
 // ParseProposal parses the output of Proposal.JSON. It does not call Check. The error's kind is Invalid.
 func ParseProposal(text []byte) (*Proposal, error) {
@@ -245,7 +245,7 @@ func (p *Proposal) Digest(base *federation.Zone) string {
 // boards returns the boards that must sign: the current one, and the proposed one if its members or threshold differ.
 func (p *Proposal) boards(base *federation.Zone) (all []*Board) {
 	if base != nil {
-		all = append(all, Of(base))
+		all = append(all, FromZone(base))
 	}
 	if p.Board == nil {
 		return all
@@ -298,7 +298,7 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 
 // MissingSignatures describes whose signatures are still needed, in one line per board. The result is empty if there are enough.
 // p must have passed Check.
-func (p *Proposal) Missing(base *federation.Zone) (missing []string) {
+func (p *Proposal) MissingSignatures(base *federation.Zone) (missing []string) {
 	_, signed := p.drafts(base)
 	for i, b := range p.boards(base) {
 		hasSigned := func(name string) bool { return signed[b.Members[name]] }

@@ -25,7 +25,7 @@ import (
 
 // OpenPublished reads and verifies the zone in the board's directory d, even if it has expired. root is the trusted root; if it
 // is nil, the directory's 1.root.json is used. Before the first Publish, the error is ErrNoZone.
-func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
+func OpenPublished(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", d, ErrNoZone)
@@ -54,7 +54,7 @@ var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it bac
 func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) error {
 	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
 	// whose name was mistyped.
-	if _, err := Published(d, nil); err != nil && p.Version > 1 {
+	if _, err := OpenPublished(d, nil); err != nil && p.Version > 1 {
 		return err
 	}
 
@@ -64,14 +64,14 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	}
 	defer unlock()
 
-	base, err := Published(d, nil)
+	base, err := OpenPublished(d, nil)
 	if err != nil && !errors.Is(err, ErrNoZone) {
 		return err
 	}
 	if err := p.Check(base, now); err != nil {
 		return err
 	}
-	if missing := p.Missing(base); missing != nil {
+	if missing := p.MissingSignatures(base); missing != nil {
 		return registry.Errorf(registry.Forbidden, "too few signatures: %s (dcann zone sign)", strings.Join(missing, "; "))
 	}
 
@@ -81,7 +81,7 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	if board != nil {
 		signed = append(signed, fileOf(federation.RoleFile(metadata.ROOT, drafts.root.Signed.Version), drafts.root))
 	} else {
-		board = Of(base)
+		board = FromZone(base)
 	}
 	if err := keepPublished(d, signed); err != nil {
 		return err
@@ -175,14 +175,14 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 // follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version, so if d was
 // restored from an old backup, RenewTimestamp refuses to sign the outdated files as current. The error's kind is Unverifiable in
 // that case, and Forbidden for a wrong online key.
-func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
+func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	z, err := Published(d, nil)
+	z, err := OpenPublished(d, nil)
 	loadErr := follower.Load()
 	if err := cmp.Or(err, loadErr); err != nil {
 		return err
@@ -203,7 +203,7 @@ func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, 
 	if err != nil {
 		return err
 	}
-	fresh, err := signOnlineFiles(z, Of(z), targets, version, online, now)
+	fresh, err := signOnlineFiles(z, FromZone(z), targets, version, online, now)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // PublishedVersion is one published version of the zone's list of countries, with the time at which it was proposed.
-type Version struct {
+type PublishedVersion struct {
 	Countries federation.Countries
 	Proposed  time.Time
 }
@@ -24,8 +24,8 @@ type Version struct {
 // ReadVersions returns the history of the zone in d, newest first, starting with the current zone, base. It stops at the first
 // version that d lacks, as after the loss of the keeper's server. Versions before base are not verified. They may therefore be
 // used only to reject a change, or to retire a key that the country's policy does not allow.
-func Versions(d federation.Dir, base *federation.Zone) ([]Version, error) {
-	all := []Version{{base.Countries, base.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
+func ReadVersions(d federation.Dir, base *federation.Zone) ([]PublishedVersion, error) {
+	all := []PublishedVersion{{base.Countries, base.Roles[1].Expires.Add(-federation.BoardValidity)}} // Roles[1] is the targets file
 	for number := base.Version.Targets.Version - 1; number > 0; number-- {
 		v, err := readVersion(d, number)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -39,7 +39,7 @@ func Versions(d federation.Dir, base *federation.Zone) ([]Version, error) {
 	return all, nil
 }
 
-func readVersion(d federation.Dir, number int64) (v Version, _ error) {
+func readVersion(d federation.Dir, number int64) (v PublishedVersion, _ error) {
 	text, err := federation.Read(context.Background(), d, federation.RoleFile(metadata.TARGETS, number))
 	if err != nil {
 		return v, err

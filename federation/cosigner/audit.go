@@ -30,14 +30,14 @@ type AuditEnv struct {
 }
 
 // AuditTarget identifies the registry to audit, for an auditor that uses a trust file instead of the root zone.
-type Target struct {
+type AuditTarget struct {
 	URLs      string // comma-separated URLs of the registry's nodes
 	Transport http.RoundTripper
 	Once      bool // stop after auditing the published log, or at the first error
 }
 
 // OpenAuditor sets up the audit of a single registry, and returns it with the server that runs it. env.TrustFile must be set.
-func OpenAuditor(env AuditEnv, target Target) (*Audit, *server.Parts, error) {
+func OpenAuditor(env AuditEnv, target AuditTarget) (*Audit, *server.Parts, error) {
 	p := &cosigning{Env: env.Env, trust: env.TrustFile.Value()}
 	p.watched.isAuditor = true
 
@@ -127,7 +127,7 @@ func (a *Audit) run(ctx context.Context) error {
 	work.Wait()
 	switch {
 	case ctx.Err() != nil && a.once:
-		return registry.Errorf(registry.Unavailable, "interrupted: %s", a.Report())
+		return registry.Errorf(registry.Unavailable, "interrupted: %s", a.Summary())
 	case ctx.Err() == nil && err != nil:
 		return err
 	}
@@ -164,7 +164,7 @@ func (a *Audit) follow(ctx context.Context) error {
 			trouble = new(err.Error())
 		}
 		if before := a.trouble.Swap(trouble); first || (before == nil) != (trouble == nil) {
-			a.env.Say("%s", a.Report())
+			a.env.Say("%s", a.Summary())
 		}
 
 		if !timeutil.Sleep(ctx, pollEvery) {
@@ -177,7 +177,7 @@ func (a *Audit) reportRegularly(ctx context.Context) {
 	for tick := time.Tick(reportEvery); ctx.Err() == nil; {
 		select {
 		case <-tick:
-			a.env.Say("%s", a.Report())
+			a.env.Say("%s", a.Summary())
 		case <-ctx.Done():
 		}
 	}
@@ -187,7 +187,7 @@ func (a *Audit) reportRegularly(ctx context.Context) {
 func (a *Audit) Progress() auditor.Progress { return a.auditor.Progress() }
 
 // Summary returns a one-line description of the audit's progress, with any current warning.
-func (a *Audit) Report() string {
+func (a *Audit) Summary() string {
 	line := "nothing is audited yet"
 	if a.country != "" {
 		line = string(a.country) + ": " + line

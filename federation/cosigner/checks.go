@@ -108,7 +108,7 @@ func (p *cosigning) checks() readiness.List {
 	dirs := []witness.Dir{witness.Dir(p.Data)}
 	for _, log := range logs {
 		dir := witness.Dir(filepath.Join(p.Data, wire.OriginHash(log.Origin)))
-		if _, forked := dir.Evidence(audit.Fork); forked {
+		if _, forked := dir.FindEvidence(audit.Fork); forked {
 			forks = append(forks, "the log "+log.Origin+" has forked, and the evidence is kept")
 		}
 		dirs = append(dirs, dir)
@@ -119,7 +119,7 @@ func (p *cosigning) checks() readiness.List {
 	z := cmp.Or(p.following, new(zoneWitness))
 	var noZone error
 	if z.follower != nil && z.assigned.Load() == nil {
-		noZone = zonewatch.WithCause(z.follower, errNoZone)
+		noZone = zonewatch.WithRefreshWarnings(z.follower, errNoZone)
 	}
 
 	list := append(zonewatch.Checks(z.follower, time.Now()),

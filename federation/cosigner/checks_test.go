@@ -15,7 +15,7 @@ import (
 )
 
 // An audit that fails because of the registry or its log is only a warning. An error in the auditor's own files makes it unready.
-func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
+func TestAuditorIsUnreadyOnlyForLocalFileErrors(t *testing.T) {
 	for _, c := range []struct {
 		failure  error
 		ready    bool
@@ -38,7 +38,7 @@ func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 }
 
 // A witness with no log to cosign is normally misconfigured. The exception is the witness of the only active country.
-func TestOnlyTheWitnessOfALoneCountryMayIdle(t *testing.T) {
+func TestIdleWitnessIsExpectedOnlyInSingleCountryZone(t *testing.T) {
 	country := func(key string) federation.Country {
 		return federation.Country{Status: federation.Period{Status: federation.Active}, Cosigner: federation.Cosigner{Key: key}}
 	}

@@ -27,7 +27,7 @@ import (
 type Env struct {
 	Data     string            // data directory
 	Cosigner *witness.Cosigner // nil for an auditor of one registry that does not cosign
-	Marker   server.Marker     // marker file, written once a non-test country's log is cosigned
+	Marker   server.MarkerFile // marker file, written once a non-test country's log is cosigned
 
 	// The logs to cosign come from TrustFile, or from Zone if TrustFile is nil. Zone.Dir is set automatically.
 	TrustFile *pemfile.Watched[*proof.Trust]
@@ -46,7 +46,7 @@ type cosigning struct {
 
 	following *zoneWitness // nil with a trust file
 	watched   watchedLogs
-	budget    auditstore.Budget // shared by the auditor's state databases
+	budget    auditstore.MemoryBudget // shared by the auditor's state databases
 }
 
 // OpenWitness sets up a witness, and returns the server that runs it.
@@ -61,7 +61,7 @@ func OpenWitness(ctx context.Context, env Env) (*server.Parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts.Run = server.Runs(func(ctx context.Context) { p.followTrust(ctx, w.SetTrust) })
+	parts.Run = server.AsJob(func(ctx context.Context) { p.followTrust(ctx, w.SetTrust) })
 	return parts, nil
 }
 
@@ -75,7 +75,7 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 	if err != nil {
 		return nil, nil, err
 	}
-	p.tookUp(c.Trust)
+	p.recordLogs(c.Trust)
 	p.Metrics.MustRegister(metric.Func(w.Collect), metric.Func(p.watched.collect))
 	return w, &server.Parts{Public: w.Handler(), Checks: p.checks,
 		Describe: func(r *server.Addresses) { r.Key = w.Key() }}, nil
@@ -83,7 +83,7 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 
 // recordLogs records that the witness cosigns the logs in trust, whose directories must already exist. It writes the marker file
 // if any log belongs to a non-test country.
-func (p *cosigning) tookUp(trust *proof.Trust) {
+func (p *cosigning) recordLogs(trust *proof.Trust) {
 	p.watched.setLogs(trust)
 	if p.Cosigner != nil && slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return !log.Country.UserAssigned() }) {
 		p.Marker.Write(p.Log)
@@ -108,7 +108,7 @@ func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) erro
 
 		p.trust = trust
 		p.refused.Store(nil)
-		p.tookUp(trust)
+		p.recordLogs(trust)
 		p.Log.Info("using the new trust file", "logs", len(trust.Logs()))
 	})
 }

@@ -43,7 +43,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 
 	assign := func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, _ string) (logs []byte, _ error) {
 		z := zone.Zone()
-		p.budget.SetLogs(len(z.Countries.Countries))
+		p.budget.SetLogCount(len(z.Countries.Countries))
 		for _, c := range z.Countries.Countries {
 			if c.Status.Status == federation.Left {
 				continue
@@ -104,7 +104,7 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 	}
 
 	c.Trust = new(proof.Trust)
-	c.Untrusted = z.follower.Hurry
+	c.OnUntrusted = z.follower.Hurry
 	if z.witness, parts, err = p.open(c); err != nil {
 		z.follower.Close()
 		return nil, err
@@ -129,7 +129,7 @@ func (z *zoneWitness) start(parent context.Context) (run func(context.Context) e
 			z.Log.Warn("the root zone cannot be refreshed", "error", err)
 		}
 		warned = err != nil
-		if err := z.takeUp(ctx); err != nil {
+		if err := z.applyZone(ctx); err != nil {
 			failure = err
 			end()
 		}
@@ -146,7 +146,7 @@ func (z *zoneWitness) start(parent context.Context) (run func(context.Context) e
 }
 
 // applyZone updates the set of cosigned logs from the follower's zone, if the zone version has changed.
-func (z *zoneWitness) takeUp(ctx context.Context) error {
+func (z *zoneWitness) applyZone(ctx context.Context) error {
 	zone := z.follower.Zone()
 	before := z.assigned.Load()
 	if zone == nil || before != nil && before.Version == zone.Version {
@@ -184,7 +184,7 @@ func awaitsCountries(cs federation.Countries, key string) bool {
 func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if z.assigned.Load() == nil {
-			server.Text(w, http.StatusServiceUnavailable, "not ready: "+errNoZone.Error())
+			server.WriteText(w, http.StatusServiceUnavailable, "not ready: "+errNoZone.Error())
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -201,7 +201,7 @@ func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
 		p.Log.Info("cosigning the logs that the root zone lists", "logs", len(trust.Logs()))
 	}
 	if err = w.SetTrust(trust); err == nil {
-		p.tookUp(trust)
+		p.recordLogs(trust)
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 		return r.dialThrough(ctx, proxy, address)
 	}
 
-	conn, err := outbound.Using(r.direct)(ctx, network, address)
+	conn, err := outbound.DialContextFor(r.direct)(ctx, network, address)
 	if err != nil && proxy != nil { // a proxy is configured but was not used, which may be why the dial failed
 		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
 	}
@@ -124,7 +124,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 		return nil, fmt.Errorf("the proxy's scheme is %s: expected http or https", proxy.Scheme)
 	}
 
-	dial := outbound.Using(outbound.NewDialer())
+	dial := outbound.DialContextFor(outbound.NewDialer())
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
 	if err != nil {
 		return nil, err

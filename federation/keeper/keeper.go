@@ -36,7 +36,7 @@ type Env struct {
 	Key  jws.Signer     // the online key
 	Once bool           // sign once and exit, without querying any registry
 
-	Direct, Guarded http.RoundTripper // for test and production zones' endpoints; unused with Once
+	DirectTransport, GuardedTransport http.RoundTripper // for test and production zones' endpoints; unused with Once
 
 	Now     func() time.Time
 	Log     *slog.Logger
@@ -44,12 +44,12 @@ type Env struct {
 }
 
 // ZoneCopyDir returns the directory under data (Env.Data) in which a keeper stores its private copy of the zone.
-func CopyDir(data string) string { return filepath.Join(data, "followed") }
+func ZoneCopyDir(data string) string { return filepath.Join(data, "followed") }
 
 type keeper struct {
 	Env
-	memory  *federation.Follower  // the keeper's private copy of the zone, used to detect rollbacks
-	failure atomic.Pointer[error] // result of the last attempt to sign
+	follower *federation.Follower  // the keeper's private copy of the zone, used to detect rollbacks
+	failure  atomic.Pointer[error] // result of the last attempt to sign
 
 	asked      time.Time   // when the zone's endpoints were last queried
 	unanswered bool        // no endpoint served a valid zone in that query
@@ -66,8 +66,8 @@ const (
 // permission to write a directory. After other errors, the server retries.
 func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 	k := &keeper{Env: env}
-	copied := federation.Dir(CopyDir(k.Data))
-	if k.memory, err = federation.NewFollower(federation.Config{Root: k.Root, Dir: copied, Now: k.Now}); err != nil {
+	copied := federation.Dir(ZoneCopyDir(k.Data))
+	if k.follower, err = federation.NewFollower(federation.Config{Root: k.Root, Dir: copied, Now: k.Now}); err != nil {
 		return nil, err
 	}
 
@@ -81,7 +81,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		return nil, err
 	}
 
-	k.Metrics.MustRegister(zonewatch.Metrics(k.memory))
+	k.Metrics.MustRegister(zonewatch.Metrics(k.follower))
 	look := func() {
 		if k.Now().Sub(k.asked).Abs() >= askEvery {
 			k.askEndpoints(ctx)
@@ -91,7 +91,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		}
 	}
 	return &server.Parts{Public: k.handler(), Checks: k.checks,
-		Run: server.Runs(func(ctx context.Context) { timeutil.Every(ctx, lookEvery, look) }),
+		Run: server.AsJob(func(ctx context.Context) { timeutil.Every(ctx, lookEvery, look) }),
 		Describe: func(ready *server.Addresses) {
 			if ready.HTTP != "" {
 				ready.Zone = ready.HTTP + wire.PathZone
@@ -102,14 +102,14 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 // askEndpoints queries the registries for a zone that is newer than the one in Dir. The next call to sign installs it.
 func (k *keeper) askEndpoints(ctx context.Context) {
 	k.asked = k.Now()
-	own, err := board.Published(k.Dir, k.Root)
+	own, err := board.OpenPublished(k.Dir, k.Root)
 	if err != nil { // sign reports this error
 		return
 	}
 
-	transport := k.Guarded
+	transport := k.GuardedTransport
 	if own.Test {
-		transport = k.Direct
+		transport = k.DirectTransport
 	}
 	newer, err := findNewerZone(ctx, k.Root, own, transport)
 	if newer != nil {
@@ -141,22 +141,22 @@ func (k *keeper) takeNewer() error {
 
 // due refreshes the keeper's private copy from Dir, and reports whether it is time to sign.
 func (k *keeper) due(ctx context.Context) bool {
-	if k.memory.RefreshFrom(ctx, k.Dir) != nil || *k.failure.Load() != nil || k.newer != nil {
+	if k.follower.RefreshFrom(ctx, k.Dir) != nil || *k.failure.Load() != nil || k.newer != nil {
 		return true
 	}
-	return k.memory.Zone().Timestamp().Expires.Sub(k.Now()) <= federation.TimestampValidity-keepEvery
+	return k.follower.Zone().Timestamp().Expires.Sub(k.Now()) <= federation.TimestampValidity-keepEvery
 }
 
 func (k *keeper) sign(ctx context.Context) error {
 	err := k.takeNewer()
 	if err == nil {
-		err = board.Keep(ctx, k.Dir, k.memory, k.Key, k.Now())
+		err = board.RenewTimestamp(ctx, k.Dir, k.follower, k.Key, k.Now())
 	}
 
 	switch before := k.failure.Swap(&err); {
 	case err == nil:
-		k.Log.Info("signed", "valid_until", k.memory.Zone().Timestamp().Expires)
-		for _, warning := range k.memory.Zone().Warnings(k.Now()) {
+		k.Log.Info("signed", "valid_until", k.follower.Zone().Timestamp().Expires)
+		for _, warning := range k.follower.Zone().Warnings(k.Now()) {
 			k.Log.Warn("root zone", "what", warning)
 		}
 	case !k.Once && (before == nil || *before == nil):
@@ -169,7 +169,7 @@ func (k *keeper) checks() readiness.List {
 	if err := *k.failure.Load(); err != nil {
 		return readiness.List{readiness.Fail.Texts("signing", "the root zone cannot be signed: "+errtext.CauseOrLog(err))}
 	}
-	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.Texts("zone-expiry", k.memory.Zone().Warnings(k.Now())...)}
+	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.Texts("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
 }
 
 func (k *keeper) handler() http.Handler {

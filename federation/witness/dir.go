@@ -27,7 +27,7 @@ func MakeDir(data, origin string) (Dir, error) {
 func (d Dir) File(name string) string { return filepath.Join(string(d), name) }
 
 // FindEvidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
-func (d Dir) Evidence(claim audit.Claim) (path string, kept bool) {
+func (d Dir) FindEvidence(claim audit.Claim) (path string, kept bool) {
 	path = d.File(string(claim) + ".evidence")
 	_, err := os.Stat(path)
 	return path, err == nil
@@ -36,8 +36,8 @@ func (d Dir) Evidence(claim audit.Claim) (path string, kept bool) {
 // SaveEvidence durably writes an evidence file: e, followed by the log's leaves if they are needed to check the claim. Only the
 // first evidence for each claim is kept, so a dishonest log can neither replace it nor fill the disk. SaveEvidence is safe for
 // concurrent use.
-func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
-	path, kept := d.Evidence(e.Claim)
+func (d Dir) SaveEvidence(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
+	path, kept := d.FindEvidence(e.Claim)
 	if kept {
 		return path, nil
 	}

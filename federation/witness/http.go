@@ -61,9 +61,9 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 			out.WriteHeader(http.StatusConflict)
 			fmt.Fprintln(out, int64(size))
 		case status != 0:
-			httpservice.Refuse(out, status, err.Error(), cause.Of(err))
+			httpservice.WriteError(out, status, err.Error(), cause.Of(err))
 		default:
-			w.config.Log.Error("cannot cosign", "request_id", requestlog.Claim(out), "error", err)
+			w.config.Log.Error("cannot cosign", "request_id", requestlog.ClaimFailure(out), "error", err)
 			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server log",
 				http.StatusInternalServerError)
 		}
@@ -110,7 +110,7 @@ func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 	for _, log := range w.trusted.Load().trust.Logs() {
 		l := w.log(log.Origin)
 		text += fmt.Sprintf("%s: cosigned up to size %d", log.Origin, l.last.Load().Size)
-		if _, forked := l.dir.Evidence(audit.Fork); forked {
+		if _, forked := l.dir.FindEvidence(audit.Fork); forked {
 			text += "; it has forked, and the evidence is kept"
 		}
 		text += "\n"
@@ -122,7 +122,7 @@ func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 func (w *Witness) Collect(s metric.Scrape) {
 	for _, l := range w.trusted.Load().logs {
 		last := l.last.Load()
-		_, forked := l.dir.Evidence(audit.Fork)
+		_, forked := l.dir.FindEvidence(audit.Fork)
 		s.Gauge("dcann_witness_log_size", "Size up to which a log was cosigned.", float64(last.Size), "origin", last.Origin)
 		s.Gauge("dcann_witness_log_forked", "1 if there is evidence that a log has forked.", metric.OneIf(forked),
 			"origin", last.Origin)

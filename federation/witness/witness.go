@@ -45,7 +45,7 @@ type Config struct {
 	Log      *slog.Logger
 
 	// OnUntrusted, if set, is called when a checkpoint has an unknown origin or key. It must not block.
-	Untrusted func()
+	OnUntrusted func()
 
 	// Approve is called before a checkpoint is cosigned, and can refuse it. An error of kind Unverifiable means that the
 	// log is at fault. After an error of kind Unavailable, the log may retry.
@@ -177,8 +177,8 @@ func (w *Witness) errNotCosigned(path, origin string) error {
 func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	c, err := w.trusted.Load().trust.Open(a.Checkpoint)
 	if err != nil {
-		if w.config.Untrusted != nil && !errors.Is(err, registry.Invalid) {
-			w.config.Untrusted()
+		if w.config.OnUntrusted != nil && !errors.Is(err, registry.Invalid) {
+			w.config.OnUntrusted()
 		}
 		return "", err
 	}
@@ -250,17 +250,17 @@ func (l *logState) replace(last, next *proof.Checkpoint, now time.Time) error {
 // keepEvidence stores a refused request if it indicates misbehaviour of the log. Anybody can send an old checkpoint or an
 // invalid proof, so most refusals prove nothing.
 func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.AddCheckpoint, refusal error) {
-	if _, kept := l.dir.Evidence(audit.Fork); kept || last.Size == 0 {
+	if _, kept := l.dir.FindEvidence(audit.Fork); kept || last.Size == 0 {
 		return
 	}
 
 	// Compute the root hash at last.Size that the request's proof implies. If the proof is valid for that root, and the root
 	// differs from last.Root, then the log has signed two different histories.
 	claimed := proof.Prefix{
-		Size: last.Size, Root: merkle.GrownFrom(a.ConsistencyProof, c.Size, last.Size), ConsistencyProof: a.ConsistencyProof,
+		Size: last.Size, Root: merkle.ClaimedOldRoot(a.ConsistencyProof, c.Size, last.Size), ConsistencyProof: a.ConsistencyProof,
 	}
 	if misbehaviour, ok := errors.AsType[*audit.MisbehaviourError](audit.ComparePrefix(last, c, claimed)); ok {
-		path, err := l.dir.Keep(misbehaviour.Evidence)
+		path, err := l.dir.SaveEvidence(misbehaviour.Evidence)
 		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", misbehaviour, "evidence", path, "error", err)
 		return
 	}

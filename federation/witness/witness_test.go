@@ -44,7 +44,7 @@ func mustSucceed(err error) {
 // configFor returns the configuration of a new witness that trusts the log of r.
 func configFor(t testing.TB, r *rogue.Registry) Config {
 	return Config{
-		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + r.Key()))), Now: time.Now,
+		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + r.VerifierKey()))), Now: time.Now,
 		Cosigner: rogue.Must(NewCosigner("witness.example/1", testkit.Key())), Log: slog.New(slog.DiscardHandler),
 	}
 }
@@ -67,7 +67,7 @@ func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.Response
 
 // In each case, the witness has already cosigned one checkpoint (the variable first), and receives one more request. Request(n)
 // builds a request with a consistency proof from the old size n. A rejected request must leave the stored checkpoint unchanged.
-func TestAddCheckpointStatuses(t *testing.T) {
+func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	fork := r.Fork()
@@ -78,7 +78,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 	sameSizeFork := fork.Seal()
 	longerFork := fork.Seal()
 	next := r.Seal()
-	good := string(next.Request(first.Size).Bytes())
+	good := string(next.WitnessRequest(first.Size).Bytes())
 	changed := func(old, new string) []byte { return []byte(strings.Replace(good, old, new, 1)) }
 	hash := next.Root.String() + "\n"
 
@@ -88,7 +88,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 		evidence string // name of the file that the witness must write next to its checkpoint
 	}{
 		"a larger log":             {[]byte(good), 200, ""},
-		"the same again":           {first.Request(first.Size).Bytes(), 200, ""},
+		"the same again":           {first.WitnessRequest(first.Size).Bytes(), 200, ""},
 		"an unknown signature too": {[]byte(good + "— other.example AAAAAAAA\n"), 200, ""},
 		// Malformed requests get 400. A proof may have at most 63 hashes.
 		"no body":                {nil, 400, ""},
@@ -99,26 +99,26 @@ func TestAddCheckpointStatuses(t *testing.T) {
 			Checkpoint: next.Note}.Bytes(), 400, ""},
 		"63 hashes": {wire.AddCheckpoint{Old: first.Size, ConsistencyProof: make([]merkle.Hash, 63),
 			Checkpoint: next.Note}.Bytes(), 422, "unproved"},
-		"old above the size": {older.Request(first.Size).Bytes(), 400, ""},
+		"old above the size": {older.WitnessRequest(first.Size).Bytes(), 400, ""},
 		// The checkpoint must be signed by a known log.
-		"another key":       {rogue.New().Seal().Request(0).Bytes(), 403, ""},
+		"another key":       {rogue.New().Seal().WitnessRequest(0).Bytes(), 403, ""},
 		"a wrong signature": {changed(hash, first.Root.String()+"\n"), 403, ""},
 		"an unknown origin": {changed("\n\n", "\n\nother."), 404, ""},
 		// If the old size differs from the last cosigned size, the witness responds with 409 and that size.
-		"old is 0":            {next.Request(0).Bytes(), 409, ""},
-		"old is too large":    {next.Request(next.Size).Bytes(), 409, ""},
-		"an older checkpoint": {older.Request(older.Size).Bytes(), 409, ""},
+		"old is 0":            {next.WitnessRequest(0).Bytes(), 409, ""},
+		"old is too large":    {next.WitnessRequest(next.Size).Bytes(), 409, ""},
+		"an older checkpoint": {older.WitnessRequest(older.Size).Bytes(), 409, ""},
 		"an endless body":     {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
 		// A signed checkpoint that does not extend the cosigned one is saved: in fork.evidence if it proves a fork, and otherwise
 		// in unproved.
 		"an invalid proof":       {changed("\n", "\n"+hash), 422, "unproved"},
-		"another root":           {sameSizeFork.Request(first.Size).Bytes(), 422, "fork.evidence"},
-		"another root, old is 0": {sameSizeFork.Request(0).Bytes(), 409, "fork.evidence"},
-		"a longer branch":        {longerFork.Request(first.Size).Bytes(), 422, "fork.evidence"},
+		"another root":           {sameSizeFork.WitnessRequest(first.Size).Bytes(), 422, "fork.evidence"},
+		"another root, old is 0": {sameSizeFork.WitnessRequest(0).Bytes(), 409, "fork.evidence"},
+		"a longer branch":        {longerFork.WitnessRequest(first.Size).Bytes(), 422, "fork.evidence"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := configFor(t, r)
-			cosigned := first.Note + rogue.Must(Open(config)).post(t, first.Request(0).Bytes(), 200).Body.String()
+			cosigned := first.Note + rogue.Must(Open(config)).post(t, first.WitnessRequest(0).Bytes(), 200).Body.String()
 			w := rogue.Must(Open(config)) // a restart
 			out := w.post(t, c.body, c.status)
 			if c.status == 409 && (out.Header().Get("Content-Type") != "text/x.tlog.size" ||
@@ -171,7 +171,7 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 
 	// A checkpoint of size 0 must have the root of the empty tree.
 	w.post(t, []byte("old 0\n\n"+r.Sign(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
-	w.post(t, v.With(nil).Request(0).Bytes(), 200)
+	w.post(t, v.WithLeaves(nil).WitnessRequest(0).Bytes(), 200)
 
 	// A request from size 0 must have no proof.
 	signed := r.Sign(v.Text() + "an extension line\n")
@@ -200,9 +200,9 @@ func TestWitnessCosignsLogsOfEachKeyType(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := rogue.New()
 			config := configFor(t, r)
-			config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + c.public + "\nlog " + r.Key())))
+			config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + c.public + "\nlog " + r.VerifierKey())))
 			w := rogue.Must(Open(config))
-			w.post(t, r.Seal().Request(0).Bytes(), 200)
+			w.post(t, r.Seal().WitnessRequest(0).Bytes(), 200)
 
 			text := proof.Checkpoint{Origin: origin, Size: 5, Root: merkle.Hash{1}}.Text()
 			signed := string(rogue.Must(note.Sign(&note.Note{Text: text}, rogue.Must(formats.NewSignerForCosignatureV1(c.secret)))))
@@ -225,14 +225,14 @@ func TestIdleLogGetsFreshStoredCosignature(t *testing.T) {
 	now := time.Now()
 	config.Now = func() time.Time { return now }
 	w, v := rogue.Must(Open(config)), r.Seal()
-	want := w.post(t, v.Request(0).Bytes(), 200).Body.String()
+	want := w.post(t, v.WitnessRequest(0).Bytes(), 200).Body.String()
 
 	for _, step := range []struct {
 		wait   time.Duration
 		stored bool
 	}{{time.Minute, false}, {refreshInterval - time.Minute, true}, {time.Minute, false}, {time.Hour, true}, {-time.Hour, true}} {
 		now = now.Add(step.wait)
-		line := w.post(t, v.Request(v.Size).Bytes(), 200).Body.String()
+		line := w.post(t, v.WitnessRequest(v.Size).Bytes(), 200).Body.String()
 		if step.stored {
 			want = line
 		}
@@ -247,7 +247,7 @@ func TestIdleLogGetsFreshStoredCosignature(t *testing.T) {
 
 // Eight forks of a log are submitted at once, and only one may be cosigned. Approve holds them until all have passed the
 // checks, so that they race to be stored.
-func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
+func TestOnlyOneOfConcurrentForksIsCosigned(t *testing.T) {
 	t.Parallel()
 	const branches = 8
 	r := rogue.New()
@@ -267,7 +267,7 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 		f.Grow(1 + i%2)
 		work.Go(func() {
 			v := f.Seal()
-			if line, _ := w.Add(t.Context(), v.Request(0)); line != "" {
+			if line, _ := w.Add(t.Context(), v.WitnessRequest(0)); line != "" {
 				cosigned <- v.Note + line
 			}
 		})
@@ -285,7 +285,7 @@ func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	r := rogue.New()
 	config := configFor(t, r)
 	w := rogue.Must(Open(config))
-	body := r.Seal().Request(0).Bytes()
+	body := r.Seal().WitnessRequest(0).Bytes()
 	path := rogue.Must(MakeDir(config.Data, r.Origin)).File(checkpointFile)
 
 	// A directory in place of the file makes the write fail.
@@ -309,7 +309,7 @@ func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)
-	text := "log " + r.Key() + "\nwitness auditor " + rogue.Must(NewCosigner("auditor.example", config.Cosigner.key)).Key() + "\n"
+	text := "log " + r.VerifierKey() + "\nwitness auditor " + rogue.Must(NewCosigner("auditor.example", config.Cosigner.key)).Key() + "\n"
 	config.Trust = rogue.Must(proof.ParseLogs([]byte(text)))
 	if _, err := Open(config); err == nil || !strings.Contains(err.Error(), "knows this key as auditor.example") {
 		t.Errorf("Open with an auditor's key: got %v, want an error that names the auditor", err)
@@ -324,12 +324,12 @@ func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 func FuzzAddCheckpoint(f *testing.F) {
 	r := rogue.New()
 	w, v := rogue.Must(Open(configFor(f, r))), r.Seal()
-	rogue.Must(w.Add(f.Context(), v.Request(0)))
+	rogue.Must(w.Add(f.Context(), v.WitnessRequest(0)))
 	next := r.Seal()
-	f.Add(bytes.TrimSuffix(next.Request(v.Size).Bytes(), []byte(next.Note)), "")
+	f.Add(bytes.TrimSuffix(next.WitnessRequest(v.Size).Bytes(), []byte(next.Note)), "")
 	f.Fuzz(func(t *testing.T, before []byte, after string) {
 		out := w.do("POST", wire.PathAddCheckpoint, append(before, next.Note+after...))
-		if _, accused := w.log(r.Origin).dir.Evidence(audit.Fork); accused || out.Code >= 500 {
+		if _, accused := w.log(r.Origin).dir.FindEvidence(audit.Fork); accused || out.Code >= 500 {
 			t.Errorf("got status %d, fork evidence %t, want no server error and no evidence", out.Code, accused)
 		}
 	})
@@ -349,7 +349,7 @@ func BenchmarkCosign(b *testing.B) {
 	took := map[string][]time.Duration{}
 	for old := int64(0); b.Loop(); {
 		v := r.Seal()
-		request, began := v.Request(old), time.Now()
+		request, began := v.WitnessRequest(old), time.Now()
 		line := rogue.Must(w.Add(b.Context(), request))
 		took["cosign"] = append(took["cosign"], time.Since(began))
 		old = v.Size
@@ -366,7 +366,7 @@ func BenchmarkCosign(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-func TestClientGetsCauseOfRefusal(t *testing.T) {
+func TestClientErrorCarriesWitnessDiskFullCause(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)
@@ -376,8 +376,8 @@ func TestClientGetsCauseOfRefusal(t *testing.T) {
 	server := httptest.NewServer(rogue.Must(Open(config)).Handler())
 	defer server.Close()
 
-	_, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Add(t.Context(), r.Seal().Request(0))
-	if cause.Of(err) != cause.DiskFull || cause.MayPass(err) {
+	_, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Add(t.Context(), r.Seal().WitnessRequest(0))
+	if cause.Of(err) != cause.DiskFull || cause.IsLocalOSError(err) {
 		t.Errorf("got %v with the cause %q, want the witness's full disk", err, cause.Of(err))
 	}
 }

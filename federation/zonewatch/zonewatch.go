@@ -22,7 +22,7 @@ import (
 
 // RefreshLogger returns a report callback for Follower.Run. The callback logs changes of the zone version and of the refresh
 // status, and logs any warnings at most once an hour. It is not safe for concurrent use.
-func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
+func RefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 	var ( // the state that was last logged
 		version   registry.ZoneVersion
 		failure   bool
@@ -80,7 +80,7 @@ func RefreshWarnings(f *federation.Follower) []string {
 }
 
 // WithRefreshWarnings appends the result of RefreshWarnings to err, an error about a missing or expired zone.
-func WithCause(f *federation.Follower, err error) error {
+func WithRefreshWarnings(f *federation.Follower, err error) error {
 	for _, warning := range RefreshWarnings(f) {
 		err = fmt.Errorf("%w; %s", err, warning)
 	}

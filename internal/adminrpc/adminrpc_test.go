@@ -42,7 +42,7 @@ func refusing(err error) http.Handler {
 	return Handle(func(*http.Request) (any, error) { return nil, err })
 }
 
-func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
+func TestRequestIsRetriedOnlyIfItHadNoEffect(t *testing.T) {
 	busy := refusing(registry.Errorf(registry.Unavailable, "busy"))
 	unsure := refusing(cause.OutcomeUnknown.Attach(registry.Errorf(registry.Unavailable, "unsure")))
 	hangsUp := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
@@ -71,12 +71,12 @@ func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 					requests.Add(1)
 					c.handler.ServeHTTP(w, r)
 				}))
-				client.Gate = c.gate
+				client.IsGate = c.gate
 				client.Timeout = 50 * time.Millisecond
 
 				err := client.Call(t.Context(), c.method, "/", nil, nil)
-				if n := requests.Load(); n == 0 || (n > 1) != c.repeated || Repeated(err) != c.repeated {
-					t.Errorf("the server got %d requests, and Repeated is %t: want a repetition: %t", n, Repeated(err), c.repeated)
+				if n := requests.Load(); n == 0 || (n > 1) != c.repeated || WasRetried(err) != c.repeated {
+					t.Errorf("the server got %d requests, and Repeated is %t: want a repetition: %t", n, WasRetried(err), c.repeated)
 				}
 				if !errors.Is(err, registry.Unavailable) || (cause.Of(err) == cause.OutcomeUnknown) != c.unknown {
 					t.Errorf("got %v with the cause %q, want the kind unavailable, and outcome-unknown: %t",
@@ -89,7 +89,7 @@ func TestRequestIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 
 // Each error is sent in both forms: as a problem document, and as plain text, which the listener uses when it enforces its own
 // limits.
-func TestRefusalReachesEveryClient(t *testing.T) {
+func TestClientParsesProblemAndPlainTextErrors(t *testing.T) {
 	for _, c := range []struct {
 		err         error
 		status      int
@@ -123,7 +123,7 @@ func TestRefusalReachesEveryClient(t *testing.T) {
 	}
 }
 
-func TestStreamThatFailsHalfwayNeverLooksComplete(t *testing.T) {
+func TestClientDetectsStreamThatFailsMidway(t *testing.T) {
 	for trailer, want := range map[string]string{TrailerError: "the disk failed", "": "was cut off"} {
 		synctest.Test(t, func(t *testing.T) {
 			client := serve(t, 0, Stream(StallLimit, func(w http.ResponseWriter, _ *http.Request) error {

@@ -66,8 +66,8 @@ func sourceWith(result Result, copyTo func(io.Writer) error) Source {
 	stream := Stream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (Result, error) { return result, copyTo(w) }}
 	stream.Expected.Condition = Good
 	return Source{
-		Open:   func() (Stream, error) { return stream, nil },
-		Report: func() error { return errors.New("the server has stopped meanwhile") },
+		Open:         func() (Stream, error) { return stream, nil },
+		ReportStored: func() error { return errors.New("the server has stopped meanwhile") },
 	}
 }
 
@@ -81,7 +81,7 @@ func recordFiles(from *ChangeSource) {
 		defer mu.Unlock()
 		return maps.Clone(sizes), nil
 	}
-	from.Full.Record = func(name string, size int64) error {
+	from.Full.RecordFile = func(name string, size int64) error {
 		mu.Lock()
 		defer mu.Unlock()
 		sizes[name] = append(sizes[name], size)
@@ -124,7 +124,7 @@ func readBack(t *testing.T, backup []byte, identity age.Identity) ([]byte, error
 
 // --keep N keeps the newest N good backups, and a bad backup never causes a good one to be deleted. Each case makes a backup on
 // day 5. before and after list the days of the backups in the directory, each with its condition unless that is good.
-func TestRetention(t *testing.T) {
+func TestRetentionKeepsNewestGoodBackups(t *testing.T) {
 	// pathsOf converts a list of days and conditions into paths, and adds unrelated files that retention must not touch.
 	pathsOf := func(dir, days string) (paths []string) {
 		names := []string{"a-20250101T000000Z.backup.saved", "a-b-20250101T000000Z.backup", "b-a-20250101T000000Z.backup", "a.backup"}
@@ -198,7 +198,7 @@ func TestRetention(t *testing.T) {
 
 			reported := false
 			from := sourceOf([]byte("rows"), test.condition, test.failure)
-			from.Report = func() error {
+			from.ReportStored = func() error {
 				reported = true
 				return nil
 			}
@@ -241,7 +241,7 @@ func liveHeap() int64 {
 	return int64(stats.HeapAlloc)
 }
 
-func TestEncryptionTakesConstantMemory(t *testing.T) {
+func TestEncryptionUsesConstantMemory(t *testing.T) {
 	const size = 32 << 20
 	identity := newIdentity(t)
 	path := filepath.Join(t.TempDir(), "backup")

@@ -82,7 +82,7 @@ func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions)
 	lastKey := options.StartAfter
 	wait := outage{bucket: b}
 
-	err = wait.retry(ctx, b.silenceLimit(), func(ctx context.Context, alive func()) error {
+	err = wait.retry(ctx, b.stallTimeout(), func(ctx context.Context, alive func()) error {
 		startAfter := options.StartAfter
 		for object := range b.client.ListObjectsIter(ctx, b.name, options) {
 			if object.Err != nil {
@@ -119,7 +119,7 @@ func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions)
 }
 
 func (b *bucket) remove(ctx context.Context, name string) error {
-	err := b.retry(ctx, b.silenceLimit(), func(ctx context.Context, _ func()) error {
+	err := b.retry(ctx, b.stallTimeout(), func(ctx context.Context, _ func()) error {
 		return b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
 	})
 
@@ -153,7 +153,7 @@ func (b *bucket) explain(action, name string, err error) error {
 		return fmt.Errorf("%s. The bucket does not exist: check backup-dir and backup-endpoint, or create it", failed)
 	}
 
-	if advice := b.client.Explain(err, err); advice.Error() != err.Error() {
+	if advice := b.client.ExplainError(err, err); advice.Error() != err.Error() {
 		return fmt.Errorf("%s: %w", failed, advice)
 	}
 	return errors.New(failed)

@@ -108,7 +108,7 @@ func (d *download) readOnce(p []byte) (n int, err error) {
 	if d.body == nil {
 		ctx, d.hangUp = context.WithCancel(d.ctx)
 	}
-	limit := d.bucket.silenceLimit()
+	limit := d.bucket.stallTimeout()
 	watchdog := time.AfterFunc(limit, d.hangUp)
 
 	if d.body == nil {

@@ -106,7 +106,7 @@ func (f *bucketFixture) expectMessage(text string) {
 }
 
 // The backup is larger than uploadWindow, so part buffers are reused.
-func TestLargeBackupInBucket(t *testing.T) {
+func TestMultipartBackupRoundTripsThroughBucket(t *testing.T) {
 	content := make([]byte, uploadWindow+3*minPartSize)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 
@@ -136,7 +136,7 @@ func TestLargeBackupInBucket(t *testing.T) {
 			// A backup is reported to the server only once it is in the bucket. A companion file expires with its backup.
 			atReport := 0
 			from := sourceOf([]byte("rows"), Good, nil)
-			from.Report = func() error {
+			from.ReportStored = func() error {
 				atReport = len(f.backups())
 				return nil
 			}
@@ -149,7 +149,7 @@ func TestLargeBackupInBucket(t *testing.T) {
 	}
 }
 
-func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
+func TestObjectLockKeepsDeletedAndOverwrittenBackups(t *testing.T) {
 	endpoint := storagetest.MinIO(t)
 	f := newBucketFixture(t, endpoint)
 	f.location = "s3://locked"
@@ -187,7 +187,7 @@ func TestLockedBucketOutlivesItsCredentials(t *testing.T) {
 	}
 }
 
-func TestChangeFileIsStoredDuringUpload(t *testing.T) {
+func TestChangeFileCanBeStoredDuringFullBackupUpload(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	source := func(size int, meanwhile func()) Source {
 		return sourceWith(Result{Series: "a", Timeline: ownTimeline, Index: 1}, func(w io.Writer) error {
@@ -211,7 +211,7 @@ func TestChangeFileIsStoredDuringUpload(t *testing.T) {
 	}
 
 	for _, full := range []Source{source(1, func() {}), source(2*minPartSize, func() { saveChanges("1-2") })} {
-		full.Record = node.Full.Record
+		full.RecordFile = node.Full.RecordFile
 		check(t, f.save(full))
 	}
 

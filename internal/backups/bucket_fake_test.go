@@ -43,7 +43,7 @@ func fakeBucket(t *testing.T, h http.HandlerFunc) *bucket {
 	return b
 }
 
-func TestOnlyTheBucketCanSayThatAFileIsGone(t *testing.T) {
+func TestProxy404IsTreatedAsOutageNotMissingObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		proxy := fakeBucket(t, http.NotFound)
 		if err := proxy.remove(t.Context(), "old.backup.age"); !errors.Is(err, registry.Unavailable) {
@@ -64,7 +64,7 @@ func TestOnlyTheBucketCanSayThatAFileIsGone(t *testing.T) {
 	})
 }
 
-func TestPartsHoldTwiceTheExpectedSize(t *testing.T) {
+func TestUploadPartSizeAllowsTwiceTheExpectedFileSize(t *testing.T) {
 	for expected, want := range map[int64]int64{0: 8 << 20, 30e9: 8 << 20, 500e9: 96 << 20} {
 		if got := partSize(expected); got != want || got*s3.MaxParts < 2*expected {
 			t.Errorf("partSize(%d) = %d, want %d", expected, got, want)
@@ -73,7 +73,7 @@ func TestPartsHoldTwiceTheExpectedSize(t *testing.T) {
 }
 
 // Cloudflare R2 refuses an upload unless all parts but the last have one size.
-func TestPartsOfAnUploadHaveOneSize(t *testing.T) {
+func TestMultipartUploadUsesEqualPartSizes(t *testing.T) {
 	var mu sync.Mutex
 	sizes := map[int]int64{}
 	b := fakeBucket(t, func(w http.ResponseWriter, r *http.Request) {
@@ -123,7 +123,7 @@ func (s *outgrownStore) create(ctx context.Context, kind, earlyName string, expe
 	return s.store.create(ctx, kind, earlyName, expected)
 }
 
-func TestBackupThatOutgrowsItsPartsStartsAgain(t *testing.T) {
+func TestUploadRestartsWithLargerPartsAtPartLimit(t *testing.T) {
 	var said strings.Builder
 	output := Output{Env: envWith(fifthOfJanuary, &said), Dir: t.TempDir()}
 	check(t, save(output, sourceOf([]byte("earlier"), Good, nil)))
@@ -141,7 +141,7 @@ func TestBackupThatOutgrowsItsPartsStartsAgain(t *testing.T) {
 	}
 }
 
-func TestRestoreChoosesNoPlainFileFromBucket(t *testing.T) {
+func TestRestoreIgnoresUnencryptedFilesInBucket(t *testing.T) {
 	names := []string{"a-20260101T000000Z.backup.age", "a-20260102T000000Z.backup",
 		"changes-a-20260102T000000Z-0123456789ab-1-2-1.changes"}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -154,7 +154,7 @@ func TestRestoreChoosesNoPlainFileFromBucket(t *testing.T) {
 	defer server.Close()
 
 	var said strings.Builder
-	ch := Choice{Input: &Input{Env: envWith(fifthOfJanuary, &said)}, Destination: "s3://backups"}
+	ch := RestoreSelector{Input: &Input{Env: envWith(fifthOfJanuary, &said)}, Destination: "s3://backups"}
 	ch.Bucket = bucketOptions(t, server.URL)
 	defer ch.Close()
 
@@ -166,11 +166,11 @@ func TestRestoreChoosesNoPlainFileFromBucket(t *testing.T) {
 	}
 }
 
-func TestChosenBackupMustBeEncryptedAsItsNameSays(t *testing.T) {
+func TestSelectedBackupWithAgeSuffixMustBeEncrypted(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "a-20260101T000000Z.backup.age")
 	check(t, os.WriteFile(path, []byte("rows"), 0o600))
-	ch := Choice{Input: &Input{Env: envWith(fifthOfJanuary, io.Discard)}, Destination: dir}
+	ch := RestoreSelector{Input: &Input{Env: envWith(fifthOfJanuary, io.Discard)}, Destination: dir}
 	defer ch.Close()
 
 	named, err := ch.Open(t.Context(), path)

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestBackupOutlivesPassingFaults(t *testing.T) {
+func TestBackupSurvivesTransientBucketErrors(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	content := make([]byte, minPartSize+1)
 	isComplete := func(r *http.Request) bool { return r.Method == http.MethodPost && r.URL.Query().Has("uploadId") }
@@ -34,13 +34,13 @@ func TestBackupOutlivesPassingFaults(t *testing.T) {
 		fault storagetest.Fault
 	}{
 		"an error with status 200": {isComplete, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
-			storagetest.Refuse(w, http.StatusOK, "InternalError", "We encountered an internal error.")
+			storagetest.WriteS3Error(w, http.StatusOK, "InternalError", "We encountered an internal error.")
 		}},
 		"a lost answer": {isComplete, func(_ http.ResponseWriter, r *http.Request, next http.Handler) {
 			next.ServeHTTP(httptest.NewRecorder(), r)
 			f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 				if isComplete(r) {
-					storagetest.Refuse(w, http.StatusNotFound, "NoSuchUpload", "The specified upload does not exist.")
+					storagetest.WriteS3Error(w, http.StatusNotFound, "NoSuchUpload", "The specified upload does not exist.")
 					return
 				}
 				next.ServeHTTP(w, r)
@@ -49,7 +49,7 @@ func TestBackupOutlivesPassingFaults(t *testing.T) {
 		}},
 		"a time-out with status 400": {isPart, func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
 			_, _ = io.Copy(io.Discard, r.Body)
-			storagetest.Refuse(w, http.StatusBadRequest, "RequestTimeout", "Your socket connection was idle.")
+			storagetest.WriteS3Error(w, http.StatusBadRequest, "RequestTimeout", "Your socket connection was idle.")
 		}},
 	} {
 		var hits atomic.Int32
@@ -68,14 +68,14 @@ func TestBackupOutlivesPassingFaults(t *testing.T) {
 	}
 }
 
-func TestRefusalQuotesTheService(t *testing.T) {
+func TestAccessDeniedErrorQuotesS3Message(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	stored := f.backups()[0]
 
 	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if strings.HasSuffix(r.URL.Path, stored.Name) {
-			storagetest.Refuse(w, http.StatusForbidden, "AccessDenied", "download cap exceeded")
+			storagetest.WriteS3Error(w, http.StatusForbidden, "AccessDenied", "download cap exceeded")
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -88,7 +88,7 @@ func TestRefusalQuotesTheService(t *testing.T) {
 }
 
 // The service never responds. The job must give up after ShortRetry (30 seconds), which allows only one request.
-func TestSilentBucketGetsOneTryOfMinuteJob(t *testing.T) {
+func TestSaveChangesGivesUpAfterOneStalledBucketRequest(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	var requests atomic.Int32
 	f.front.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
@@ -104,7 +104,7 @@ func TestSilentBucketGetsOneTryOfMinuteJob(t *testing.T) {
 	}
 }
 
-func TestDownloadTellsRotFromThrottling(t *testing.T) {
+func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	f.env.Retry = new(time.Minute)
 	content := bytes.Repeat([]byte("rows"), 1<<20)
@@ -127,7 +127,7 @@ func TestDownloadTellsRotFromThrottling(t *testing.T) {
 	f.cutAfter.Store(3 << 20)
 	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if n := requests.Add(1); 1 < n && n < 8 {
-			storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
+			storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
 			return
 		}
 		if strings.HasSuffix(r.URL.Path, chosen.Name) && r.Header.Get("Range") == "" {
@@ -141,7 +141,7 @@ func TestDownloadTellsRotFromThrottling(t *testing.T) {
 
 	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if strings.HasSuffix(r.URL.Path, chosen.Name) {
-			storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDownRead", "Resource requested is unreadable.")
+			storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDownRead", "Resource requested is unreadable.")
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -151,7 +151,7 @@ func TestDownloadTellsRotFromThrottling(t *testing.T) {
 	}
 }
 
-func TestPlainObjectWithEncryptedNameIsRefused(t *testing.T) {
+func TestUnencryptedObjectWithAgeSuffixIsRejected(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	planted := "a-20200101T000000Z-" + ownTimeline.ID + ".backup.age"
@@ -167,17 +167,17 @@ func TestPlainObjectWithEncryptedNameIsRefused(t *testing.T) {
 }
 
 // The credentials lack the permission to query the bucket's region, so the client first signs for the wrong region.
-func TestRegionIsLearnedFromRefusal(t *testing.T) {
+func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	t.Setenv("AWS_REGION", "")
 	t.Setenv("AWS_DEFAULT_REGION", "")
 	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		switch {
 		case r.URL.Query().Has("location"):
-			storagetest.Refuse(w, http.StatusForbidden, "AccessDenied", "Access Denied")
+			storagetest.WriteS3Error(w, http.StatusForbidden, "AccessDenied", "Access Denied")
 		case !strings.Contains(r.Header.Get("Authorization"), "/eu-west-3/"):
 			w.Header().Set("X-Amz-Bucket-Region", "eu-west-3")
-			storagetest.Refuse(w, http.StatusBadRequest, "AuthorizationHeaderMalformed", "The region is wrong.")
+			storagetest.WriteS3Error(w, http.StatusBadRequest, "AuthorizationHeaderMalformed", "The region is wrong.")
 		default:
 			next.ServeHTTP(w, r)
 		}
@@ -188,7 +188,7 @@ func TestRegionIsLearnedFromRefusal(t *testing.T) {
 }
 
 // The server times out within minutes, so the retention that runs before the backup must not retry for long.
-func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
+func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	for range 3 { // the two newest always stay until the next one is stored
 		check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
@@ -197,7 +197,7 @@ func TestUndeletableBackupDoesNotHoldUpTheNext(t *testing.T) {
 	var copied atomic.Bool
 	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if r.Method == http.MethodDelete && !copied.Load() {
-			storagetest.Refuse(w, http.StatusInternalServerError, "InternalError", "We encountered an internal error.")
+			storagetest.WriteS3Error(w, http.StatusInternalServerError, "InternalError", "We encountered an internal error.")
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -241,7 +241,7 @@ func TestListingResumesAtFailedPage(t *testing.T) {
 	var requests atomic.Int32
 	f.front.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if r.URL.Query().Has("prefix") && requests.Add(1)%2 == 0 {
-			storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
+			storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
 			return
 		}
 		next.ServeHTTP(w, r)

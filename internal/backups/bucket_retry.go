@@ -32,7 +32,7 @@ const (
 )
 
 // stallTimeout returns how long an attempt may stall without transferring a byte.
-func (b *bucket) silenceLimit() time.Duration {
+func (b *bucket) stallTimeout() time.Duration {
 	return cmp.Or(b.env.Timeout, min(max(b.retryFor, ShortRetry), time.Minute))
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-func TestBucketRetriesWhileAgentOfRoleFails(t *testing.T) {
+func TestBucketRetriesWhenCredentialsEndpointFails(t *testing.T) {
 	var asked atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -33,7 +33,7 @@ func TestBucketRetriesWhileAgentOfRoleFails(t *testing.T) {
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(t.TempDir(), "absent"))
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", server.URL+"/keys")
 
-	env := quiet.WithDefaultRetry(testkit.Patience)
+	env := quiet.WithDefaultRetry(testkit.WaitTimeout)
 	env.Bucket = s3.Options{Endpoint: server.URL, Region: "us-east-1", InstanceCredentials: true, SingleTry: true}
 	b, err := openBucket(env, "s3://backups")
 	check(t, err)

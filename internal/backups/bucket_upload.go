@@ -103,7 +103,7 @@ func (u *upload) begin() error {
 	}
 
 	b := u.bucket
-	return u.request(b.silenceLimit(), func(ctx context.Context, _ func()) (err error) {
+	return u.request(b.stallTimeout(), func(ctx context.Context, _ func()) (err error) {
 		u.multipart, err = b.client.BeginUpload(ctx, b.name, b.prefix+u.name)
 		return err
 	})
@@ -118,7 +118,7 @@ func (u *upload) send() {
 	u.underWay = append(u.underWay, part)
 
 	go func() {
-		part.done <- u.request(u.bucket.silenceLimit(), func(ctx context.Context, alive func()) error {
+		part.done <- u.request(u.bucket.stallTimeout(), func(ctx context.Context, alive func()) error {
 			return u.multipart.Send(ctx, number, partOf(part.buffer, alive))
 		})
 	}()
@@ -142,7 +142,7 @@ func (u *upload) commit(name string) error {
 	b := u.bucket
 	if u.multipart == nil {
 		u.name = name
-		return u.request(b.silenceLimit(), func(ctx context.Context, alive func()) error {
+		return u.request(b.stallTimeout(), func(ctx context.Context, alive func()) error {
 			return b.client.Put(ctx, b.name, b.prefix+name, partOf(u.buffer, alive))
 		})
 	}

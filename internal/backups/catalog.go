@@ -15,9 +15,9 @@ import (
 
 // Catalog lists the contents of one or more directories and buckets. It is built from file names alone.
 type Catalog struct {
-	Backups []Backup     // the oldest first
-	Changes []ChangeFile // a registry's change files, sorted by Raft index range
-	Pieces  []Piece      // change files of gates' revocation journals, oldest first
+	Backups        []Backup            // the oldest first
+	Changes        []ChangeFile        // a registry's change files, sorted by Raft index range
+	JournalChanges []JournalChangeFile // change files of gates' revocation journals, oldest first
 
 	files     []File // all files, including those of other servers
 	locations []string
@@ -53,7 +53,7 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 
 	c.Backups = parseBackups(c.files)
 	c.Changes = parseChanges(c.files)
-	c.Pieces = ParsePieces(c.files)
+	c.JournalChanges = ParseJournalChangeFiles(c.files)
 	return c, nil
 }
 
@@ -63,7 +63,7 @@ func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catal
 	c, err := in.List(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
 
-	all := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.Pieces))
+	all := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.JournalChanges))
 	if planted := slices.DeleteFunc(all, func(f File) bool { return !isPlanted(f) }); len(planted) > 0 {
 		in.Say("WARNING: unencrypted files in a bucket are passed over, because no backup job writes them: %d, such as %s. "+
 			"If they are yours, copy them to a directory", len(planted), planted[0].Path())
@@ -71,7 +71,7 @@ func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catal
 
 	c.Backups = slices.DeleteFunc(c.Backups, func(b Backup) bool { return isPlanted(b.File) })
 	c.Changes = slices.DeleteFunc(c.Changes, func(f ChangeFile) bool { return isPlanted(f.File) })
-	c.Pieces = slices.DeleteFunc(c.Pieces, func(p Piece) bool { return isPlanted(p.File) })
+	c.JournalChanges = slices.DeleteFunc(c.JournalChanges, func(p JournalChangeFile) bool { return isPlanted(p.File) })
 	return c, err
 }
 
@@ -79,10 +79,10 @@ func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catal
 func (c Catalog) String() string { return strings.Join(c.locations, " and ") }
 
 // WithSeriesPrefix returns a catalog of the files whose series name begins with prefix, such as "registry-" or "registry-fr-".
-func (c Catalog) Of(prefix string) Catalog {
+func (c Catalog) WithSeriesPrefix(prefix string) Catalog {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool { return !strings.HasPrefix(b.Series, prefix) })
 	c.Changes = slices.DeleteFunc(slices.Clone(c.Changes), func(f ChangeFile) bool { return !strings.HasPrefix(f.Series, prefix) })
-	c.Pieces = FilterPieces(c.Pieces, func(p Piece) bool { return strings.HasPrefix(p.Owner, prefix) })
+	c.JournalChanges = FilterJournalChangeFiles(c.JournalChanges, func(p JournalChangeFile) bool { return strings.HasPrefix(p.Owner, prefix) })
 	return c
 }
 
@@ -125,7 +125,7 @@ func (t *Timeline) addFile(f File, made time.Time) {
 // Timelines returns the catalog's timelines, sorted by the time of their last file.
 func (c Catalog) Timelines() (all []Timeline) {
 	add := func(f File, id, series string, made time.Time) *Timeline {
-		owner := OwnerOf(series)
+		owner := SeriesOwner(series)
 		i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id && t.Owner == owner })
 		if i < 0 {
 			i = len(all)
@@ -150,7 +150,7 @@ func (c Catalog) Timelines() (all []Timeline) {
 		t.Term = max(t.Term, f.Term)
 		t.HasData = true
 	}
-	for _, p := range c.Pieces { // skip timelines without a backup: a journal alone cannot be restored
+	for _, p := range c.JournalChanges { // skip timelines without a backup: a journal alone cannot be restored
 		if slices.ContainsFunc(all, func(t Timeline) bool { return t.ID == p.Timeline && t.Owner == p.Owner }) {
 			add(p.File, p.Timeline, p.Owner, p.Time)
 		}
@@ -162,7 +162,7 @@ func (c Catalog) Timelines() (all []Timeline) {
 
 // SeriesOwner returns the first two parts of a series name, such as "registry-fr": the kind of server, and its country or
 // organisation.
-func OwnerOf(series string) string {
+func SeriesOwner(series string) string {
 	parts := strings.SplitN(series, "-", 3)
 	return strings.Join(parts[:min(2, len(parts))], "-")
 }

@@ -15,7 +15,7 @@ import (
 
 // RestoreSelector selects the files that a restore reads, according to the operator's options. A test restore takes the same
 // options, and so reads the same files.
-type Choice struct {
+type RestoreSelector struct {
 	*Input
 	Destination string    // the directory or bucket to choose from
 	File        string    // alternative to Destination: a backup that the operator named
@@ -23,7 +23,7 @@ type Choice struct {
 	Timeline    string    // empty: the latest, if it is unambiguous
 	Until       time.Time // zero: restore everything
 	PlanOnly    bool      // only print the plan, and restore nothing
-	Print       func(Description) error
+	Print       func(PlanDescription) error
 
 	// Backup is the path or URL of the selected backup. It is set when the restore of a gate or a connector is planned.
 	Backup     string
@@ -32,16 +32,16 @@ type Choice struct {
 
 // PlanDescription is a restore plan as shown to the operator. Lines returns the text output, and the value's exported fields are
 // the JSON output.
-type Description interface{ Lines() []string }
+type PlanDescription interface{ Lines() []string }
 
 // Plan lists Destination and any further locations, and plans a restore from the files whose series name begins with prefix.
-func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (Plan, error) {
+func (ch *RestoreSelector) Plan(ctx context.Context, prefix string, further ...string) (Plan, error) {
 	catalog, err := ch.ListCandidates(ctx, append([]string{ch.Destination}, further...)...)
 	if err != nil {
 		return Plan{}, err
 	}
 
-	plan, err := catalog.Of(prefix).Choose(Target{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
+	plan, err := catalog.WithSeriesPrefix(prefix).PlanRestore(RestoreTarget{Timeline: ch.Timeline, Until: ch.Until, Now: ch.Now()})
 	knowsAncestors := strings.HasPrefix(prefix, RegistrySeries("", "")) // a registry's restore checks the earlier timelines itself
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
 		plan.warn("this is the latest timeline. If it is from a test restore, or began on an empty disk, "+
@@ -55,8 +55,8 @@ func (ch *Choice) Plan(ctx context.Context, prefix string, further ...string) (P
 
 // ListBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the disaster, so
 // a failure is only a warning.
-func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
-	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == Parent(ch.File) {
+func (ch *RestoreSelector) ListBackupDir(ctx context.Context, given Catalog) Catalog {
+	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == ParentLocation(ch.File) {
 		return Catalog{}
 	}
 
@@ -79,12 +79,12 @@ func (ch *Choice) ListBackupDir(ctx context.Context, given Catalog) Catalog {
 	isGiven := func(f File) bool { return f.Size > 0 && sizes[f.Name] == f.Size }
 	c.Backups = slices.DeleteFunc(c.Backups, func(b Backup) bool { return isGiven(b.File) })
 	c.Changes = slices.DeleteFunc(c.Changes, func(f ChangeFile) bool { return isGiven(f.File) })
-	c.Pieces = slices.DeleteFunc(c.Pieces, func(p Piece) bool { return isGiven(p.File) })
+	c.JournalChanges = slices.DeleteFunc(c.JournalChanges, func(p JournalChangeFile) bool { return isGiven(p.File) })
 	return c
 }
 
 // probe returns an error if a location cannot be listed within ShortRetry, or within a shorter --retry.
-func (ch *Choice) probe(ctx context.Context, location string) error {
+func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
 	env := ch.WithDefaultRetry(ShortRetry)
 	env.Retry = new(min(*env.Retry, ShortRetry))
 	env.listLimit = max(*env.Retry, startupWait)
@@ -100,7 +100,7 @@ func (ch *Choice) probe(ctx context.Context, location string) error {
 
 // Open is like Input.Open, but opens a backup that Plan has selected with Input.OpenFile, which applies stricter checks than for
 // a file that the operator has named.
-func (ch *Choice) Open(ctx context.Context, location string) (*Reader, error) {
+func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
 		return ch.OpenFile(ctx, ch.candidates[i].File)
 	}
@@ -108,22 +108,22 @@ func (ch *Choice) Open(ctx context.Context, location string) (*Reader, error) {
 }
 
 // PlanConnector chooses the newest backup of a company's connector, and prints the plan unless the operator has named a file.
-func (ch *Choice) PlanConnector(ctx context.Context, company registry.ID) error {
+func (ch *RestoreSelector) PlanConnector(ctx context.Context, company registry.ID) error {
 	if ch.File != "" {
-		return ch.TakeNamedFile()
+		return ch.UseNamedFile()
 	}
 
-	plan, err := ch.Plan(ctx, SeriesOf("connector", company))
+	plan, err := ch.Plan(ctx, OrganisationSeries("connector", company))
 	if err != nil {
 		return err
 	}
 	ch.Backup = plan.Backups[0].Path()
-	return ch.Print(plan.Outline(ch.Env, plan.Backups[0], time.Time{}))
+	return ch.Print(plan.Summarise(ch.Env, plan.Backups[0], time.Time{}))
 }
 
 // UseNamedFile selects the backup file that the operator named, and fails if --timeline or --until is also set. Use it for
 // servers without change files.
-func (ch *Choice) TakeNamedFile() error {
+func (ch *RestoreSelector) UseNamedFile() error {
 	if ch.Timeline != "" || !ch.Until.IsZero() {
 		return Usagef("--timeline and --until choose among backups: name their directory or bucket in place of one backup")
 	}
@@ -132,7 +132,7 @@ func (ch *Choice) TakeNamedFile() error {
 }
 
 // PlanSummary is the summary of a restore plan that is shown to the operator.
-type Outline struct {
+type PlanSummary struct {
 	Timeline      string    `json:"timeline"`
 	Backup        string    `json:"backup"`
 	ChangeFiles   int       `json:"changeFiles,omitzero"`
@@ -140,8 +140,8 @@ type Outline struct {
 }
 
 // Summarise describes a restore from b, one of the plan's backups. It warns about files that exist only as old object versions.
-func (p Plan) Outline(env Env, b Backup, until time.Time) Outline {
-	o := Outline{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
+func (p Plan) Summarise(env Env, b Backup, until time.Time) PlanSummary {
+	o := PlanSummary{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
 	files := []File{b.File}
 
 	isPastUntil := func() bool { return !until.IsZero() && o.RecoveryPoint.After(until) }
@@ -174,7 +174,7 @@ func (e Env) WarnOfOldVersions(files []File) {
 }
 
 // Lines returns the summary as lines of text.
-func (o Outline) Lines() []string {
+func (o PlanSummary) Lines() []string {
 	lines := []string{"timeline: " + cmp.Or(o.Timeline, "none is named"), "backup: " + o.Backup}
 	if o.ChangeFiles > 0 {
 		lines = append(lines, fmt.Sprint("change files: ", o.ChangeFiles))
@@ -187,7 +187,7 @@ func (o Outline) Lines() []string {
 
 // SuggestOlderBackup adds advice on restoring an older backup to the error for an unusable gate or connector backup. These
 // servers have no change files, so an older backup always loses data, and only the operator may choose one.
-func (ch *Choice) AdviseOlder(err error) error {
+func (ch *RestoreSelector) SuggestOlderBackup(err error) error {
 	lacksKey := errors.Is(err, ErrNoKey) || errors.Is(err, ErrWrongKey)
 	fileFailed := IsUnreadable(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||
 		errors.Is(err, frames.ErrDamaged)

@@ -13,7 +13,7 @@ import (
 
 // maxFailedRemovals is the number of failed removals after which a run gives up. A bucket that rejects this many would reject
 // thousands.
-const maxRefusals = 20
+const maxFailedRemovals = 20
 
 // minKeepBefore is the minimum number of backups to keep until a new one is complete. Retention reads only names, so it cannot
 // know whether the newest is corrupt.
@@ -68,7 +68,7 @@ func (j job) expireAfter(ctx context.Context, newest savedBackup) []string {
 // expireSmallFiles removes the change files, of a registry or of a gate's revocation journal, that the remaining backups do not
 // need. It returns the paths of any backups that it removes with them.
 func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
-	isGate := j.source.ExpiredPieces != nil
+	isGate := j.source.ExpiredChangeFiles != nil
 	isRegistry := newest.Index > 0
 	if j.Keep == 0 || !isGate && !isRegistry {
 		return nil
@@ -83,7 +83,7 @@ func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 		return j.expireRegistryFiles(ctx, files, newest)
 	}
 
-	old := j.source.ExpiredPieces(ParsePieces(files), parseBackups(files), newest)
+	old := j.source.ExpiredChangeFiles(ParseJournalChangeFiles(files), parseBackups(files), newest)
 	if removed := j.remove(ctx, FilesOf(old)); len(removed) > 0 {
 		j.Say("removed the journals' change files from before the oldest backup: %d", len(removed))
 	}
@@ -101,7 +101,7 @@ func (j job) remove(ctx context.Context, files []File) (removed []string) {
 		}
 
 		refusals = append(refusals, err)
-		if len(refusals) == maxRefusals || errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
+		if len(refusals) == maxFailedRemovals || errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			break
 		}
 	}

@@ -51,7 +51,7 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 	}
 }
 
-func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
+func TestRetentionKeepsBackupAheadOfRolledBackNode(t *testing.T) {
 	dir := t.TempDir()
 	further := filepath.Join(dir, "registry-xa-n1-20260103T000000Z-"+ownTimeline.ID+"-30.backup")
 	check(t, os.WriteFile(further, nil, 0o600))
@@ -67,7 +67,7 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 	defer in.Close()
 	catalog, err := in.List(t.Context(), dir)
 	check(t, err)
-	plan, err := catalog.Choose(Target{})
+	plan, err := catalog.PlanRestore(RestoreTarget{})
 	check(t, err)
 	if plan.Backups[0].Path() != further || !strings.Contains(fmt.Sprint(plan.Warnings), "rolled back") {
 		t.Errorf("a restore takes %s, and warns %q: expected %s, and a warning", plan.Backups[0].Name, plan.Warnings, further)
@@ -75,7 +75,7 @@ func TestRolledBackNodeKeepsTheBackupWithItsLostWrites(t *testing.T) {
 }
 
 // The backup fails, so only the retention before it can have removed a file. Two backups stay despite --keep 1.
-func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
+func TestLoweredKeepExpiresOldFilesBeforeBackup(t *testing.T) {
 	dir := t.TempDir()
 	pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownTimeline.ID, 1)) }
 	expires := map[string]bool{
@@ -106,17 +106,17 @@ func TestLowerKeepFreesRoomBeforeBackup(t *testing.T) {
 
 func TestFullDiskErrorNamesUnfinishedBackups(t *testing.T) {
 	out := Output{Dir: t.TempDir(), MinFree: 1 << 62}
-	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); strings.Contains(text, Partial) {
+	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); strings.Contains(text, PartialInfix) {
 		t.Errorf("an empty directory: got %q, want no mention of unfinished files", text)
 	}
 
-	check(t, os.WriteFile(filepath.Join(out.Dir, "registry"+Partial+"1"), nil, 0o600))
-	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); !strings.Contains(text, Partial) {
+	check(t, os.WriteFile(filepath.Join(out.Dir, "registry"+PartialInfix+"1"), nil, 0o600))
+	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); !strings.Contains(text, PartialInfix) {
 		t.Errorf("after a killed backup: got %q, want the pattern of the unfinished files", text)
 	}
 }
 
-func TestFullDiskSaysThatTwoBackupsStayDespiteKeep(t *testing.T) {
+func TestDiskFullErrorExplainsTwoBackupMinimum(t *testing.T) {
 	for keep, want := range map[int]bool{0: false, 1: true, 2: false} {
 		err := save(Output{Dir: t.TempDir(), Keep: keep, MinFree: 1 << 62}, sourceOf([]byte("rows"), Good, nil))
 		text := fmt.Sprint(err)

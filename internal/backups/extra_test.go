@@ -14,7 +14,7 @@ import (
 
 // The node applies one entry per second, and its Raft log keeps only 100 entries. A full backup takes 330 seconds, so the changes
 // must be fetched while it runs, or there would be a gap.
-func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
+func TestChangesAreSavedDuringSlowFullBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		timeline := lastbackup.NewTimeline("store")

@@ -59,7 +59,7 @@ func (in *Input) Open(ctx context.Context, location string) (*Reader, error) {
 }
 
 // ParentLocation returns the directory or bucket prefix that contains the file at location.
-func Parent(location string) string {
+func ParentLocation(location string) string {
 	if s3.IsURL(location) {
 		return strings.TrimSuffix(location, path.Base(location))
 	}
@@ -67,7 +67,7 @@ func Parent(location string) string {
 }
 
 func (in *Input) openObject(ctx context.Context, location string) (*Reader, error) {
-	from, err := openBucket(in.Env, Parent(location))
+	from, err := openBucket(in.Env, ParentLocation(location))
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +187,7 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 }
 
 // CheckKeys checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.
-func (in *Input) TryKeys(ctx context.Context, f File) error {
+func (in *Input) CheckKeys(ctx context.Context, f File) error {
 	if err := in.ReadKeys(); err != nil || len(in.keys) == 0 {
 		return err
 	}

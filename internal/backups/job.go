@@ -65,10 +65,10 @@ func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) 
 // record adds a file to the node's manifest. A failure is only a warning: it may mean that the node has died, which is
 // when this backup is needed most.
 func (j job) record(name string, size int64) {
-	if j.source.Record == nil {
+	if j.source.RecordFile == nil {
 		return
 	}
-	if err := j.source.Record(name, size); err != nil {
+	if err := j.source.RecordFile(name, size); err != nil {
 		j.Say("WARNING: the node has not recorded %s, so its change files will begin anew with a full backup: %v", name, err)
 	}
 }

@@ -10,27 +10,27 @@ import (
 )
 
 // ListEntry describes one file in the output of dcann backup list.
-type Listed struct {
+type ListEntry struct {
 	Kind     string    `json:"kind"` // "backup", "changes" or "journal"
 	Time     time.Time `json:"time"`
 	Path     string    `json:"file"`
 	Timeline string    `json:"timeline,omitzero"`
 
-	Mark       Condition `json:"mark,omitzero"`
+	Condition  Condition `json:"mark,omitzero"`
 	Noncurrent bool      `json:"noncurrent,omitzero"` // it was deleted or overwritten, but the bucket still has this version
 }
 
-func (f File) listed(kind string, made time.Time, timeline string) Listed {
-	return Listed{Kind: kind, Time: made, Path: f.Path(), Timeline: timeline, Noncurrent: f.version != ""}
+func (f File) listed(kind string, made time.Time, timeline string) ListEntry {
+	return ListEntry{Kind: kind, Time: made, Path: f.Path(), Timeline: timeline, Noncurrent: f.version != ""}
 }
 
 // List returns the files to show to the operator, oldest first. These are all backups and all plain copies of revocation
 // journals, and, for each timeline, the last change file of each node and of each journal.
-func (c Catalog) List() []Listed {
-	all := []Listed{}
+func (c Catalog) List() []ListEntry {
+	all := []ListEntry{}
 	for _, b := range c.Backups {
 		listed := b.listed("backup", b.Time, b.Timeline)
-		listed.Mark = b.Condition
+		listed.Condition = b.Condition
 		all = append(all, listed)
 	}
 
@@ -44,20 +44,20 @@ func (c Catalog) List() []Listed {
 		all = append(all, f.listed("changes", f.Time, f.Timeline))
 	}
 
-	for _, p := range LastPieces(c.Pieces) {
+	for _, p := range LastJournalChangeFiles(c.JournalChanges) {
 		all = append(all, p.listed("journal", p.Time, p.Timeline))
 	}
 	for _, f := range c.PlainJournals() {
 		all = append(all, f.listed("journal", f.Modified, ""))
 	}
 
-	slices.SortFunc(all, func(a, b Listed) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Path, b.Path)) })
+	slices.SortFunc(all, func(a, b ListEntry) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Path, b.Path)) })
 	return all
 }
 
 // NewestBackupPath returns the path of the backup that a restore would try first, in the given timeline, or in the latest if
 // timeline is empty. It considers only good and extra backups that are not dated in the future.
-func (c Catalog) Newest(env Env, timeline string) (string, error) {
+func (c Catalog) NewestBackupPath(env Env, timeline string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra
 		return !usable || lastbackup.InFuture(b.Time, env.Now())
@@ -66,7 +66,7 @@ func (c Catalog) Newest(env Env, timeline string) (string, error) {
 		return "", fmt.Errorf("%s has no good backup: dcann backup list without --newest shows what it has", c)
 	}
 
-	plan, err := c.Choose(Target{Timeline: timeline, Now: env.Now()})
+	plan, err := c.PlanRestore(RestoreTarget{Timeline: timeline, Now: env.Now()})
 	if err != nil {
 		return "", Usagef("%w", err)
 	}

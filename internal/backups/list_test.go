@@ -9,7 +9,7 @@ import (
 
 // NewestBackupPath picks the latest backup that lacks no data and is not dated after today, 5 January 2026. A file's name
 // contains the country, the node, the time, and the timeline ID, which changes when a database is restored or recreated.
-func TestNewestPicksLastGoodBackup(t *testing.T) {
+func TestNewestBackupPathPicksLastGoodBackup(t *testing.T) {
 	const base = "registry-xa-n2-20260102T000000Z-aaaaaaaaaaaa-5.backup" // each case has this file and one other
 	tests := []struct {
 		name        string
@@ -43,7 +43,7 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 			defer in.Close()
 			catalog, err := in.List(t.Context(), dir)
 			check(t, err)
-			got, err := catalog.Newest(env, "")
+			got, err := catalog.NewestBackupPath(env, "")
 
 			unexpected := test.wantWarning == "" && warnings.Len() > 0
 			if unexpected || !strings.Contains(warnings.String(), test.wantWarning) {
@@ -63,7 +63,7 @@ func TestNewestPicksLastGoodBackup(t *testing.T) {
 	}
 }
 
-func TestTimelineSaysThatItIsDeleted(t *testing.T) {
+func TestTimelineStringReportsWhenAllFilesAreDeleted(t *testing.T) {
 	deleted := Backup{File: File{version: "1"}}
 	for want, all := range map[bool][]Backup{true: {deleted}, false: {deleted, {}}} {
 		text := Catalog{Backups: all}.Timelines()[0].String()

@@ -14,7 +14,7 @@ import (
 // This file chooses the files of a restore by their names. It does no I/O.
 
 // RestoreTarget is the timeline and the point in time that the operator wants to restore.
-type Target struct {
+type RestoreTarget struct {
 	Timeline string    // empty: the latest, if it is unambiguous
 	Until    time.Time // zero: restore everything
 	Now      time.Time
@@ -35,7 +35,7 @@ type Plan struct {
 
 // PlanRestore chooses the timeline and the files for a restore. It returns an error rather than guess between timelines that
 // overlap in time.
-func (c Catalog) Choose(target Target) (p Plan, err error) {
+func (c Catalog) PlanRestore(target RestoreTarget) (p Plan, err error) {
 	p.Catalog = c
 	all := c.Timelines()
 	switch {
@@ -67,7 +67,7 @@ func (p *Plan) takeTimeline(all []Timeline, id string) error {
 func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 	for _, t := range all {
 		if t.Owner != all[0].Owner {
-			return Ambiguous(fmt.Sprintf("there are backups of both %s and %s", all[0].Owner, t.Owner), all)
+			return AmbiguousTimelineError(fmt.Sprintf("there are backups of both %s and %s", all[0].Owner, t.Owner), all)
 		}
 	}
 
@@ -88,12 +88,12 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 		candidates = all
 	}
 	if len(candidates) == 0 {
-		return Ambiguous("no file is as old as --until", all)
+		return AmbiguousTimelineError("no file is as old as --until", all)
 	}
 
 	p.Timeline = candidates[len(candidates)-1]
 	if beganLater && p.Timeline.Last.Before(until) {
-		return Ambiguous("--until lies after the last file of one timeline, and before the first file of the next", all)
+		return AmbiguousTimelineError("--until lies after the last file of one timeline, and before the first file of the next", all)
 	}
 
 	for _, t := range candidates[:len(candidates)-1] {
@@ -104,17 +104,17 @@ func (p *Plan) chooseTimeline(all []Timeline, until time.Time) error {
 		case t.Last.Before(p.Timeline.First) && p.Timeline.ID != "":
 			p.Earlier = append(p.Earlier, t)
 		default:
-			return Ambiguous(SideBySide, all)
+			return AmbiguousTimelineError(ReasonOverlappingTimelines, all)
 		}
 	}
 	return nil
 }
 
 // ReasonOverlappingTimelines is the reason to pass to AmbiguousTimelineError when two timelines overlap in time.
-const SideBySide = "two timelines ran side by side, as when a server from a test restore writes to production's backups"
+const ReasonOverlappingTimelines = "two timelines ran side by side, as when a server from a test restore writes to production's backups"
 
 // AmbiguousTimelineError returns an error that asks the operator to choose one of the timelines.
-func Ambiguous(reason string, timelines []Timeline) error {
+func AmbiguousTimelineError(reason string, timelines []Timeline) error {
 	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, JoinTimelines(timelines))
 }
 
@@ -129,9 +129,9 @@ func JoinTimelines(timelines []Timeline) string {
 
 // chooseBackups sorts a registry's backups by Raft index, so that the order does not depend on a clock. It sorts other
 // servers' backups by time.
-func (p *Plan) chooseBackups(all []Backup, target Target) error {
+func (p *Plan) chooseBackups(all []Backup, target RestoreTarget) error {
 	own := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
-		return b.Timeline != p.Timeline.ID || OwnerOf(b.Series) != p.Timeline.Owner
+		return b.Timeline != p.Timeline.ID || SeriesOwner(b.Series) != p.Timeline.Owner
 	})
 	ceiling := p.indexAfter(own, target.Until)
 
@@ -193,7 +193,7 @@ func (p *Plan) SortBackups() {
 }
 
 // ReachableIndex returns the Raft index that a restore reaches from b by replaying the plan's change files.
-func (p Plan) Reach(b Backup) uint64 {
+func (p Plan) ReachableIndex(b Backup) uint64 {
 	return chain{bases: []Backup{b}, changes: p.Changes}.reach().Last
 }
 
@@ -201,7 +201,7 @@ func (p Plan) Reach(b Backup) uint64 {
 // encrypted one to the same recovery point.
 func (p *Plan) PreferEncrypted() {
 	best := p.Backups[0]
-	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.Reach(b) >= best.Index })
+	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.ReachableIndex(b) >= best.Index })
 	if i <= 0 || best.Index == 0 {
 		return
 	}

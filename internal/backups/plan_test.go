@@ -23,32 +23,32 @@ func catalogOf(words string) Catalog {
 	return Catalog{Backups: parseBackups(files), Changes: parseChanges(files)}
 }
 
-func TestChoose(t *testing.T) {
+func TestPlanRestoreSelectsTimelineAndBackup(t *testing.T) {
 	january := func(day int) time.Time { return time.Date(2026, 1, day, 12, 0, 0, 0, time.UTC) }
 
 	for name, test := range map[string]struct {
 		files           string
-		target          Target
+		target          RestoreTarget
 		want, wantError string
 	}{
 		"one timeline":              {files: "a1 a2 a3+", want: "a2"},
 		"after a restore":           {files: "a1 a2+ b3", want: "b3"},
 		"a drill in between":        {files: "a1 b2 a3+", wantError: "side by side"},
 		"a drill that goes on":      {files: "a1 b2 a3+ b4", wantError: "side by side"},
-		"named beside a drill":      {files: "a1 b2 a3+", target: Target{Timeline: "aaaaaaaaaaaa"}, want: "a1"},
-		"until before a drill":      {files: "a1 b2 a3+", target: Target{Until: january(1)}, want: "a1"},
-		"until after abandonment":   {files: "a1 b5", target: Target{Until: january(3)}, wantError: "--timeline"},
-		"until before all":          {files: "a2", target: Target{Until: january(1)}, wantError: "from before --until"},
+		"named beside a drill":      {files: "a1 b2 a3+", target: RestoreTarget{Timeline: "aaaaaaaaaaaa"}, want: "a1"},
+		"until before a drill":      {files: "a1 b2 a3+", target: RestoreTarget{Until: january(1)}, want: "a1"},
+		"until after abandonment":   {files: "a1 b5", target: RestoreTarget{Until: january(3)}, wantError: "--timeline"},
+		"until before all":          {files: "a2", target: RestoreTarget{Until: january(1)}, wantError: "from before --until"},
 		"a server that ran empty":   {files: "a1 b2.empty", want: "a1"},
 		"only empty":                {files: "b2.empty", want: "b2.empty"},
 		"dated in the future":       {files: "a1 a9", want: "a1"},
 		"the latest has no backup":  {files: "a1 b2+", wantError: "no full backup"},
-		"an unknown timeline":       {files: "a1", target: Target{Timeline: "c"}, wantError: "aaaaaaaaaaaa"},
+		"an unknown timeline":       {files: "a1", target: RestoreTarget{Timeline: "c"}, wantError: "aaaaaaaaaaaa"},
 		"nothing to restore at all": {wantError: "no backup"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.target.Now = january(7)
-			plan, err := catalogOf(test.files).Choose(test.target)
+			plan, err := catalogOf(test.files).PlanRestore(test.target)
 
 			if test.wantError != "" {
 				if !strings.Contains(fmt.Sprint(err), test.wantError) {

@@ -74,7 +74,7 @@ func isArmored(start []byte) bool {
 }
 
 // IsAgeEncrypted reports whether start is the beginning of an age file, binary or armoured.
-func IsAge(start []byte) bool {
+func IsAgeEncrypted(start []byte) bool {
 	return bytes.HasPrefix(start, []byte(ageIntro)) || isArmored(start)
 }
 
@@ -86,7 +86,7 @@ func (r *Reader) begin(identities []age.Identity) error {
 		return r.failure
 	}
 
-	r.encrypted = IsAge(start)
+	r.encrypted = IsAgeEncrypted(start)
 	if !r.encrypted {
 		r.plain = buffered
 		return nil

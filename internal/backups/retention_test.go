@@ -34,12 +34,12 @@ func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
-	m.timeline.Announce(header)
+	m.timeline.SetHeader(header)
 	from := sourceWith(Result{Series: "a", Timeline: lastbackup.TimelineOf(header), Condition: condition}, func(w io.Writer) error {
 		fmt.Fprint(w, "rows")
 		return meanwhile()
 	})
-	from.Report = func() error { return record.Set(m.now()) }
+	from.ReportStored = func() error { return record.Set(m.now()) }
 
 	var said strings.Builder
 	output := Output{Env: envWith(m.now, &said), Dir: m.dir, Keep: keep}
@@ -149,7 +149,7 @@ func (n *retentionSimulation) mayExpire(file string) bool {
 func TestRetentionKeepsLastGoodBackupOfEachTimeline(t *testing.T) {
 	for seed := range 6 {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) { simulateRetention(t, seed) })
+			testkit.InVirtualTime(t, func(t *testing.T) { simulateRetention(t, seed) })
 		})
 	}
 }
@@ -189,7 +189,7 @@ func simulateRetention(t *testing.T, seed int) {
 }
 
 // A backup without a timeline in its name may belong to another database, so only the operator may delete it.
-func TestBackupWithoutTimelineStaysWithWarning(t *testing.T) {
+func TestRetentionKeepsAndWarnsOfBackupWithoutTimeline(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	old := filepath.Join(m.dir, "a-19990101T000000Z.backup")
 	check(t, os.WriteFile(old, nil, 0o600))

@@ -28,7 +28,7 @@ func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store fu
 	return began
 }
 
-func TestScheduleContinuesAfterRestart(t *testing.T) {
+func TestScheduleResumesFromLastBackupAfterRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		succeed := func(store func() error) error { return store() }

@@ -31,7 +31,7 @@ func (c Condition) complete() bool { return c == Good || c == Empty }
 
 // OrganisationSeries returns the series name for the backups of a gate or a connector: kind, followed by the last characters of
 // the organisation's ID. A series name is the file name prefix that identifies a server.
-func SeriesOf(kind string, organisation registry.ID) string {
+func OrganisationSeries(kind string, organisation registry.ID) string {
 	const length = 8
 	return kind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
@@ -132,7 +132,7 @@ func parseBackups(files []File) (backups []Backup) {
 }
 
 // ParseBackupName returns the metadata in a backup's dated name, or the zero Backup if name has another form.
-func Named(name string) Backup {
+func ParseBackupName(name string) Backup {
 	if found := parseBackups(FilesNamed(name)); len(found) > 0 {
 		return found[0]
 	}

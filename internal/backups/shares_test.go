@@ -14,7 +14,7 @@ import (
 )
 
 // A backup removes another backup's partial file only if the file has been idle for longer than abandonedAfter.
-func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
+func TestPartialFilesAreRemovedOnlyAfterLongIdle(t *testing.T) {
 	dir := t.TempDir()
 
 	// A fast clock on this machine must not make the files seem idle.
@@ -24,11 +24,11 @@ func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
 		idle  time.Duration
 		stays bool
 	}{
-		"running" + Partial + "1":                  {stays: true},
-		"waiting for its node" + Partial + "1":     {idle: 11 * time.Hour, stays: true},
-		"killed" + Partial + "1":                   {idle: 13 * time.Hour},
-		"of 0.21.0" + Partial + "0123456789ab-9-1": {idle: day},
-		"another program's file":                   {idle: day, stays: true},
+		"running" + PartialInfix + "1":                  {stays: true},
+		"waiting for its node" + PartialInfix + "1":     {idle: 11 * time.Hour, stays: true},
+		"killed" + PartialInfix + "1":                   {idle: 13 * time.Hour},
+		"of 0.21.0" + PartialInfix + "0123456789ab-9-1": {idle: day},
+		"another program's file":                        {idle: day, stays: true},
 	} {
 		path := filepath.Join(dir, name)
 		check(t, os.WriteFile(path, nil, 0o600))
@@ -58,7 +58,7 @@ func (d *racingDraft) commit(name string) error {
 	return d.draft.commit(name)
 }
 
-func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
+func TestCommitRetriesWithNewNameAfterCollision(t *testing.T) {
 	dir := t.TempDir()
 	j := job{store: newDirectory(quiet, dir, 0)}
 	file, err := j.store.create(t.Context(), "backup", "", 0)
@@ -78,9 +78,9 @@ func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
 }
 
 // If nobody reads its standard output, a backup must fail: after stallLimit, or cancelGrace after an interrupt.
-func TestHungReaderEndsBackup(t *testing.T) {
+func TestBackupTimesOutWhenStdoutIsNotRead(t *testing.T) {
 	for interruptAfter, want := range map[time.Duration]time.Duration{day: stallLimit, time.Minute: time.Minute + cancelGrace} {
-		testkit.Virtual(t, func(t *testing.T) {
+		testkit.InVirtualTime(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), interruptAfter)
 			defer cancel()
 			unread, stdout := io.Pipe()
@@ -96,8 +96,8 @@ func TestHungReaderEndsBackup(t *testing.T) {
 	}
 }
 
-func TestHungDirectoryEndsBackup(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+func TestBackupTimesOutWhenDirectoryHangs(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		output := Output{Env: quiet, Dir: t.TempDir()}
 		j, err := output.newJob(sourceOf([]byte("rows"), Good, nil), 0)
 		check(t, err)
@@ -114,9 +114,9 @@ func TestHungDirectoryEndsBackup(t *testing.T) {
 }
 
 // Neither a starting server nor a restore from another location needs backup-dir, so neither may wait long for it.
-func TestHungBackupDirDelaysOnlyBriefly(t *testing.T) {
+func TestHungBackupDirDelaysStartupAndRestoreOnlyBriefly(t *testing.T) {
 	defer func() { readDir = os.ReadDir }()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		readDir = func(string) ([]os.DirEntry, error) {
 			<-t.Context().Done()
 			return nil, os.ErrDeadlineExceeded
@@ -130,7 +130,7 @@ func TestHungBackupDirDelaysOnlyBriefly(t *testing.T) {
 		for retry, want := range map[time.Duration]time.Duration{LongRetry: ShortRetry, 0: startupWait} {
 			var said strings.Builder
 			env := envWith(time.Now, &said).WithDefaultRetry(retry)
-			choice := Choice{Input: &Input{Env: env}, Destination: "copies", BackupDir: "share"}
+			choice := RestoreSelector{Input: &Input{Env: env}, Destination: "copies", BackupDir: "share"}
 			began = time.Now()
 			choice.ListBackupDir(t.Context(), Catalog{})
 			if time.Since(began) != want || !strings.Contains(said.String(), "share has not responded") {

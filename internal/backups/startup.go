@@ -97,11 +97,11 @@ type IndexedFile struct {
 
 // FilesForRollbackCheck returns the registry files among names that could indicate a rollback: those on the last run's timeline
 // whose dates runs does not cover.
-func IndexedFiles(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
+func FilesForRollbackCheck(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
 	own := runs.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
-		if own != "" && timeline == own && !runs.Excuses(made) {
-			found = append(found, IndexedFile{f.Name, strings.TrimPrefix(series, OwnerOf(series)+"-"), index})
+		if own != "" && timeline == own && !runs.Covers(made) {
+			found = append(found, IndexedFile{f.Name, strings.TrimPrefix(series, SeriesOwner(series)+"-"), index})
 		}
 	}
 
@@ -118,11 +118,11 @@ func IndexedFiles(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
 // FindUnrecordedBackup returns a connector's backup that is newer than the last one recorded in its store, which indicates a
 // rollback. It ignores backups that runs covers, or that are dated in the future. Besides names, it checks runs.NewerFile. For a
 // connector, a run's Position is the Unix time of the last recorded backup.
-func LaterBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
+func FindUnrecordedBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
 	last := runs.Last()
-	for _, b := range slices.Backward(parseBackups(append(FilesNamed(names...), File{Name: runs.Lacked()}))) {
+	for _, b := range slices.Backward(parseBackups(append(FilesNamed(names...), File{Name: runs.NewerFile()}))) {
 		isLater := last.Position > 0 && b.Timeline == last.Timeline && b.Time.Unix() > int64(last.Position)
-		if isLater && !runs.Excuses(b.Time) && !lastbackup.InFuture(b.Time, time.Now()) {
+		if isLater && !runs.Covers(b.Time) && !lastbackup.InFuture(b.Time, time.Now()) {
 			return b, true
 		}
 	}
@@ -130,7 +130,7 @@ func LaterBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
 }
 
 // CheckNoRegistryBackups returns nil only if location can be listed and contains no registry's files.
-func CheckNoRegistry(ctx context.Context, env Env, location string) error {
+func CheckNoRegistryBackups(ctx context.Context, env Env, location string) error {
 	in := Input{Env: env}
 	defer in.Close()
 	catalog, err := in.List(ctx, location)
@@ -141,7 +141,7 @@ func CheckNoRegistry(ctx context.Context, env Env, location string) error {
 		return fmt.Errorf("backup-dir may have the backups of a registry: %w", err)
 	}
 
-	timelines := catalog.Of(RegistrySeries("", "")).Timelines()
+	timelines := catalog.WithSeriesPrefix(RegistrySeries("", "")).Timelines()
 	if len(timelines) == 0 {
 		return nil
 	}

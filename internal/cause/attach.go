@@ -10,12 +10,12 @@ func (c Cause) Attach(err error) error {
 	if c == "" || err == nil {
 		return err
 	}
-	return &withCause{err: err, cause: Among(c, err)}
+	return &withCause{err: err, cause: FromArgs(c, err)}
 }
 
 // AttachRemote is like Attach, but takes a cause code received from another server. See Remote.
 func AttachRemote(code string, err error) error {
-	return &withCause{err: err, cause: Among(Remote(code), err)}
+	return &withCause{err: err, cause: FromArgs(Remote(code), err)}
 }
 
 // Errorf is like fmt.Errorf, and attaches c, unless an argument has a more specific cause.
@@ -23,7 +23,7 @@ func (c Cause) Errorf(format string, args ...any) error { return c.Attach(Errorf
 
 // Errorf is like fmt.Errorf, and attaches the most specific cause among its arguments. See FromArgs.
 func Errorf(format string, args ...any) error {
-	return &withCause{err: fmt.Errorf(format, args...), cause: Among(args...)}
+	return &withCause{err: fmt.Errorf(format, args...), cause: FromArgs(args...)}
 }
 
 type withCause struct{ err, cause error }

@@ -111,7 +111,7 @@ func (r remote) Unwrap() error { return r.cause }
 
 // FromArgs returns the most specific cause of any error among a format's arguments, or nil. The result carries only the cause and
 // whether it came from Remote. It does not wrap the errors.
-func Among(args ...any) error {
+func FromArgs(args ...any) error {
 	var found Cause
 	var source error
 	for _, arg := range args {

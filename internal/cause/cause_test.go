@@ -25,7 +25,7 @@ connection-reset no-route network-unreachable timeout stopping overloaded not-me
 too-many-connections address-unknown redirect web-page no-witness-quorum seal-too-old clock-suspect no-leader
 untrusted-log rate-limit creation-limit record-limit strand-limit`
 
-func TestPublishedCodesStay(t *testing.T) {
+func TestReleasedCodesAreStillRecognised(t *testing.T) {
 	for code := range strings.FieldsSeq(published + " status-502") {
 		if got := cause.Of(cause.Remote(code)); string(got) != code {
 			t.Errorf("the code %s is read as %q: a published code must not change", code, string(got))
@@ -33,7 +33,7 @@ func TestPublishedCodesStay(t *testing.T) {
 	}
 }
 
-func TestEveryConstantHasOneRow(t *testing.T) {
+func TestEveryCauseConstantHasOneTableRow(t *testing.T) {
 	source, err := os.ReadFile("codes.go")
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestEveryConstantHasOneRow(t *testing.T) {
 	}
 }
 
-func TestUnknownCodeIsNoCause(t *testing.T) {
+func TestRemoteReturnsNilForUnknownCode(t *testing.T) {
 	for _, code := range []string{"", "of-a-later-release", "no answer in time", "502", "status-200", "status-+502", "status-"} {
 		if err := cause.Remote(code); err != nil {
 			t.Errorf("the code %q gives the cause %v, want none", code, err)
@@ -69,7 +69,7 @@ func TestOutcomeUnknownOutranksEveryCause(t *testing.T) {
 	}
 }
 
-func TestOnlyThisMachinesRefusalMayPass(t *testing.T) {
+func TestIsLocalOSErrorExcludesRemoteErrors(t *testing.T) {
 	flatten := func(err error) error {
 		inner := registry.Errorf(registry.Unavailable, "%v", fmt.Errorf("ask: %w", err))
 		return cause.Timeout.Errorf("%v", grant.Errorf(grant.Paused, "%v", inner))
@@ -77,13 +77,13 @@ func TestOnlyThisMachinesRefusalMayPass(t *testing.T) {
 
 	remote := cause.AttachRemote("permission-denied", errors.New("permission denied"))
 	for _, err := range []error{remote, flatten(remote)} {
-		if cause.Of(err) != cause.PermissionDenied || cause.MayPass(err) {
-			t.Errorf("a remote refusal has the cause %q, and MayPass is %v", cause.Of(err), cause.MayPass(err))
+		if cause.Of(err) != cause.PermissionDenied || cause.IsLocalOSError(err) {
+			t.Errorf("a remote refusal has the cause %q, and IsLocalOSError is %v", cause.Of(err), cause.IsLocalOSError(err))
 		}
 	}
 	for _, err := range []error{syscall.EACCES, flatten(syscall.EACCES), errors.Join(remote, syscall.EACCES)} {
-		if !cause.MayPass(err) {
-			t.Errorf("MayPass is false for this machine's %q", err)
+		if !cause.IsLocalOSError(err) {
+			t.Errorf("IsLocalOSError is false for this machine's %q", err)
 		}
 	}
 }

@@ -42,8 +42,8 @@ var alerts = map[tls.AlertError]Cause{
 // IsLocalOSError reports whether err is a failed system call on this machine, such as too many open files, a missing permission
 // or an I/O error. Such an error does not mean that stored data is damaged, so its message must not advise a reset, a restore or
 // a deletion. The result is false for a missing file, and for errors that another server reports.
-func MayPass(err error) bool {
-	switch Among(err) { // also finds the cause of an error that was flattened into a message
+func IsLocalOSError(err error) bool {
+	switch FromArgs(err) { // also finds the cause of an error that was flattened into a message
 	case DiskFull, DiskQuota, ReadOnlyDisk, PermissionDenied, NotPermitted, DiskError, TooManyFiles:
 		return true
 	}

@@ -6,10 +6,10 @@ import (
 )
 
 // MarkerFile is a file whose existence records a fact. The slice holds the file's possible paths.
-type Marker []string
+type MarkerFile []string
 
 // Existing returns the paths at which the file exists.
-func (m Marker) Existing() []string {
+func (m MarkerFile) Existing() []string {
 	return slices.DeleteFunc(slices.Clone(m), func(path string) bool {
 		_, err := os.Lstat(path)
 		return err != nil
@@ -17,7 +17,7 @@ func (m Marker) Existing() []string {
 }
 
 // Write creates the file, unless it exists. It tries each path, because some directories are read-only.
-func (m Marker) Write(text string) (err error) {
+func (m MarkerFile) Write(text string) (err error) {
 	if len(m.Existing()) > 0 {
 		return nil
 	}

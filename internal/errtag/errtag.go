@@ -20,22 +20,22 @@ func New(hint string) *Tag { return &Tag{hint} }
 func (t *Tag) Error() string { return t.hint }
 
 // OrganisationTheftAdvice is shown when an organisation's record has a change that the organisation did not sign.
-const OrganisationTheft = "If you did not sign that, undo it within 72 hours if you have a stronger rotation key: " +
+const OrganisationTheftAdvice = "If you did not sign that, undo it within 72 hours if you have a stronger rotation key: " +
 	"see dcann passport recover --help, which also recovers an organisation. Then tell the registry's operator"
 
 // SheetTheftAdvice is shown when somebody else may have the holder's recovery sheet. An ordinary recovery would not lock them
 // out.
-const SheetTheft = "If somebody else has your sheet, replace it now with dcann wallet recover --new-sheet FILE SHEET"
+const SheetTheftAdvice = "If somebody else has your sheet, replace it now with dcann wallet recover --new-sheet FILE SHEET"
 
 // The tags for errors about passports and organisations. Each trailing comment lists the hint's format arguments, in order.
 var (
-	NoPassport       = New("Create one with dcann wallet init, or see dcann wallet recover --help.")
-	Unfinished       = New("Your dcann wallet %s is not finished, so type it again.") // "init" or "recover"
-	NoUnsignedFile   = New("Name the file that --unsigned has written.")
-	ChangedElsewhere = New("If that was not you, and it can still be undone, run dcann wallet recover with your sheet, " +
-		"or see dcann passport recover --help for key files. " + SheetTheft + ". " +
+	NoPassport            = New("Create one with dcann wallet init, or see dcann wallet recover --help.")
+	WalletSetupUnfinished = New("Your dcann wallet %s is not finished, so type it again.") // "init" or "recover"
+	NoUnsignedFile        = New("Name the file that --unsigned has written.")
+	ChangedElsewhere      = New("If that was not you, and it can still be undone, run dcann wallet recover with your sheet, " +
+		"or see dcann passport recover --help for key files. " + SheetTheftAdvice + ". " +
 		"If the change was yours, type: dcann passport check --accept %s") // record
-	OrganisationChanged = New(OrganisationTheft + ". If you signed that, as on another machine, type: " +
+	OrganisationChanged = New(OrganisationTheftAdvice + ". If you signed that, as on another machine, type: " +
 		"dcann org check --mine %s %s") // operations, organisation
 
 	ErasedElsewhere  = New("With --accept, the wallet gives up its proof of the earlier operations.")
@@ -43,8 +43,8 @@ var (
 	ProofLate        = New("To fetch the proof later: dcann passport check %s")  // record
 	HistoryRewritten = New("Keep the output of dcann prove %s as evidence too.") // record
 
-	LostForGood = New("To go on with what the registry has now: dcann %s check --accept %s")                         // "passport" or "org", record
-	ChangesLost = New("If it is yours, see and sign them with: dcann %s repair %s (with key files, add --key FILE)") // as above
+	PermanentlyLost = New("To go on with what the registry has now: dcann %s check --accept %s")                         // "passport" or "org", record
+	ChangesLost     = New("If it is yours, see and sign them with: dcann %s repair %s (with key files, add --key FILE)") // as above
 
 	RepairKey = New("Type the command again with that --key. With a recovery sheet, type dcann wallet recover first.")
 
@@ -70,7 +70,7 @@ type Error struct {
 
 // Wrap attaches t to err. subjects are the hint's format arguments. A *registry.Error keeps its type, because callers may use a
 // type assertion.
-func (t *Tag) Of(err error, subjects ...any) error {
+func (t *Tag) Wrap(err error, subjects ...any) error {
 	marked := &Error{t, subjects, err}
 	if e, ok := err.(*registry.Error); ok {
 		refusal := *e

@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func TestHintsReachWrappedAndJoinedErrors(t *testing.T) {
+func TestHintsFindsTagsInWrappedAndJoinedErrors(t *testing.T) {
 	noGrant := errtag.New("To see your grants: dcann grant list")
 	noLink := errtag.New("To see your links: dcann link list")
 	bothLive := errtag.New("To end both: dcann grant revoke %s")
 
-	missing := noGrant.Of(registry.Errorf(registry.NotFound, "no grant"))
-	nested := bothLive.Of(fmt.Errorf("both live: %w", noLink.Of(errors.New("no link"))), "bciq")
+	missing := noGrant.Wrap(registry.Errorf(registry.NotFound, "no grant"))
+	nested := bothLive.Wrap(fmt.Errorf("both live: %w", noLink.Wrap(errors.New("no link"))), "bciq")
 	err := fmt.Errorf("%w (later)", errors.Join(missing, nested))
 
 	want := []string{"To see your grants: dcann grant list", "To see your links: dcann link list", "To end both: dcann grant revoke bciq"}
@@ -36,7 +36,7 @@ func TestTagsWithTheSameHintDiffer(t *testing.T) {
 	one := errtag.New("Try again.")
 	other := errtag.New("Try again.")
 
-	if errors.Is(one.Of(errors.New("failed")), other) {
+	if errors.Is(one.Wrap(errors.New("failed")), other) {
 		t.Error("an error matches a tag that it does not have")
 	}
 }

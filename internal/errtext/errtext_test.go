@@ -132,7 +132,7 @@ func tlsErrors(t *testing.T) []causeCase {
 }
 
 func networkErrors(t *testing.T) []causeCase {
-	closed := testkit.Address(t)
+	closed := testkit.FreeAddress(t)
 	viaProxy := func(proxy string) error {
 		transport := outbound.New(nil)
 		transport.Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(proxy) }
@@ -218,7 +218,7 @@ func TestCauseOfRealErrors(t *testing.T) {
 	}
 }
 
-func TestOwnWordsAreNoCause(t *testing.T) {
+func TestCauseIsNotInferredFromMessageText(t *testing.T) {
 	const words = "no leader in time, connection refused: the file is damaged, status 503"
 	for _, err := range []error{errors.New(words), registry.Errorf(registry.Unavailable, "%s", words)} {
 		if got := errtext.Cause(err); got != "" {
@@ -228,7 +228,7 @@ func TestOwnWordsAreNoCause(t *testing.T) {
 }
 
 // Existing callers choose retries and statuses with errors.Is and KindOf, so attaching a cause must not change those results.
-func TestCauseWrapsNothing(t *testing.T) {
+func TestAttachedCauseDoesNotExposeFlattenedErrors(t *testing.T) {
 	inner := fmt.Errorf("%w: %w", registry.Conflict, context.DeadlineExceeded)
 	err := registry.Errorf(registry.Unavailable, "%v", inner)
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, registry.Conflict) {

@@ -10,7 +10,7 @@ var dialFailure = regexp.MustCompile(`dial (?:tcp|unix) (\S+): (?:connect: )?`)
 
 // ShortenDialErrors removes the "dial tcp ADDRESS:" prefixes from an error message. Each layer tends to repeat the address, so
 // the address is kept only if it does not appear earlier in the text.
-func Once(text string) string {
+func ShortenDialErrors(text string) string {
 	var short strings.Builder
 	for {
 		at := dialFailure.FindStringSubmatchIndex(text)

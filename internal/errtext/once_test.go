@@ -2,7 +2,7 @@ package errtext
 
 import "testing"
 
-func TestOnceNamesAnAddressOnce(t *testing.T) {
+func TestShortenDialErrorsDropsRepeatedAddress(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"registry http://10.0.0.1:1: dial tcp 10.0.0.1:1: connect: connection refused": "registry http://10.0.0.1:1: connection refused",
@@ -11,7 +11,7 @@ func TestOnceNamesAnAddressOnce(t *testing.T) {
 		"dial tcp a:1: connect: no; and dial tcp b:1: connect: no":                     "a:1: no; and b:1: no",
 		"dial tcp: lookup a.example: no such host":                                     "dial tcp: lookup a.example: no such host",
 	} {
-		if got := Once(text); got != want {
+		if got := ShortenDialErrors(text); got != want {
 			t.Errorf("Once(%q) = %q, want %q", text, got, want)
 		}
 	}

@@ -37,7 +37,7 @@ func isRoots(info fs.FileInfo) bool {
 
 // ChownToDirOwner changes the owner of a root-owned file to the owner of its directory. It does nothing unless this process is
 // root. A failure surfaces later, when that user opens the file: see Explain.
-func Give(path string) {
+func ChownToDirOwner(path string) {
 	to, ok := guest(filepath.Dir(path))
 	if info, err := os.Lstat(path); ok && err == nil && isRoots(info) {
 		_ = os.Lchown(path, to.uid, to.gid)
@@ -117,7 +117,7 @@ func Borrow(lock string) (giveBack func() error) {
 		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lock)); err != nil { // file times can be coarse
 			return fmt.Errorf("cannot change the owner of the new files in %s to %s: %w", dir, Name(to.uid), err)
 		}
-		Give(lock)
+		ChownToDirOwner(lock)
 		return nil
 	}
 }

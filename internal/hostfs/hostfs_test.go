@@ -63,7 +63,7 @@ func TestGlobMatchesLikeWindows(t *testing.T) {
 	}
 }
 
-func TestNamesOnWindows(t *testing.T) {
+func TestInvalidWindowsFileNamesAreRejected(t *testing.T) {
 	for name, want := range map[string]bool{"a b/.c.d": true, "a.": false, "a /b": false, "10:30": false, "why?": false} {
 		if got := validOnWindows(name); got != want {
 			t.Errorf("%q: got valid = %t, want %t", name, got, want)

@@ -56,7 +56,7 @@ func NoteWaiting(r *http.Request) {
 }
 
 // NoteUnauthorised records that an admin request was rejected because the caller is not the operator.
-func NoteStranger(r *http.Request) {
+func NoteUnauthorised(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.stranger = true
 	}

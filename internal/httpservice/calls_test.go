@@ -37,7 +37,7 @@ func operatorsHandler(w http.ResponseWriter, r *http.Request) {
 	case "cut":
 		panic(http.ErrAbortHandler)
 	case "stranger":
-		NoteStranger(r)
+		NoteUnauthorised(r)
 		w.WriteHeader(http.StatusUnauthorized)
 	}
 }
@@ -52,7 +52,7 @@ func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
 
 // Each admin request produces one short log line, without its query, body or token. Metrics scrapes and health probes are not
 // logged (want is empty), unless the caller is unauthenticated.
-func TestCallsAreLogged(t *testing.T) {
+func TestAdminRequestsAreLoggedWithoutSecrets(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ method, target, level, want string }{
 		{method: "POST", target: "/remove?act=note", level: "INFO", want: `call="POST /remove" member=n3 outcome=done status=204 took=`},
@@ -94,7 +94,7 @@ func TestCallsAreLogged(t *testing.T) {
 	}
 }
 
-func TestCallLogNamesTheCaller(t *testing.T) {
+func TestAdminRequestLogIdentifiesCaller(t *testing.T) {
 	t.Parallel()
 	short := testkit.SocketDir(t)
 

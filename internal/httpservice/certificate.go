@@ -12,7 +12,7 @@ import (
 )
 
 // CertificateCheckInterval is how often a certificate's files are checked for changes.
-const CertificateEvery = 2 * time.Second
+const CertificateCheckInterval = 2 * time.Second
 
 // Certificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
 // only one goroutine may call Reload.
@@ -49,7 +49,7 @@ func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 	}
 
 	if err := pemfile.AwaitRenewal(load, certFile, keyFile); err != nil {
-		return nil, Unopened("tls-cert", err)
+		return nil, OpenError("tls-cert", err)
 	}
 	return c, nil
 }
@@ -129,7 +129,7 @@ func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, 
 }
 
 // ReloadAndLog calls Reload, and logs the result and any new validity warning.
-func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
+func (c *Certificate) ReloadAndLog(log *slog.Logger, results *ReloadLog) {
 	changed, err := c.Reload()
 	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
 

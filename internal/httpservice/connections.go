@@ -17,10 +17,10 @@ import (
 
 // Limits of the public address (docs/reference/limits.md, Budgets).
 const (
-	MaxConnections        = 4096
-	MaxConnectionsAddress = 256      // from one address
-	MaxStreamsConnection  = 100      // concurrent requests on one HTTP/2 connection
-	MaxFrame              = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
+	MaxConnections           = 4096
+	MaxConnectionsPerAddress = 256      // from one address
+	MaxStreamsPerConnection  = 100      // concurrent requests on one HTTP/2 connection
+	MaxFrame                 = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
 )
 
 // Connections is the public listener. It limits the number of open connections, in total and per address. If
@@ -60,7 +60,7 @@ type connection struct {
 // from the per-address limit.
 func limitConnections(l net.Listener, maxConns int, exempt func(netip.Addr) bool) *Connections {
 	return &Connections{
-		Listener: l, most: maxConns, share: min(MaxConnectionsAddress, maxConns/4), exempt: exempt, opened: time.Now(),
+		Listener: l, most: maxConns, share: min(MaxConnectionsPerAddress, maxConns/4), exempt: exempt, opened: time.Now(),
 		open: map[*connection]struct{}{}, from: map[netip.Prefix]map[*connection]struct{}{},
 	}
 }
@@ -177,7 +177,7 @@ func longestWaiting(all map[*connection]struct{}) (longest *connection) {
 }
 
 // CloseActive closes the connections that have a request in progress.
-func (c *Connections) Cut() {
+func (c *Connections) CloseActive() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := range c.open {
@@ -206,9 +206,9 @@ type connectionKey struct{}
 
 // ConfigureServer sets up s to serve this listener. The server then tracks which connections have a request in progress, and
 // limits HTTP/2 streams and frame sizes.
-func (c *Connections) Serves(s *http.Server) {
+func (c *Connections) ConfigureServer(s *http.Server) {
 	next := s.Handler
-	s.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: MaxStreamsConnection, MaxReadFrameSize: MaxFrame}
+	s.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: MaxStreamsPerConnection, MaxReadFrameSize: MaxFrame}
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		if t, ok := conn.(*tls.Conn); ok {
 			conn = t.NetConn()

@@ -47,7 +47,7 @@ func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 	}
 
 	t.Logf("%d KiB", buffered>>10)
-	if most := 4 * MostUnsent; buffered > most {
+	if most := 4 * MaxUnsentBytes; buffered > most {
 		t.Errorf("the system has taken %d bytes, want at most %d", buffered, most)
 	}
 }

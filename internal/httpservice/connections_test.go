@@ -47,7 +47,7 @@ func startWrappedServer(t *testing.T, maxConns int, exempt bool, wrap func(net.L
 		}
 	})}
 
-	c.Serves(s)
+	c.ConfigureServer(s)
 	ended := make(chan error, 1)
 	go func() { ended <- s.Serve(wrap(c)) }()
 	t.Cleanup(func() {
@@ -183,7 +183,7 @@ func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 		return err
 	}
 
-	for range MaxStreamsConnection {
+	for range MaxStreamsPerConnection {
 		if err := ask(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -243,13 +243,13 @@ func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 }
 
 // A node uses CloseActive so that stalled clients cannot delay a change of its state.
-func TestCutClosesOnlyBusyConnections(t *testing.T) {
+func TestCloseActiveKeepsIdleConnections(t *testing.T) {
 	t.Parallel()
 	c, gate := startLimitedServer(t, 100, true)
 	defer close(gate)
 	idle := connect(t, c, "127.0.0.1", "")
 	busy := connect(t, c, "127.0.0.1", "/wait")
-	c.Cut()
+	c.CloseActive()
 	if _, err := io.Copy(io.Discard, busy); err != nil && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("reading the busy connection: got %v, want EOF or a reset", err)
 	}
@@ -263,7 +263,7 @@ func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 	t.Parallel()
 
 	// A /48 gets wire.SiteShares times the per-address limit, but at most half of the total limit.
-	for most, share := range map[int]int{8192: MaxConnectionsAddress * wire.SiteShares, 512: 256} {
+	for most, share := range map[int]int{8192: MaxConnectionsPerAddress * wire.SiteShares, 512: 256} {
 		c := limitConnections(nil, most, nil)
 		from := func(format string, i int) *connection {
 			return &connection{of: c, from: origins(netip.MustParseAddr(fmt.Sprintf(format, i)))}

@@ -11,7 +11,7 @@ const MinDescriptors = 512
 
 // OpenFileLimit returns how many files and connections the process may have open. The Go runtime has already raised the limit as
 // far as it can. If the limit is too low, the error's kind is Invalid.
-func CountDescriptors() (int, error) {
+func OpenFileLimit() (int, error) {
 	limit, err := descriptorLimit()
 	if err != nil {
 		return 0, fmt.Errorf("cannot read this process's open file limit: %w", err)
@@ -24,4 +24,4 @@ func CountDescriptors() (int, error) {
 }
 
 // ConnectionLimit returns the public listener's maximum number of connections, given the process's open file limit.
-func Places(descriptors int) int { return min(MaxConnections, descriptors/2) }
+func ConnectionLimit(descriptors int) int { return min(MaxConnections, descriptors/2) }

@@ -21,7 +21,7 @@ var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another p
 
 // OpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the cause
 // may be temporary.
-func Unopened(what string, err error) error {
+func OpenError(what string, err error) error {
 	lookup, _ := errors.AsType[*net.DNSError](err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):

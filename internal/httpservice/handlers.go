@@ -34,7 +34,7 @@ func (h *Handlers) Guard(next http.Handler) http.Handler {
 
 // Shutdown waits for running handlers, and rejects new ones. It needs no timeout: once its connection is closed, a handler waits
 // at most wire.MaxWait for the cluster, and a slow disk would delay closing the state just as long.
-func (h *Handlers) End() {
+func (h *Handlers) Shutdown() {
 	h.running.Lock()
 	defer h.running.Unlock()
 	h.over = true

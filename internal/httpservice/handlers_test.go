@@ -6,7 +6,7 @@ import (
 )
 
 // Shutdown must also reject handlers that start afterwards.
-func TestEndWaitsForRunningHandlers(t *testing.T) {
+func TestShutdownWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
 	var h Handlers
 	entered, leave := make(chan struct{}), make(chan struct{})
@@ -18,7 +18,7 @@ func TestEndWaitsForRunningHandlers(t *testing.T) {
 
 	ended := make(chan struct{})
 	go func() {
-		h.End()
+		h.Shutdown()
 		close(ended)
 	}()
 

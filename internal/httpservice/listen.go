@@ -14,7 +14,7 @@ import (
 
 // MaxUnsentBytes limits how much unsent data the kernel buffers for each connection. The default is several MB, which the server
 // would render even for a client that reads nothing.
-const MostUnsent = 128 << 10
+const MaxUnsentBytes = 128 << 10
 
 // Listen opens a listener. Only a TestMain replaces it, together with outbound.Dial.
 var Listen = (*net.ListenConfig).Listen
@@ -30,7 +30,7 @@ func ListenHTTP(c Config, maxConns int) (*Connections, error) {
 	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit MaxUnsentBytes
 	l, err := Listen(&listen, context.Background(), "tcp", c.HTTP)
 	if err != nil {
-		return nil, Unopened("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
+		return nil, OpenError("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
 	}
 	return limitConnections(l, maxConns, func(a netip.Addr) bool {
 		return a.IsLoopback() && !c.LimitLoopback ||
@@ -54,7 +54,7 @@ func ListenAdmin(address string) (net.Listener, error) {
 	if !ok {
 		l, err := ListenTCP(address)
 		if err != nil {
-			return nil, Unopened("admin "+address, fmt.Errorf("admin %s: %w", address, err))
+			return nil, OpenError("admin "+address, fmt.Errorf("admin %s: %w", address, err))
 		}
 		return l, nil
 	}
@@ -68,7 +68,7 @@ func ListenAdmin(address string) (net.Listener, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode()&os.ModeSocket != 0 {
 		if c, err := net.Dial("unix", path); err == nil {
 			c.Close()
-			return nil, Unopened("admin "+address, syscall.EADDRINUSE)
+			return nil, OpenError("admin "+address, syscall.EADDRINUSE)
 		}
 		if err := os.Remove(path); err != nil {
 			return nil, fmt.Errorf("admin listener: %w", err)

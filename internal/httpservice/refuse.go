@@ -7,7 +7,7 @@ import (
 )
 
 // WriteError is like http.Error, and also sends the cause code, if any, in the header cause.Header.
-func Refuse(w http.ResponseWriter, status int, text string, why cause.Cause) {
+func WriteError(w http.ResponseWriter, status int, text string, why cause.Cause) {
 	if why != "" {
 		w.Header().Set(cause.Header, string(why))
 	}

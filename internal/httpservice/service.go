@@ -70,7 +70,7 @@ func (c Config) Validate() error {
 // Lock locks the data directory and returns the Service. The error's kind is Invalid for a bad configuration, and Unavailable if
 // another process uses the directory.
 func Lock(c Config, log *slog.Logger) (*Service, error) {
-	descriptors, err := CountDescriptors()
+	descriptors, err := OpenFileLimit()
 	if err := cmp.Or(c.Validate(), err); err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (s *Service) URL() string {
 }
 
 // DataDir returns the locked data directory.
-func (s *Service) Data() string { return s.config.Data }
+func (s *Service) DataDir() string { return s.config.Data }
 
 // Certificate returns the certificate of the listener, or nil without TLS.
 func (s *Service) Certificate() *Certificate { return s.cert }
@@ -130,7 +130,7 @@ func (s *Service) Connections() *Connections { return s.connections }
 // Serve serves requests until ctx is done, and then waits for the running handlers.
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 	server := HTTPServer(h, s.log)
-	s.connections.Serves(server)
+	s.connections.ConfigureServer(server)
 	if !s.config.Public {
 		server.HTTP2.MaxConcurrentStreams = 2
 	}
@@ -150,7 +150,7 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 // followCertificate loads the certificate whenever its files have changed, until ctx is done.
 func (s *Service) followCertificate(ctx context.Context) {
 	var reloads ReloadLog
-	for tick := time.Tick(CertificateEvery); ; {
+	for tick := time.Tick(CertificateCheckInterval); ; {
 		select {
 		case <-tick:
 		case <-s.reload:
@@ -158,7 +158,7 @@ func (s *Service) followCertificate(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		s.cert.Follow(s.log, &reloads)
+		s.cert.ReloadAndLog(s.log, &reloads)
 	}
 }
 
@@ -204,7 +204,7 @@ func Serve(s *http.Server, l net.Listener) error {
 // connections after that. It returns once all handlers have returned.
 func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
 	var running Handlers
-	defer running.End()
+	defer running.Shutdown()
 	defer s.Close()
 	s.Handler = running.Guard(s.Handler)
 

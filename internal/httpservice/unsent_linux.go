@@ -10,6 +10,6 @@ import (
 // connections inherit the limit. A kernel that lacks the socket option buffers more.
 func keepLittleUnsent(_, _ string, c syscall.RawConn) error {
 	return c.Control(func(fd uintptr) {
-		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, MostUnsent)
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, MaxUnsentBytes)
 	})
 }

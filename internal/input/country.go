@@ -26,7 +26,7 @@ func Country(typed string) (registry.Country, error) {
 
 // CountryWarning explains why a country code is probably a mistake. It returns "" for a code that ISO 3166-1 has assigned or has
 // reserved for users.
-func Doubt(c registry.Country) string {
+func CountryWarning(c registry.Country) string {
 	// These codes are reserved for territories without an assigned code, or were withdrawn without a single successor.
 	const unassigned = "ac an cp cq cs dg ea eu ez fq ic nt pc su ta un yu"
 	region, err := language.ParseRegion(string(c))

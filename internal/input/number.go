@@ -17,7 +17,7 @@ var (
 
 // NormaliseInt prepares a typed integer for strconv.ParseInt with base 0. It removes thousands separators, and leading zeros,
 // which would make the number octal. Any other text is only trimmed.
-func Whole(typed string) string {
+func NormaliseInt(typed string) string {
 	text := spaced(typed)
 	if grouped.MatchString(text) {
 		return strings.NewReplacer(",", "", ".", "", " ", "", "'", "", "’", "").Replace(text)
@@ -71,5 +71,5 @@ func Frequency(typed string) string {
 	if !ok {
 		return count
 	}
-	return Whole(count) + "/" + Days(span)
+	return NormaliseInt(count) + "/" + Days(span)
 }

@@ -42,7 +42,7 @@ func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 }
 
 // The reader does not guess a legacy code page. Bytes that are not UTF-8 are an error in a value, and are ignored in a comment.
-func TestOnlyValuesMustBeUTF8(t *testing.T) {
+func TestInvalidUTF8IsRejectedExceptInComments(t *testing.T) {
 	t.Parallel()
 	trust := func(text string) error {
 		path := filepath.Join(t.TempDir(), "trust.txt")
@@ -68,7 +68,7 @@ func TestOnlyValuesMustBeUTF8(t *testing.T) {
 	}
 }
 
-func TestReaderRefusesUTF32AndUnmarkedUTF16(t *testing.T) {
+func TestReaderRejectsUTF32AndUTF16WithoutBOM(t *testing.T) {
 	t.Parallel()
 	for name, saved := range map[string]encoding.Encoding{
 		"UTF-16LE":           unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
@@ -112,7 +112,7 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	}
 }
 
-func TestEndlessTextIsRefused(t *testing.T) {
+func TestReadAllRejectsInputOverLimit(t *testing.T) {
 	t.Parallel()
 	endless, w := io.Pipe()
 	defer endless.Close()

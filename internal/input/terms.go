@@ -29,7 +29,7 @@ func (v Vocabulary) Terms() []dpv.Term {
 }
 
 // TermName returns a term's short name, which is the part of its IRI after the "#".
-func Name(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
+func TermName(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
 
 // Term returns the name of the term whose name or label matches typed, ignoring case and a "pd:" or "dpv:" prefix. A full IRI is
 // returned unchanged. The error suggests the closest terms, and does not include the input.
@@ -65,8 +65,8 @@ func (v Vocabulary) nearest(word string, all []string) []string {
 
 	var names []string
 	for _, s := range shape.All() {
-		if Nearest(word, []string{s.Name, Name(s.Class)}) != nil {
-			names = append(names, Name(s.Class))
+		if Nearest(word, []string{s.Name, TermName(s.Class)}) != nil {
+			names = append(names, TermName(s.Class))
 		}
 	}
 	for _, name := range Nearest(word, all) {
@@ -81,12 +81,12 @@ func (v Vocabulary) nearest(word string, all []string) []string {
 func (v Vocabulary) find(word string) (name string, all []string) {
 	word = fold(word)
 	for _, term := range v.Terms() {
-		all = append(all, Name(term.IRI))
+		all = append(all, TermName(term.IRI))
 		switch word {
-		case fold(Name(term.IRI)):
-			return Name(term.IRI), nil
+		case fold(TermName(term.IRI)):
+			return TermName(term.IRI), nil
 		case fold(term.Label):
-			name = Name(term.IRI)
+			name = TermName(term.IRI)
 		}
 	}
 	return name, all
@@ -100,9 +100,9 @@ func (v Vocabulary) Search(words ...string) []dpv.Term {
 	}
 	var named, narrower []dpv.Term
 	for _, term := range v.Terms() {
-		if has(Name(term.IRI)) || has(term.Label) {
+		if has(TermName(term.IRI)) || has(term.Label) {
 			named = append(named, term)
-		} else if slices.ContainsFunc(term.Broader, func(iri string) bool { return has(Name(iri)) }) {
+		} else if slices.ContainsFunc(term.Broader, func(iri string) bool { return has(TermName(iri)) }) {
 			narrower = append(narrower, term)
 		}
 	}

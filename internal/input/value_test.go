@@ -53,7 +53,7 @@ func TestIDCleansPastedIdentifiers(t *testing.T) {
 }
 
 // Units may be spelled in many ways. Ambiguous input is refused: 1.500 could mean one and a half, or 1500.
-func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
+func TestDurationsSizesAndNumbersParseLeniently(t *testing.T) {
 	t.Parallel()
 	expectParsed(t, Duration, map[string]string{
 		"0":            "0s",
@@ -88,7 +88,7 @@ func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 	})
 
 	// The next four functions only normalise. They return input that they do not understand unchanged.
-	expectParsed(t, infallible(Whole), map[string]string{
+	expectParsed(t, infallible(NormaliseInt), map[string]string{
 		"030":       "30",
 		"0":         "0",
 		" 1,000":    "1000",
@@ -122,7 +122,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 	})
 
 	// CountryWarning warns about an unassigned code, unless ISO reserves it for users, like xz.
-	expectParsed(t, infallible(func(code string) string { return Doubt(registry.Country(code)) }), map[string]string{
+	expectParsed(t, infallible(func(code string) string { return CountryWarning(registry.Country(code)) }), map[string]string{
 		"uk": "uk is not the code of a country in ISO 3166-1: did you mean gb?",
 		"el": "el is not the code of a country in ISO 3166-1: did you mean gr?",
 		"en": "en is not the code of a country in ISO 3166-1 (xa to xj are for tests)",
@@ -133,7 +133,7 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 	var assigned []registry.Country
 	for n := range 26 * 26 {
 		c := registry.Country([]rune{rune('a' + n/26), rune('a' + n%26)})
-		if Doubt(c) == "" && !c.UserAssigned() {
+		if CountryWarning(c) == "" && !c.UserAssigned() {
 			assigned = append(assigned, c)
 		}
 	}
@@ -163,7 +163,7 @@ func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 
 	for _, v := range []Vocabulary{Classes, Purposes} {
 		for _, term := range v.Terms() {
-			if name, err := v.Term(Name(term.IRI)); name != Name(term.IRI) {
+			if name, err := v.Term(TermName(term.IRI)); name != TermName(term.IRI) {
 				t.Errorf("Term(%s) = %q, %v, want its own name", term.IRI, name, err)
 			}
 		}
@@ -205,7 +205,7 @@ func FuzzValues(f *testing.F) {
 			t.Fatalf("Size(%q) = %d, %v, want no negative size", typed, n, err)
 		}
 		if c, err := Country(typed); err == nil {
-			Doubt(c)
+			CountryWarning(c)
 		}
 		Nearest(Frequency(Amount(typed)), []string{"", "resolve", typed})
 	})

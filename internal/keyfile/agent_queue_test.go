@@ -69,7 +69,7 @@ func load(q *agentQueue, a *slowAgent, pause, length time.Duration) *outcomes {
 	return o
 }
 
-func TestOverloadedAgentSignsAtItsSpeed(t *testing.T) {
+func TestOverloadedAgentKeepsFullThroughput(t *testing.T) {
 	for _, each := range []time.Duration{20 * time.Millisecond, 333 * time.Millisecond, 2 * time.Second, 4 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			q := newAgentQueue()
@@ -88,7 +88,7 @@ func TestOverloadedAgentSignsAtItsSpeed(t *testing.T) {
 }
 
 // Calls to a stalled agent time out, and do not fail with ErrAgentBusy. Once the agent resumes, all calls succeed.
-func TestStoppedAgentIsNotBusy(t *testing.T) {
+func TestStalledAgentTimesOutInsteadOfReportingBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newAgentQueue()
 		a := newSlowAgent(300 * time.Millisecond)
@@ -111,7 +111,7 @@ func TestStoppedAgentIsNotBusy(t *testing.T) {
 
 // A node may sign a checkpoint while the server makes a test signature. Even with a very slow hardware module, both calls must be
 // admitted if they fit in the timeout.
-func TestSlowAgentTakesTwoCallsThatFit(t *testing.T) {
+func TestSlowAgentServesTwoConcurrentCallsWithinTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newAgentQueue()
 		a := newSlowAgent(1800 * time.Millisecond)

@@ -34,7 +34,7 @@ type Key struct {
 }
 
 // ErrEncrypted is returned by Parse for a key that needs a passphrase. See Decrypt.
-var ErrSealed = errors.New("the key is encrypted with a passphrase")
+var ErrEncrypted = errors.New("the key is encrypted with a passphrase")
 
 const expectedKind = "expected Ed25519 or ECDSA P-256 (dcann key new makes one)"
 
@@ -42,7 +42,7 @@ const expectedKind = "expected Ed25519 or ECDSA P-256 (dcann key new makes one)"
 // the public key in the clear.
 func Parse(file []byte) (Key, error) {
 	if isAge(file) {
-		return Key{}, ErrSealed
+		return Key{}, ErrEncrypted
 	}
 	if key, err := parseDER(file); !errors.Is(err, errNotDER) {
 		return key, err
@@ -117,7 +117,7 @@ func parsePEM(text []byte) (Key, error) {
 		if encrypted, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
 			public, err := fromSSH(encrypted.PublicKey)
 			if err == nil {
-				err = ErrSealed
+				err = ErrEncrypted
 			}
 			return public, err
 		}

@@ -74,7 +74,7 @@ func resaved(text string) string {
 		"\r\n" + strings.ReplaceAll(text, "\n", " \r\n\r\n\u00a0 ")))
 }
 
-func TestAllFormatsGiveTheSameKey(t *testing.T) {
+func TestAllFormatsParseToSameKey(t *testing.T) {
 	t.Parallel()
 	for _, key := range newKeys() {
 		want := must(jws.NewPublicKey(key.Public())).Multikey()
@@ -127,7 +127,7 @@ func TestParseErrorsNameTheCause(t *testing.T) {
 }
 
 // encryptTo encrypts text with age, and returns the binary and the armored form.
-func sealedTo(r age.Recipient, text string) (binary, armored string) {
+func encryptTo(r age.Recipient, text string) (binary, armored string) {
 	var file, ascii bytes.Buffer
 	w := must(age.Encrypt(&file, r))
 	must(w.Write([]byte(text)))
@@ -139,30 +139,30 @@ func sealedTo(r age.Recipient, text string) (binary, armored string) {
 }
 
 // A key encrypted by age or OpenSSH can be decrypted only with the exact passphrase, including its trailing space.
-func TestUnseal(t *testing.T) {
+func TestDecryptRequiresExactPassphrase(t *testing.T) {
 	t.Parallel()
 	key := newKeys()[0]
 	plain := formats(key)["PKCS#8"]
 	quick := must(age.NewScryptRecipient("right "))
 	quick.SetWorkFactor(1)
-	binary, armored := sealedTo(quick, plain)
+	binary, armored := encryptTo(quick, plain)
 	openSSH := string(pem.EncodeToMemory(must(ssh.MarshalPrivateKeyWithPassphrase(key, "", []byte("right ")))))
 
 	for i, file := range []string{binary, armored, resaved(armored), openSSH} {
-		if _, err := Parse([]byte(file)); !errors.Is(err, ErrSealed) {
-			t.Errorf("Parse of file %d: got %v, want ErrSealed", i, err)
+		if _, err := Parse([]byte(file)); !errors.Is(err, ErrEncrypted) {
+			t.Errorf("Parse of file %d: got %v, want ErrEncrypted", i, err)
 		}
-		if got, err := Unseal([]byte(file), "right "); string(got) != plain {
-			t.Errorf("Unseal of file %d: got the error %v, want the original key", i, err)
+		if got, err := Decrypt([]byte(file), "right "); string(got) != plain {
+			t.Errorf("Decrypt of file %d: got the error %v, want the original key", i, err)
 		}
-		if _, err := Unseal([]byte(file), "right"); !errors.Is(err, ErrPassphrase) {
-			t.Errorf("Unseal of file %d with a wrong passphrase: got %v, want ErrPassphrase", i, err)
+		if _, err := Decrypt([]byte(file), "right"); !errors.Is(err, ErrPassphrase) {
+			t.Errorf("Decrypt of file %d with a wrong passphrase: got %v, want ErrPassphrase", i, err)
 		}
 	}
 
 	// Decrypting these files fails even with the right passphrase. Each value is a substring of the expected error.
 	//lint:ignore SA1019 X25519 keys are supported
-	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
+	toKey, _ := encryptTo(must(age.GenerateX25519Identity()).Recipient(), plain)
 	tests := map[string]string{
 		binary[:len(binary)-1]:                   "damaged",
 		strings.Replace(binary, "/v1", "/v2", 1): "newer",
@@ -171,7 +171,7 @@ func TestUnseal(t *testing.T) {
 	}
 
 	for file, want := range tests {
-		if _, err := Unseal([]byte(file), "right "); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Decrypt([]byte(file), "right "); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

@@ -13,10 +13,10 @@ import (
 // KeyFile is a key file that has been read.
 type KeyFile struct {
 	keyfile.Key
-	Path   string
-	Plain  []byte // the unencrypted content; nil until an encrypted file is decrypted
-	Sealed bool
-	Saved  []byte // the file as it is on disk
+	Path      string
+	Plain     []byte // the unencrypted content; nil until an encrypted file is decrypted
+	Encrypted bool
+	Saved     []byte // the file as it is on disk
 }
 
 // PeekKey reads a key file without decrypting it. Like ssh, it rejects an unencrypted private key that other users can access.
@@ -39,8 +39,8 @@ func PeekKey(path string) (KeyFile, error) {
 
 	k.Key, err = keyfile.Parse(k.Saved)
 	switch {
-	case errors.Is(err, keyfile.ErrSealed):
-		k.Sealed = true
+	case errors.Is(err, keyfile.ErrEncrypted):
+		k.Encrypted = true
 	case err != nil:
 		return KeyFile{}, fmt.Errorf("key file %s: %w", path, err)
 	case k.Private != nil && k.Agent == nil && info.Mode().IsRegular() && othersHaveAccess(info):
@@ -59,22 +59,22 @@ func (ring *Keyring) OpenKey(path string) (KeyFile, error) {
 	if err != nil {
 		return k, err
 	}
-	return ring.Unsealed(k)
+	return ring.DecryptKey(k)
 }
 
 // DecryptKey decrypts and parses a key file that PeekKey returned. It returns an unencrypted file unchanged.
-func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
+func (ring *Keyring) DecryptKey(k KeyFile) (KeyFile, error) {
 	if k.Plain != nil {
 		return k, nil
 	}
 
-	opened, known := ring.unsealed[string(k.Saved)]
+	opened, known := ring.decrypted[string(k.Saved)]
 	if !known {
-		opened.plain, opened.err = ring.Unseal(k.Path, k.Saved)
-		if ring.unsealed == nil {
-			ring.unsealed = map[string]unsealing{}
+		opened.plain, opened.err = ring.Decrypt(k.Path, k.Saved)
+		if ring.decrypted == nil {
+			ring.decrypted = map[string]decryptResult{}
 		}
-		ring.unsealed[string(k.Saved)] = opened
+		ring.decrypted[string(k.Saved)] = opened
 	}
 
 	err := opened.err
@@ -89,7 +89,7 @@ func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 }
 
 // decryptResult is a cached result of Keyring.Decrypt.
-type unsealing struct {
+type decryptResult struct {
 	plain []byte
 	err   error
 }

@@ -33,8 +33,8 @@ type Env interface {
 // Keyring finds and reads the keys for one command invocation. It prompts for each passphrase only once.
 type Keyring struct {
 	env        Env
-	passphrase string               // the configured passphrase, or the last one typed
-	unsealed   map[string]unsealing // keyed by the encrypted file's content
+	passphrase string                   // the configured passphrase, or the last one typed
+	decrypted  map[string]decryptResult // keyed by the encrypted file's content
 
 	unattended bool
 	noPrompts  bool
@@ -47,8 +47,8 @@ func New(env Env) *Keyring { return &Keyring{env: env} }
 // file may be a pipe.
 type Signer struct {
 	jws.PrivateKey
-	File string
-	Kept bool // the file is in the wallet directory
+	File     string
+	InWallet bool // the file is in the wallet directory
 }
 
 // Key reads the private key that a flag names: a key file or, if there is no such file, the name of a key in
@@ -128,7 +128,7 @@ func (ring *Keyring) nearKey(name string) string {
 
 // RotationKeys resolves the values of --rotation, which are ordered strongest first. Each is a key file, or the Multikey of a key
 // that is stored elsewhere. strongest is the first key whose private key is available, or nil.
-func (ring *Keyring) Rotation(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
+func (ring *Keyring) RotationKeys(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
 	for _, arg := range args {
 		public, private, err := ring.PublicKey(arg)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // If the passphrase were decoded wrongly, the key would be encrypted with characters that its owner cannot type.
-func TestPassphraseIsFirstLineInUTF8(t *testing.T) {
+func TestPassphraseFileYieldsFirstLineAsUTF8(t *testing.T) {
 	for saved, want := range map[string]string{
 		" grün \n":                    " grün ",
 		"\ufeffgrün\r\nsecond\r\n":    "grün",

@@ -126,10 +126,10 @@ func parseHop(s string) (netip.Addr, bool) {
 
 // forItself reports whether a local program sent r on its own behalf, and not as a proxy or as a browser running a web page. r
 // must come from a loopback address.
-func forItself(r *http.Request) bool { return !FromPage(r) && !throughProxy(r) }
+func forItself(r *http.Request) bool { return !FromWebPage(r) && !throughProxy(r) }
 
 // throughProxy reports whether a request to a loopback address seems to come through a proxy.
-func throughProxy(r *http.Request) bool { return !NamesLoopback(r.Host) || isForwarded(r) }
+func throughProxy(r *http.Request) bool { return !IsLoopbackHost(r.Host) || isForwarded(r) }
 
 func isForwarded(r *http.Request) bool {
 	return len(r.Header["X-Forwarded-For"]) > 0 || len(r.Header["Forwarded"]) > 0
@@ -137,13 +137,13 @@ func isForwarded(r *http.Request) bool {
 
 // FromWebPage reports whether a web page made the request, judging by the headers that browsers send to loopback addresses. A
 // page can evade this check with DNS rebinding: see IsLoopbackHost.
-func FromPage(r *http.Request) bool {
+func FromWebPage(r *http.Request) bool {
 	return len(r.Header["Origin"]) > 0 || len(r.Header["Sec-Fetch-Site"]) > 0
 }
 
 // IsLoopbackHost reports whether a Host header is localhost or a loopback address. This detects DNS rebinding, in which a web
 // page points its own host name at 127.0.0.1, because the browser still sends that name as Host.
-func NamesLoopback(host string) bool {
+func IsLoopbackHost(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}

@@ -24,7 +24,7 @@ type Budget struct {
 	Total, Share int64
 
 	// MaxSmall is the largest Reservation that may use the whole Total. A larger one must leave a quarter of Total free.
-	Short int
+	MaxSmall int
 
 	// Refuse builds the error of the given kind for a rejected request. It may be called under a lock, so it must not block.
 	Refuse func(registry.Kind) error
@@ -36,7 +36,7 @@ type Budget struct {
 
 // Acquire reserves n units for a client. The caller returns them with Release. The error's kind is Unavailable if the server has
 // too little left, or if the client holds nothing yet. Otherwise it is Quota.
-func (b *Budget) Take(from Source, n int64) error {
+func (b *Budget) Acquire(from Source, n int64) error {
 	return b.takeOf(b.Total, from, n)
 }
 
@@ -70,7 +70,7 @@ func (b *Budget) refuse(n int64, kind registry.Kind) error {
 }
 
 // Release returns n units that Acquire reserved.
-func (b *Budget) Give(from Source, n int64) {
+func (b *Budget) Release(from Source, n int64) {
 	b.used.Add(-n)
 	if !from.Exempt {
 		b.mu.Lock()
@@ -109,25 +109,25 @@ func (b *Budget) add(from Source, n int64) {
 // Reservation is the part of a Budget that one request holds. It can be resized while the request is handled. A Reservation is
 // not safe for concurrent use.
 type Reservation struct {
-	Of   *Budget
-	From Source
-	size int64
+	Budget *Budget
+	From   Source
+	size   int64
 }
 
 // Resize changes the reservation's size. Growing can fail with the errors of Budget.Acquire. Shrinking always succeeds.
 func (r *Reservation) Resize(size int) error {
 	more := int64(size) - r.size
 	if more <= 0 {
-		r.Of.Give(r.From, -more)
+		r.Budget.Release(r.From, -more)
 		r.size += more
 		return nil
 	}
 
-	total := r.Of.Total
-	if size > r.Of.Short {
+	total := r.Budget.Total
+	if size > r.Budget.MaxSmall {
 		total = total / 4 * 3
 	}
-	if err := r.Of.takeOf(total, r.From, more); err != nil {
+	if err := r.Budget.takeOf(total, r.From, more); err != nil {
 		return err
 	}
 	r.size += more
@@ -138,4 +138,4 @@ func (r *Reservation) Resize(size int) error {
 func (r *Reservation) Size() int64 { return r.size }
 
 // Release returns the whole reservation to the budget. Call it only once.
-func (r *Reservation) Release() { r.Of.Give(r.From, r.size) }
+func (r *Reservation) Release() { r.Budget.Release(r.From, r.size) }

@@ -17,7 +17,7 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 
 	// fill takes all that one source can get.
 	fill := func(b *Budget, from Source) (got int64) {
-		for b.Take(from, 1) == nil {
+		for b.Acquire(from, 1) == nil {
 			got++
 		}
 		return got
@@ -35,7 +35,7 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 		}
 
 		for from, n := range taken {
-			b.Give(from, n)
+			b.Release(from, n)
 		}
 		if b.Used() != 0 || len(b.held) != 0 {
 			t.Errorf("%s: %d are in use by %v after all were given back, want 0", what, b.Used(), b.held)
@@ -55,7 +55,7 @@ func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 	if got := fill(b, Source{Exempt: true}); got != total-10*wire.SiteShares {
 		t.Errorf("an exempt client got %d, want all that is left", got)
 	}
-	if err := b.Take(Source{Exempt: true}, 1); registry.KindOf(err) != registry.Unavailable {
+	if err := b.Acquire(Source{Exempt: true}, 1); registry.KindOf(err) != registry.Unavailable {
 		t.Errorf("Take from an exhausted budget: got %v, want Unavailable", err)
 	}
 }

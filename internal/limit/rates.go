@@ -30,19 +30,19 @@ func (r *Rates) Take(from Source, n float64, now time.Time) (wait time.Duration)
 	}
 	wait = r.site.Take(from.Site.Addr(), n, now)
 	if wait > 0 {
-		r.address.Give(from.Address.Addr(), n, now)
+		r.address.Refund(from.Address.Addr(), n, now)
 	}
 	return wait
 }
 
 // Refund returns n tokens to the client. A negative n charges -n more tokens, even if that exceeds the limit.
-func (r *Rates) Give(from Source, n float64, now time.Time) {
+func (r *Rates) Refund(from Source, n float64, now time.Time) {
 	if r == nil || from.Exempt {
 		return
 	}
-	r.address.Give(from.Address.Addr(), n, now)
+	r.address.Refund(from.Address.Addr(), n, now)
 	if from.Site.IsValid() {
-		r.site.Give(from.Site.Addr(), n, now)
+		r.site.Refund(from.Site.Addr(), n, now)
 	}
 }
 
@@ -127,7 +127,7 @@ func (b *Buckets[K]) AllowLine(a K, now time.Time) (dropped int, ok bool) {
 }
 
 // Refund returns n tokens to a bucket. A negative n charges -n tokens, up to a debt of burst.
-func (b *Buckets[K]) Give(a K, n float64, now time.Time) {
+func (b *Buckets[K]) Refund(a K, n float64, now time.Time) {
 	s := b.shard(a)
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -31,13 +31,13 @@ func TestBucketsEnforceRateAndBurst(t *testing.T) {
 		t.Errorf("after waiting: got the wait %v, want 0", wait)
 	}
 
-	b.Give(a, 1, now.Add(100*time.Millisecond))
+	b.Refund(a, 1, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 0 {
 		t.Errorf("after a token was given back: got the wait %v, want 0", wait)
 	}
 
 	// A negative refund is a charge. The debt is capped at 20 tokens, so the next Take is 21 tokens short, or 2.1 s.
-	b.Give(a, -1000, now.Add(100*time.Millisecond))
+	b.Refund(a, -1000, now.Add(100*time.Millisecond))
 	if wait := b.Take(a, 1, now.Add(100*time.Millisecond)); wait != 2100*time.Millisecond {
 		t.Errorf("in debt: got the wait %v, want 2.1s, since debt is capped at one burst", wait)
 	}

@@ -16,7 +16,7 @@ const forgetAfter = time.Minute
 const UnknownWait time.Duration = -1
 
 // Tracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
-type Windows struct {
+type Tracker struct {
 	retry time.Duration
 
 	mu      sync.Mutex
@@ -28,12 +28,12 @@ type Windows struct {
 type outage struct{ first, latest time.Time }
 
 // New returns a Tracker that retries each outage for the given duration.
-func New(retry time.Duration) *Windows {
-	return &Windows{retry: retry, servers: map[string]outage{}, items: map[string]outage{}}
+func New(retry time.Duration) *Tracker {
+	return &Tracker{retry: retry, servers: map[string]outage{}, items: map[string]outage{}}
 }
 
 // Failed records a failure, and reports whether the caller should retry. wait is the delay that the server has requested.
-func (w *Windows) Failed(server, item string, wait time.Duration) (again bool) {
+func (w *Tracker) Failed(server, item string, wait time.Duration) (again bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -50,7 +50,7 @@ func (w *Windows) Failed(server, item string, wait time.Duration) (again bool) {
 }
 
 // Succeeded ends the outages of a server and of an item. Either may be empty.
-func (w *Windows) Succeeded(server, item string) {
+func (w *Tracker) Succeeded(server, item string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.servers, server)
@@ -58,7 +58,7 @@ func (w *Windows) Succeeded(server, item string) {
 }
 
 // Exhausted returns the servers that were still failing at the end of their retry window.
-func (w *Windows) Exhausted() (servers []string) {
+func (w *Tracker) Exhausted() (servers []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -74,7 +74,7 @@ func (w *Windows) Exhausted() (servers []string) {
 //
 // The last attempt may come after the window has ended. A resolver keeps returning a cached failure for up to a quarter of the
 // outage's duration, in whole seconds, so only a late attempt can show whether the server recovered within the window.
-func (w *Windows) allows(o outage, wait time.Duration) bool {
+func (w *Tracker) allows(o outage, wait time.Duration) bool {
 	left := w.retry - time.Since(o.first)
 	grace := w.retry/4 + 2*time.Second
 	if wait == UnknownWait {
@@ -83,7 +83,7 @@ func (w *Windows) allows(o outage, wait time.Duration) bool {
 	return left > 0 && wait-left <= grace
 }
 
-func (w *Windows) prolonged(o outage) outage {
+func (w *Tracker) prolonged(o outage) outage {
 	now := time.Now()
 	if w.hasExpired(o) {
 		o.first = now
@@ -93,6 +93,6 @@ func (w *Windows) prolonged(o outage) outage {
 }
 
 // hasExpired reports whether an outage is old enough to be forgotten. The zero outage has expired.
-func (w *Windows) hasExpired(o outage) bool {
+func (w *Tracker) hasExpired(o outage) bool {
 	return o.latest.IsZero() || time.Since(o.latest)-w.retry > forgetAfter
 }

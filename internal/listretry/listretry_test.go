@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestRetryTimeCountsOncePerServerAndOutage(t *testing.T) {
+func TestItemsShareOneRetryWindowPerServerOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		for _, step := range []struct {
@@ -38,7 +38,7 @@ func TestRetryTimeCountsOncePerServerAndOutage(t *testing.T) {
 	})
 }
 
-func TestFailingItemIsRetriedOnceOnHealthyServer(t *testing.T) {
+func TestServerSuccessDoesNotExtendFailingItemRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		began := time.Now()

@@ -8,7 +8,7 @@ import (
 
 // negotiate picks the offered representation with the highest quality in an Accept header. The most specific matching range
 // gives a type its quality, and q=0 excludes it. If only a wildcard decides, the first offer wins.
-func TestNegotiate(t *testing.T) {
+func TestNegotiatePicksPreferredMediaType(t *testing.T) {
 	t.Parallel()
 	const notAcceptable = representation(255)
 	legacyType := wire.TypeJSONLD + `;profile="https://w3id.org/did-resolution"`
@@ -63,7 +63,7 @@ func TestNegotiate(t *testing.T) {
 }
 
 // A client gets server-sent events only if its Accept header prefers them to NDJSON, which is the default.
-func TestAcceptsEvents(t *testing.T) {
+func TestAcceptHeaderSelectsServerSentEvents(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]bool{
 		"":                            false,
@@ -87,7 +87,7 @@ func TestAcceptsEvents(t *testing.T) {
 }
 
 // codingOf picks the compression for an Accept-Encoding header, or "" for none. The wildcard is ignored, and zstd wins a tie.
-func TestCodingOf(t *testing.T) {
+func TestAcceptEncodingSelectsCompression(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]string{
 		"":                                  "",

@@ -27,7 +27,7 @@ type AsOf struct {
 }
 
 // SetHeaders sets the freshness headers in h.
-func (at AsOf) Put(h http.Header) {
+func (at AsOf) SetHeaders(h http.Header) {
 	h["Dcann-Index"] = at.Index
 	h["Dcann-Staleness"] = at.Staleness
 	if at.Sealed != nil {
@@ -66,11 +66,11 @@ func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 
 // SetHeadersIfNotFound sets the freshness headers if err is a "not found" error, because a record's absence can be out of date
 // too. It returns err.
-func (at AsOf) MarkNotFound(c *echo.Context, err error) error {
+func (at AsOf) SetHeadersIfNotFound(c *echo.Context, err error) error {
 	re, isResolution := errors.AsType[*resolutionError](err)
 	didNotFound := isResolution && re.code == wire.DIDNotFound
 	if registry.KindOf(err) == registry.NotFound || didNotFound {
-		at.Put(c.Response().Header())
+		at.SetHeaders(c.Response().Header())
 	}
 	return err
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // The header Dcann-Staleness gives the age of a node's state in whole seconds, rounded up.
-func TestStaleness(t *testing.T) {
+func TestStalenessHeaderRoundsUpToSeconds(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		age   time.Duration

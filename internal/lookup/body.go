@@ -25,7 +25,7 @@ import (
 // CheckContentType returns a 415 error if the request body's media type is not one of expected, or if the body has a content
 // coding. Browsers let any web page send text/plain and forms without a preflight request, so such a body must never cause a
 // write.
-func ExpectType(r *http.Request, expected ...string) error {
+func CheckContentType(r *http.Request, expected ...string) error {
 	got := r.Header.Get("Content-Type")
 	if !slices.ContainsFunc(expected, func(want string) bool { return wire.IsMediaType(got, want) }) {
 		return unsupported("content-type "+quoted(got)+": expected "+strings.Join(expected, " or "),

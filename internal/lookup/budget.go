@@ -12,7 +12,7 @@ import (
 const (
 	DefaultMemoryBytes = 192 << 20
 	RequestBytes       = 64 << 10
-	AnnouncedBytes     = 8 << 10 // reserved in place of RequestBytes until the body has arrived
+	PendingBodyBytes   = 8 << 10 // reserved in place of RequestBytes until the body has arrived
 )
 
 // cost is how much a request consumes of its client's rate limit, and how many bytes it reserves in the memory budget.
@@ -31,7 +31,7 @@ var (
 // things in the error message, such as "streams of events".
 func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget {
 	refused := m.limited.WithLabelValues(name)
-	b := &limit.Budget{Total: total, Share: share, Short: RequestBytes, Refuse: func(kind registry.Kind) error {
+	b := &limit.Budget{Total: total, Share: share, MaxSmall: RequestBytes, Refuse: func(kind registry.Kind) error {
 		refused.Inc()
 		detail := "this server is at its limit for concurrent " + what + ": retry, or use another server"
 		why := cause.Overloaded

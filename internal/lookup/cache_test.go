@@ -61,9 +61,9 @@ func TestResponsesHaveContentLength(t *testing.T) {
 }
 
 // An idle response must be evicted in the background, without another request for it.
-func TestCacheFreesIdleAnswers(t *testing.T) {
+func TestCacheEvictsIdleResponses(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		const idleTime = 30 * time.Second
 		c := rogue.Must(newCache(DefaultCacheBytes, idleTime))
 		defer c.close()

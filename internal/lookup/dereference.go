@@ -83,7 +83,7 @@ func redirect(c *echo.Context, location string, at AsOf) {
 	SetCommonHeaders(h)
 	h["Cache-Control"] = ValueNoStore
 	h["Vary"] = valueVaryAccept
-	at.Put(h)
+	at.SetHeaders(h)
 	h["Location"] = []string{location}
 	h["Content-Length"] = []string{"0"}
 	c.Response().WriteHeader(http.StatusSeeOther)

@@ -10,7 +10,7 @@ const endpoint = "https://vault.example/s/8f3c/"
 
 // locate resolves a relative reference against a service's endpoint. An empty expected value means that the reference must be
 // rejected.
-func TestLocate(t *testing.T) {
+func TestRelativeRefCannotEscapeServiceEndpoint(t *testing.T) {
 	t.Parallel()
 	for ref, want := range map[string]string{
 		// These references stay below the endpoint.
@@ -110,7 +110,7 @@ func TestLocate(t *testing.T) {
 
 // Decoding must take linear time, even for input that was percent-encoded hundreds of thousands of times. If it ran in rounds,
 // this test would take minutes.
-func TestDecodeFully(t *testing.T) {
+func TestNestedPercentEncodingDecodesInLinearTime(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
 		"%" + strings.Repeat("25", 1<<19) + "2e": ".",

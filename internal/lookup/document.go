@@ -45,7 +45,7 @@ func appendDocument(dst []byte, v *view.Record, context, onlyService string) []b
 //
 // ring is nil if the organisation never had a key of its own, or if a resolver read the record from a cache that an earlier
 // release wrote. Stolen keys cannot be identified then, so all retired keys are dropped, as are all keys of an undone version.
-func WithoutStolen(v *view.Record, ring registry.Keyring) []registry.Key {
+func WithoutStolenKeys(v *view.Record, ring registry.Keyring) []registry.Key {
 	return slices.DeleteFunc(slices.Clone(v.Keys), func(k registry.Key) bool {
 		if ring == nil {
 			return k.Retired != nil || v.Undone
@@ -99,7 +99,7 @@ func documentMetadata(v *view.Record, now registry.Millis) wire.DocumentMetadata
 		VersionID:     v.Version,
 		NextVersionID: v.NextVersion,
 		Undone:        v.Undone,
-		Incomplete:    Incomplete(v),
+		Incomplete:    IncompleteReason(v),
 		Accreditation: accreditationIn(v),
 		Withheld:      withheldStrands(v),
 	}

@@ -44,7 +44,7 @@ func (e *httpError) Error() string { return e.problem.Detail }
 func (e *httpError) Unwrap() error { return registry.Invalid }
 
 // RouteNotServed returns a 404 error for a route that this server does not offer. detail says where to go instead.
-func NotServed(detail string) error {
+func RouteNotServed(detail string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusNotFound, detail)}
 }
 
@@ -130,7 +130,7 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	}
 	SetCommonHeaders(h)
 	if at.Staleness != nil {
-		at.Put(h)
+		at.SetHeaders(h)
 	}
 	h["Cache-Control"] = ValueNoStore
 	if out.body != nil {
@@ -143,7 +143,7 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	if he, ok := errors.AsType[*httpError](err); ok && he.header != "" {
 		h[he.header] = []string{he.value}
 	}
-	bodyUnread := out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(UnreadKey) != nil
+	bodyUnread := out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(BodyUnreadKey) != nil
 	if bodyUnread {
 		h["Connection"] = []string{"close"} // so that the rest of the body need not be read
 	}
@@ -216,7 +216,7 @@ func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 		return
 	}
 
-	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestlog.Claim(w), err)...)
+	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestlog.ClaimFailure(w), err)...)
 	switch {
 	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
 		s.Log.Error("request failed", args...)
@@ -249,7 +249,7 @@ func failureAttrs(requestID string, err error) []any {
 
 // BatchLineProblem returns the problem document for one failed line of a batch. An internal error is logged with the request ID,
 // which the problem document also carries. The server log must never contain a record's DID.
-func (s *Resources) LineProblem(requestID string, err error) wire.Problem {
+func (s *Resources) BatchLineProblem(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {
 		s.Log.Error("an operation in a batch request failed", failureAttrs(requestID, err)...)
@@ -262,7 +262,7 @@ func (s *Resources) LineProblem(requestID string, err error) wire.Problem {
 func instance(requestID string) string { return httpheader.RequestURN + requestID }
 
 // BodyUnreadKey is the echo.Context key that a handler sets if it did not read the whole request body.
-const UnreadKey = "unread"
+const BodyUnreadKey = "unread"
 
 // RequestID returns the ID of the request. It generates one at the first call, because most requests need none.
 func RequestID(c *echo.Context) string { return requestlog.ID(ResponseOf(c).ResponseWriter) }

@@ -8,11 +8,11 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-func TestHomePageGivesEachReasonItsOwnLine(t *testing.T) {
+func TestHomePageListsEachHealthFailureOnItsOwnLine(t *testing.T) {
 	var page strings.Builder
 	reasons := []string{"it waits for a majority", "this node is slow", "this node cannot reach n1, n2"}
 	health := readiness.List{readiness.Fail.Texts("reads", reasons...)}.Report(readiness.Server{})
-	if err := parseIndex(explorer.Words).Execute(&page, HomePage{Health: health}); err != nil {
+	if err := parseIndex(explorer.TemplateFuncs).Execute(&page, HomePage{Health: health}); err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range reasons {

@@ -61,7 +61,7 @@ func (l *Limits) request(from limit.Source, n float64) error {
 
 // Charge bills an accepted request as n additional requests, for the work that it caused. It uses a negative Refund, which unlike
 // Take always succeeds.
-func (l *Limits) Charge(from limit.Source, n int) { l.Requests.Give(from, -float64(n), time.Now()) }
+func (l *Limits) Charge(from limit.Source, n int) { l.Requests.Refund(from, -float64(n), time.Now()) }
 
 // CountCreation counts one new record against the client's limit. The caller calls refund if no record was created after all.
 // The error's kind is Quota.
@@ -78,5 +78,5 @@ func (l *Limits) CountCreation(r *http.Request) (refund func(), err error) {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,
 			Detail: "too many records created from this address: see creationsPerHour at /.well-known/dcann-registry"}
 	}
-	return func() { l.Creations.Give(from, 1, time.Now()) }, nil
+	return func() { l.Creations.Refund(from, 1, time.Now()) }, nil
 }

@@ -54,12 +54,12 @@ func (q networkQuota) creation() (refund func(), err error) {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,
 			Detail: fmt.Sprintf("too many records created from this network: the registry's operator allows %d an hour", q.PerHour)}
 	}
-	return func() { q.rates.Give(wholeNetwork, 1, time.Now()) }, nil
+	return func() { q.rates.Refund(wholeNetwork, 1, time.Now()) }, nil
 }
 
 // LimitReport lists the clients that have less than a tenth of a rate limit left. Addresses are personal data: show them only to
 // the operator, and do not log them.
-func (s *Server) Limited() wire.LimitReport {
+func (s *Server) LimitReport() wire.LimitReport {
 	now := time.Now()
 	report := wire.LimitReport{
 		Requests:  networkNames(s.Limits.Requests.Exhausted(now)),

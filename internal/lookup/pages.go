@@ -36,10 +36,10 @@ type Page struct {
 // ServePage calls render to fill a page of at most maxEntries entries, and sends it with the freshness headers at.
 func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render func(context.Context, *Page) error) error {
 	ctx := c.Request().Context()
-	p := &Page{Memory: limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(c.Request())}, Left: maxEntries}
+	p := &Page{Memory: limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(c.Request())}, Left: maxEntries}
 	defer p.Memory.Release()
 	if err := s.renderPage(ctx, p, render); err != nil {
-		return at.MarkNotFound(c, err)
+		return at.SetHeadersIfNotFound(c, err)
 	}
 	return p.Send(c, s, at)
 }
@@ -47,10 +47,10 @@ func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render f
 // renderPage acquires the semaphore, and renders the page. One address may have only a few pages waiting, so that it cannot
 // starve other clients.
 func (s *Resources) renderPage(ctx context.Context, p *Page, render func(context.Context, *Page) error) error {
-	if err := s.Limits.Pages.Take(p.Memory.From, 1); err != nil {
+	if err := s.Limits.Pages.Acquire(p.Memory.From, 1); err != nil {
 		return err
 	}
-	defer s.Limits.Pages.Give(p.Memory.From, 1)
+	defer s.Limits.Pages.Release(p.Memory.From, 1)
 
 	select {
 	case s.PageTokens <- struct{}{}:
@@ -105,7 +105,7 @@ func (p *Page) EndStep(ctx context.Context, n int) error {
 
 // Yield replaces EndStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a disconnect, and
 // reserves memory.
-func (p *Page) CheckIn(ctx context.Context) error { return p.EndStep(ctx, 0) }
+func (p *Page) Yield(ctx context.Context) error { return p.EndStep(ctx, 0) }
 
 // Send writes the page as the response, with the freshness headers at.
 func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
@@ -124,7 +124,7 @@ func (p *Page) Send(c *echo.Context, s *Resources, at AsOf) error {
 		h["Content-Type"] = ValueJSON
 	}
 	h["Cache-Control"] = ValueNoStore
-	at.Put(h)
+	at.SetHeaders(h)
 	h["Content-Length"] = []string{strconv.Itoa(len(p.Body))}
 
 	if err := CheckPreconditions(c.Request()); err != nil {

@@ -18,7 +18,7 @@ func newPageLimiter() *Resources {
 }
 
 // Nothing must be rendered for a client that disconnects while it waits.
-func TestCancelledPageStopsWaitingForToken(t *testing.T) {
+func TestCancelledPageRequestStopsWaitingForSemaphore(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newPageLimiter()
@@ -35,7 +35,7 @@ func TestCancelledPageStopsWaitingForToken(t *testing.T) {
 }
 
 // A request that cannot acquire the page semaphore within 10 s fails with 503.
-func TestPageWaitsTenSecondsForToken(t *testing.T) {
+func TestPageRequestFailsAfterTenSecondSemaphoreWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newPageLimiter()

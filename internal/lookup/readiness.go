@@ -26,7 +26,7 @@ func (s *Server) report(checks readiness.List) readiness.Report {
 // ready serves GET /readyz. It reports a failure as a problem document, unless the client has requested the JSON report.
 func (s *Server) ready(c *echo.Context) error {
 	checks := s.config.Checks()
-	if !readiness.Requested(c.Request()) {
+	if !readiness.WantsJSON(c.Request()) {
 		if err := checks.Err(); err != nil {
 			return NotReady(err)
 		}

@@ -56,9 +56,9 @@ func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh Fresh
 	if err != nil {
 		return err
 	}
-	v, err := s.records.View(r, Query{ID: id, Fresh: linearizable, Hint: hint, Unmarked: as != asRecord, KeysOnly: as != asRecord})
+	v, err := s.records.View(r, Query{ID: id, Fresh: linearizable, Hint: hint, HidesStaleness: as != asRecord, KeysOnly: as != asRecord})
 	if err != nil {
-		return at.MarkNotFound(c, err)
+		return at.SetHeadersIfNotFound(c, err)
 	}
 	s.metrics.misses.Inc()
 

@@ -215,7 +215,7 @@ func metadataOf(v *view.Record) wire.DocumentMetadata {
 }
 
 // The hand-written renderers must produce exactly the same bytes as the JSON encoder.
-func TestRenderingEqualsEncoding(t *testing.T) {
+func TestHandWrittenJSONMatchesEncoder(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
@@ -345,13 +345,13 @@ func TestJWKSetOfMovedPassportNamesNewCountry(t *testing.T) {
 
 // Without the key history (the nil argument), WithoutStolenKeys cannot distinguish retired keys from stolen ones. It then drops
 // every retired key, and all keys of an undone version.
-func TestRetiredKeysAreSuspectWithoutAKeyring(t *testing.T) {
+func TestRetiredKeysAreDroppedWithoutKeyHistory(t *testing.T) {
 	t.Parallel()
 	keys := []registry.Key{{ID: "old", Retired: new(int64)}, {ID: "new"}}
-	if got := WithoutStolen(&view.Record{Keys: keys}, nil); len(got) != 1 || got[0].ID != "new" {
+	if got := WithoutStolenKeys(&view.Record{Keys: keys}, nil); len(got) != 1 || got[0].ID != "new" {
 		t.Errorf("got %+v, want only the key in use", got)
 	}
-	if got := WithoutStolen(&view.Record{Keys: keys, Undone: true}, nil); len(got) != 0 {
+	if got := WithoutStolenKeys(&view.Record{Keys: keys, Undone: true}, nil); len(got) != 0 {
 		t.Errorf("got %+v, want no key in an undone version", got)
 	}
 }

@@ -65,7 +65,7 @@ func (s *resolveHandlers) postIdentifier(c *echo.Context) error {
 		return err
 	}
 	if len(body) > 0 && r.Header.Get("Content-Type") != "" {
-		if err := ExpectType(r, wire.TypeResolution, wire.TypeDereferenced, wire.TypeJSON); err != nil {
+		if err := CheckContentType(r, wire.TypeResolution, wire.TypeDereferenced, wire.TypeJSON); err != nil {
 			return err
 		}
 	}
@@ -85,7 +85,7 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
 		// A "not found" error gets the freshness headers too.
-		return s.records.AsOf().MarkNotFound(c, rerr)
+		return s.records.AsOf().SetHeadersIfNotFound(c, rerr)
 	}
 
 	if req.plainJSON {
@@ -141,9 +141,9 @@ func (s *resolveHandlers) answer(c *echo.Context, req *resolution) (err error) {
 	}
 
 	v, err := s.records.View(c.Request(), Query{ID: req.id, Version: req.versionID, Time: req.versionTime, Fresh: fresh,
-		Hint: req.hint, ForDocument: true, Unmarked: !req.redirects(), Bare: req.isBare()})
+		Hint: req.hint, ForDocument: true, HidesStaleness: !req.redirects(), NoMetadata: req.isBare()})
 	if err != nil {
-		return at.MarkNotFound(c, err)
+		return at.SetHeadersIfNotFound(c, err)
 	}
 	v.ByTime = req.versionTime != 0
 	if v.Status == registry.Moved {
@@ -157,7 +157,7 @@ func (s *resolveHandlers) answer(c *echo.Context, req *resolution) (err error) {
 	if req.partial() {
 		err := s.dereference(c, req, v, at, now)
 		at = s.proved(at, v.Proof) // a resolver takes the freshness headers from its proof
-		return at.MarkNotFound(c, err)
+		return at.SetHeadersIfNotFound(c, err)
 	}
 
 	buffer := takeRenderBuffer()
@@ -198,7 +198,7 @@ func renderResolution(body []byte, as representation, v *view.Record, now regist
 // cache.
 func newRenderedDocument(contentType []string, body []byte, v *view.Record, now registry.Millis) *rendered {
 	a := newRendered(http.StatusOK, contentType, valueVaryAccept, body, v, now)
-	if why := Incomplete(v); why != "" && v.Proof == nil {
+	if why := IncompleteReason(v); why != "" && v.Proof == nil {
 		a.incomplete = []string{string(why)}
 		a.etag = []string{etagOf(slices.Concat(body, []byte(why)), nil)}
 	}

@@ -79,7 +79,7 @@ type batchResolver struct {
 // resolveBatch serves POST /v1/resolve and POST /v1/resolve.json.
 func (s batchResolver) resolveBatch(c *echo.Context) error {
 	r := c.Request()
-	if err := ExpectType(r, wire.TypeJSON); err != nil {
+	if err := CheckContentType(r, wire.TypeJSON); err != nil {
 		return err
 	}
 	q, fresh, err := ParseReadQuery(r, wire.ParamHint, wire.ParamAfter)
@@ -99,11 +99,11 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	}
 
 	from := s.Limits.Source(r)
-	if err := s.Limits.Resolves.Take(from, 1); err != nil { // acquire before reading the body, which may arrive slowly
+	if err := s.Limits.Resolves.Acquire(from, 1); err != nil { // acquire before reading the body, which may arrive slowly
 		return err
 	}
-	defer s.Limits.Resolves.Give(from, 1)
-	memory := limit.Reservation{Of: s.Limits.Memory, From: from}
+	defer s.Limits.Resolves.Release(from, 1)
+	memory := limit.Reservation{Budget: s.Limits.Memory, From: from}
 	defer memory.Release()
 
 	body, err := s.ReadBody(c, wire.MaxResolveBytes, &memory)
@@ -132,7 +132,7 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	SetCommonHeaders(w.Header())
 	w.Header()["Content-Type"] = ValueNDJSON
 	w.Header()["Cache-Control"] = ValueNoStore
-	at.Put(w.Header())
+	at.SetHeaders(w.Header())
 
 	var out LineWriter = w
 	if s.format == AsPlainJSON {
@@ -333,7 +333,7 @@ func (b *Batch) AppendLine(dst []byte, did string, source Viewer) (out []byte) {
 
 // appendRefused writes the line of an identifier whose lookup has failed with err.
 func (b *Batch) appendRefused(dst []byte, did string, err error) []byte {
-	problem := b.handlers.LineProblem(b.requestID, err)
+	problem := b.handlers.BatchLineProblem(b.requestID, err)
 	if len(did) > maxEcho {
 		did = did[:maxEcho]
 	}

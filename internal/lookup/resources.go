@@ -35,8 +35,8 @@ func NewResources(config Config, log *slog.Logger) *Resources {
 		metrics:        newMetrics(config.Metrics),
 		Closed:         make(chan struct{}),
 		WorkerTokens:   make(chan struct{}, 8*UsableProcessors()),
-		PageTokens:     LongWorkTokens(),
-		CompressTokens: LongWorkTokens(),
+		PageTokens:     NewLongWorkSemaphore(),
+		CompressTokens: NewLongWorkSemaphore(),
 	}
 	shared.Limits = newLimits(config, shared.metrics)
 	shared.Throttle.closed = shared.Closed
@@ -50,7 +50,7 @@ func NewResources(config Config, log *slog.Logger) *Resources {
 func (s *Resources) Config() Config { return s.config }
 
 // RejectionCounter returns the metric that counts the requests rejected by the named limit.
-func (s *Resources) Refusals(limit string) prometheus.Counter {
+func (s *Resources) RejectionCounter(limit string) prometheus.Counter {
 	return s.metrics.limited.WithLabelValues(limit)
 }
 
@@ -58,7 +58,7 @@ func (s *Resources) Refusals(limit string) prometheus.Counter {
 func (s *Resources) ReportInUse(budget string, value func() float64) { s.metrics.inUse(budget, value) }
 
 // NewLongWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.
-func LongWorkTokens() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
+func NewLongWorkSemaphore() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
 
 // UsableProcessors returns how many goroutines can run in parallel. GOMAXPROCS may be set higher than the number of cores, so
 // that disk waits overlap.

@@ -99,10 +99,10 @@ func (s *Server) runLimited(c *echo.Context, rt *Route) (err error) {
 	if c.Request().ContentLength != 0 {
 		return s.withBody(c, rt, from)
 	}
-	if err := s.Limits.Memory.Take(from, rt.cost.bytes); err != nil {
+	if err := s.Limits.Memory.Acquire(from, rt.cost.bytes); err != nil {
 		return err
 	}
-	defer s.Limits.Memory.Give(from, rt.cost.bytes)
+	defer s.Limits.Memory.Release(from, rt.cost.bytes)
 	return rt.handle(c)
 }
 
@@ -110,11 +110,11 @@ func (s *Server) runLimited(c *echo.Context, rt *Route) (err error) {
 // enlarges that reservation when the body has arrived.
 const announcedKey = "announced"
 
-// withBody handles a request that has a body. Until the body has arrived, the request reserves only AnnouncedBytes. So clients
+// withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. So clients
 // that announce bodies and never send them cannot exhaust the memory budget.
 func (s *Server) withBody(c *echo.Context, rt *Route, from limit.Source) error {
-	h := &limit.Reservation{Of: s.Limits.Memory, From: from}
-	if err := h.Resize(AnnouncedBytes); err != nil {
+	h := &limit.Reservation{Budget: s.Limits.Memory, From: from}
+	if err := h.Resize(PendingBodyBytes); err != nil {
 		return err
 	}
 	defer h.Release()
@@ -192,5 +192,5 @@ func notFound(c *echo.Context) error {
 	if path := c.Request().URL.Path; path == "/health" || path == "/healthz" {
 		detail += "; the health check is " + wire.PathReady
 	}
-	return NotServed(detail)
+	return RouteNotServed(detail)
 }

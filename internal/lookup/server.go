@@ -96,5 +96,5 @@ func (s *Server) registerReads() {
 	s.registerReadiness()
 	metrics := s.Route(get, wire.PathMetrics, s.serveMetrics())
 	metrics.unlimited = true
-	metrics.Vary = ValueVaryBoth
+	metrics.Vary = ValueVaryAcceptAndCoding
 }

@@ -62,7 +62,7 @@ var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnrea
 
 // IncompleteReason returns the reason why v's DID document may be missing a service, or "" if it is complete. A failure to get a
 // proof takes precedence over a provider merely being in another country.
-func Incomplete(v *view.Record) (why registry.Withheld) {
+func IncompleteReason(v *view.Record) (why registry.Withheld) {
 	if v.Status != registry.Active { // there is no document
 		return ""
 	}

@@ -49,10 +49,10 @@ type Query struct {
 
 	// HidesStaleness is set if the response contains keys, and a standard client could not see that it is stale. A resolver then
 	// rejects a record whose proof is too old.
-	Unmarked bool
+	HidesStaleness bool
 
 	// NoMetadata is set if the response body has no metadata in which to flag a provider's endpoint as stale.
-	Bare bool
+	NoMetadata bool
 
 	// KeysOnly is set if the response contains no strands, and so must not depend on their providers.
 	KeysOnly bool

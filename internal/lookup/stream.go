@@ -34,8 +34,8 @@ func NewStream(c *echo.Context, timeout time.Duration) *Stream {
 // Vary header values. ValueVaryCoding is for a response that may be compressed, and ValueVaryAcceptAndCoding for one whose media
 // type is also negotiated.
 var (
-	ValueVaryCoding = []string{"Accept-Encoding"}
-	ValueVaryBoth   = []string{"Accept, Accept-Encoding"}
+	ValueVaryCoding          = []string{"Accept-Encoding"}
+	ValueVaryAcceptAndCoding = []string{"Accept, Accept-Encoding"}
 )
 
 // NewCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.

@@ -38,7 +38,7 @@ func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 
 // A page must hold its token while it pauses. Otherwise the next page would start at once, and the CPU would stay just as
 // overloaded.
-func TestThrottledPageKeepsItsToken(t *testing.T) {
+func TestThrottledPageHoldsSemaphoreWhilePausing(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const work = time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-func TestFuncRunsOnlyForScrapes(t *testing.T) {
+func TestFuncRunsOnScrapeButNotOnRegistration(t *testing.T) {
 	var scrapes uint64
 	all := prometheus.NewRegistry()
 	all.MustRegister(Func(func(s Scrape) {

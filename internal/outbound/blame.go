@@ -35,7 +35,7 @@ var (
 
 // DNSOrProxyFailure returns a short error, such as "DNS has failed", if err shows that DNS or the proxy kept a request from
 // reaching its server. Otherwise it returns nil.
-func Blame(err error) error {
+func DNSOrProxyFailure(err error) error {
 	if errors.Is(err, errTunnel) {
 		return errBlameTunnel
 	}
@@ -74,7 +74,7 @@ func Awaiting(ctx context.Context, onTimeout error) (done func()) {
 // explain wraps a timeout error to say whether the request was waiting for DNS or for the proxy. It returns other errors
 // unchanged.
 func (t *trip) explain(r *http.Request, err error) error {
-	if !timedOut(r) || t.connected.Load() != nil || Blame(err) != nil {
+	if !timedOut(r) || t.connected.Load() != nil || DNSOrProxyFailure(err) != nil {
 		return err
 	}
 	if awaited := t.awaiting.Load(); awaited != nil {

@@ -8,10 +8,10 @@ import (
 )
 
 // credentialMask replaces the user name as well as the password, because many hosts accept a token as the user name.
-const hidden = "xxxxx@"
+const credentialMask = "xxxxx@"
 
 // RedactURL masks the credentials in a URL, for use in a message. The URL may be malformed.
-func Shown(address string) string {
+func RedactURL(address string) string {
 	at := strings.LastIndex(address, "@")
 	if at < 0 {
 		return address
@@ -21,19 +21,19 @@ func Shown(address string) string {
 	}
 
 	if scheme, _, ok := strings.Cut(address[:at], "://"); ok {
-		return scheme + "://" + hidden + address[at+1:]
+		return scheme + "://" + credentialMask + address[at+1:]
 	}
-	return hidden + address[at+1:]
+	return credentialMask + address[at+1:]
 }
 
 var credentials = regexp.MustCompile(`(https?://)[^/\s",]*@`)
 
 // Redact removes the credentials from all http and https URLs in a text.
-func Redact(text string) string { return credentials.ReplaceAllString(text, "${1}"+hidden) }
+func Redact(text string) string { return credentials.ReplaceAllString(text, "${1}"+credentialMask) }
 
 // StripCredentials is like Redact, but removes the credentials instead of masking them. The URLs stay usable for programs that
 // need no credentials.
-func Strip(text []byte) []byte { return credentials.ReplaceAll(text, []byte("${1}")) }
+func StripCredentials(text []byte) []byte { return credentials.ReplaceAll(text, []byte("${1}")) }
 
 // Authorize sends the credentials of a request's URL as Basic authentication. http.Client does that by itself, but
 // a transport does not.

@@ -47,7 +47,7 @@ func Resolve(ctx context.Context, r *net.Resolver, host, port string) ([]string,
 
 // DialContextFor returns a function for http.Transport.DialContext that connects with d, racing the host's addresses. The
 // dialer's timeout starts after the DNS lookup.
-func Using(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
+func DialContextFor(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, port, err := net.SplitHostPort(address)
 		if err != nil || isOneMachine(host) {

@@ -110,7 +110,7 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, t.explain(r, err)
 	}
 
-	if original != nil && Succeeded(answer) && original.poolIsSilent() {
+	if original != nil && IsAPISuccess(answer) && original.poolIsSilent() {
 		f.install(t.host, original.pool, t.pool)
 	}
 	return answer, nil
@@ -118,14 +118,14 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // IsAPISuccess reports whether a response looks like a successful API response. An HTML page does not, because it must have come
 // from some other server.
-func Succeeded(answer *http.Response) bool {
+func IsAPISuccess(answer *http.Response) bool {
 	isPage := strings.HasPrefix(answer.Header.Get("Content-Type"), "text/html")
 	return answer.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
 // ReportWrongServer records that a response came from an unintended server, such as one at a host name's former address. Under
 // Failover, later requests resolve the name again, and prefer its other addresses.
-func Reject(answer *http.Response) {
+func ReportWrongServer(answer *http.Response) {
 	if r := answer.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()
 	}

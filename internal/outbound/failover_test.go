@@ -103,7 +103,7 @@ func expectStatuses(t *testing.T, c *http.Client, statuses ...int) {
 }
 
 // After a 503, the next request goes to the host's next address. A response that is under way is not cut off.
-func TestFailoverFindsTheReadyAddress(t *testing.T) {
+func TestFailoverMovesToNextAddressAfter503(t *testing.T) {
 	for _, http2 := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			all, config := startReplicas(t, http2)
@@ -186,11 +186,11 @@ func TestDialAnyKeepsASlowAddressAndAlternatesFamilies(t *testing.T) {
 }
 
 // The dialer allows only the first address. So the client must keep getting its 503, although the other two are ready.
-func TestFailoverKeepsTheDialersGuard(t *testing.T) {
+func TestFailoverRespectsDialerAddressFilter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)
 		transport := withoutProxy(config)
-		transport.DialContext = Using(&net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
+		transport.DialContext = DialContextFor(&net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
 			if address != all[0].Listener.Addr().String() {
 				return errors.New("private")
 			}

@@ -22,7 +22,7 @@ func reachedBy(ctx context.Context, transport http.RoundTripper) (_ *http.Respon
 	return response, tripOf(response.Request.Context()).address()
 }
 
-func TestHedgeReplacesOnlySilentConnections(t *testing.T) {
+func TestHedgePoolReplacesOnlyStalledPool(t *testing.T) {
 	for _, othersSucceed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			all, config := startReplicas(t, true)
@@ -56,14 +56,14 @@ func TestHedgeReplacesOnlySilentConnections(t *testing.T) {
 	}
 }
 
-func TestRejectedResponseLeadsToAnotherAddress(t *testing.T) {
+func TestReportWrongServerSwitchesToAnotherAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, config := startReplicas(t, true)
 		transport := Failover(withoutProxy(config))
 		defer CloseIdle(transport)
 
 		response, first := reachedBy(t.Context(), transport)
-		Reject(response)
+		ReportWrongServer(response)
 		if response, next := reachedBy(t.Context(), transport); response == nil || next == first {
 			t.Errorf("the next request has reached %q, want another address than %s", next, first)
 		}
@@ -83,7 +83,7 @@ func TestSlowDNSDoesNotUseUpDialTimeout(t *testing.T) {
 			return quick(ctx, r, host, port)
 		}
 
-		conn, err := Using(&net.Dialer{Timeout: 5 * time.Second})(t.Context(), "tcp", "example.com:443")
+		conn, err := DialContextFor(&net.Dialer{Timeout: 5 * time.Second})(t.Context(), "tcp", "example.com:443")
 		if err != nil {
 			t.Fatal(err)
 		}

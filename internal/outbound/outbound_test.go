@@ -76,7 +76,7 @@ func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 }
 
 // RedactURL masks the user and password in a URL, but leaves an @ in a path alone. Redact does the same for every URL in a text.
-func TestCredentialsAreNotShown(t *testing.T) {
+func TestURLCredentialsAreRedacted(t *testing.T) {
 	t.Parallel()
 	tests := map[string]string{
 		"https://anna:s3cr3t@zone.example/z": "https://xxxxx@zone.example/z",
@@ -88,7 +88,7 @@ func TestCredentialsAreNotShown(t *testing.T) {
 	}
 
 	for address, want := range tests {
-		if got := Shown(address); got != want {
+		if got := RedactURL(address); got != want {
 			t.Errorf("%s is shown as %s, want %s", address, got, want)
 		}
 	}

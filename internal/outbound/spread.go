@@ -108,7 +108,7 @@ func (s *spreader) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	s.mu.Lock()
 	chosen.connecting = false
-	if err == nil && Succeeded(answer) {
+	if err == nil && IsAPISuccess(answer) {
 		host.lastSuccess = now
 	}
 	if oneLane {

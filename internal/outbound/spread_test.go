@@ -109,7 +109,7 @@ func (h *remoteHost) wantConnections(n, want int) {
 	}
 }
 
-func TestConnectionsToDistantHostFollowTheLoad(t *testing.T) {
+func TestConnectionCountToDistantHostScalesWithLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		h.wantConnections(spreadLoad, 1)
@@ -137,7 +137,7 @@ func TestNearbyHostGetsOneConnection(t *testing.T) {
 	})
 }
 
-func TestSmallAnswerDoesNotShareConnectionOfLargeOne(t *testing.T) {
+func TestSmallRequestAvoidsBulkRequestConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		large := make(chan string)
@@ -151,7 +151,7 @@ func TestSmallAnswerDoesNotShareConnectionOfLargeOne(t *testing.T) {
 }
 
 // On a link that large responses have saturated, opening a new connection would take seconds.
-func TestLargeAnswersLeaveOpenConnectionToSmallOnes(t *testing.T) {
+func TestBulkRequestsLeaveConnectionOpenForSmallRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		smallBeside := func(large int) string {
@@ -172,7 +172,7 @@ func TestLargeAnswersLeaveOpenConnectionToSmallOnes(t *testing.T) {
 }
 
 // A timeout may mean that a NAT has dropped the connection, so the client reconnects. A 503 does not make it reconnect.
-func TestIPAddressGetsNewConnectionAfterSilence(t *testing.T) {
+func TestIPHostReconnectsAfterTimeoutButNotAfter503(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		first := h.get(t.Context(), "/unready")

@@ -25,14 +25,14 @@ type Folder struct {
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It syncs only with Replace: a new file that is
 // lost in a power failure can be downloaded again, and repeating the download finds the files that differ.
-func (f *Folder) Save(name string, content io.Reader, existing Existing) error {
+func (f *Folder) Save(name string, content io.Reader, existing IfExists) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return NameError{err}
 	}
 
-	d := Adopt(file, name)
+	d := DraftFromFile(file, name)
 	_, unread := io.Copy(d, content)
 	var unsynced error
 	if existing == Replace {
@@ -40,7 +40,7 @@ func (f *Folder) Save(name string, content io.Reader, existing Existing) error {
 		unsynced = file.Sync()
 	}
 
-	if _, err := d.finish(Streamed(unread, existing), unsynced); err != nil {
+	if _, err := d.finish(AlreadyVerified(unread, existing), unsynced); err != nil {
 		d.Discard()
 		return err
 	}
@@ -51,7 +51,7 @@ func (f *Folder) Save(name string, content io.Reader, existing Existing) error {
 	return nil
 }
 
-func (f *Folder) takeName(temporary, name string, existing Existing) error {
+func (f *Folder) takeName(temporary, name string, existing IfExists) error {
 	f.naming.Lock()
 	defer f.naming.Unlock()
 

@@ -21,19 +21,19 @@ import (
 )
 
 // IfExists says what to do if the target file already exists.
-type Existing int
+type IfExists int
 
 // The choices for an existing file.
 const (
-	Refuse   Existing = iota // keep the old file; Commit fails with fs.ErrExist
+	Refuse   IfExists = iota // keep the old file; Commit fails with fs.ErrExist
 	Replace                  // overwrite the old file; the new file inherits its owner and mode
-	Keep                     // keep the old file; add Verdict.Time to the new file's name
+	KeepBoth                 // keep the old file; add Verdict.Time to the new file's name
 	SetAside                 // rename the old file, adding Verdict.Time to its name
 )
 
 // Verdict is the result of a successful Check. It tells Commit what to do if the target already exists.
 type Verdict struct {
-	Existing Existing
+	Existing IfExists
 	Time     time.Time
 }
 
@@ -41,7 +41,7 @@ type Verdict struct {
 type Check func(path string) (Verdict, error)
 
 // AlreadyVerified returns a Check for content that was verified while it was written. err is the result of that verification.
-func Streamed(err error, existing Existing) Check {
+func AlreadyVerified(err error, existing IfExists) Check {
 	return func(string) (Verdict, error) { return Verdict{Existing: existing}, err }
 }
 
@@ -53,17 +53,17 @@ type Draft struct {
 }
 
 // NewDraft creates a draft beside target, with mode 0600. The caller must call Discard. A crash leaves a file named .new-….
-func Begin(target string) (*Draft, error) {
+func NewDraft(target string) (*Draft, error) {
 	file, err := os.OpenFile(beside(target), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	return Adopt(file, target), nil
+	return DraftFromFile(file, target), nil
 }
 
 // DraftFromFile wraps an open file in target's directory as a Draft. Use it if the caller locks or resumes the temporary file
 // itself.
-func Adopt(file *os.File, target string) *Draft { return &Draft{file: file, target: target} }
+func DraftFromFile(file *os.File, target string) *Draft { return &Draft{file: file, target: target} }
 
 func beside(target string) string { return filepath.Join(filepath.Dir(target), ".new-"+rand.Text()) }
 
@@ -93,8 +93,8 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 
 	switch verdict.Existing {
 	case Refuse:
-		return "", RenameToNew(d.file.Name(), d.target)
-	case Keep:
+		return "", RenameNoReplace(d.file.Name(), d.target)
+	case KeepBoth:
 		return renameToDated(d.file.Name(), d.target, verdict.Time)
 	case SetAside:
 		if dated, err = renameToDated(d.target, d.target, verdict.Time); err != nil {
@@ -114,14 +114,14 @@ func (d *Draft) finish(check Check, unsynced error) (Verdict, error) {
 
 // Save writes content to target. The reader must verify the data itself, and return an error instead of io.EOF if it is
 // incomplete.
-func Save(target string, content io.Reader, existing Existing) error {
-	d, err := Begin(target)
+func Save(target string, content io.Reader, existing IfExists) error {
+	d, err := NewDraft(target)
 	if err != nil {
 		return err
 	}
 	defer d.Discard()
 	_, err = io.Copy(d, content)
-	_, err = d.Commit(Streamed(err, existing))
+	_, err = d.Commit(AlreadyVerified(err, existing))
 	return err
 }
 
@@ -141,7 +141,7 @@ func Rewrite(path string, content []byte) error {
 }
 
 // RenameNoReplace renames a file, but fails with fs.ErrExist if to exists. This is atomic if the file system supports hard links.
-func RenameToNew(from, to string) error {
+func RenameNoReplace(from, to string) error {
 	if os.Link(from, to) == nil {
 		if err := durable.SyncDir(filepath.Dir(to)); err != nil {
 			return err
@@ -160,7 +160,7 @@ func renameToDated(from, target string, t time.Time) (string, error) {
 	stem := strings.TrimSuffix(target, extension) + t.UTC().Format(".20060102T150405Z")
 	name := stem + extension
 	for n := 2; ; n++ {
-		if err := RenameToNew(from, name); !errors.Is(err, fs.ErrExist) {
+		if err := RenameNoReplace(from, name); !errors.Is(err, fs.ErrExist) {
 			return name, err
 		}
 		name = fmt.Sprintf("%s-%d%s", stem, n, extension)

@@ -10,9 +10,9 @@ import (
 )
 
 // The small probe file can be written, but real writes keep failing. That is one outage, not many.
-func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
+func TestProbeDoesNotClearErrorWhileWritesFail(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		outages := 0
 		d := New(vfs.NewMem(), "", false, func(error) { outages++ })
 		defer d.Close()

@@ -11,18 +11,18 @@ import (
 // Probes serves /livez, /readyz and /metrics, and passes other requests to Next. It accepts any method, because HAProxy's health
 // checks use OPTIONS.
 type Probes struct {
-	Checks   func() List
-	Audience Audience
-	Server   Server
-	Below    func() string // returns the endpoints' path prefix, with a trailing slash; nil means "/"
-	Metrics  http.Handler  // nil if this listener serves no metrics
-	Next     http.Handler
+	Checks     func() List
+	Audience   Audience
+	Server     Server
+	PathPrefix func() string // returns the endpoints' path prefix, with a trailing slash; nil means "/"
+	Metrics    http.Handler  // nil if this listener serves no metrics
+	Next       http.Handler
 }
 
 func (p Probes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	prefix := "/"
-	if p.Below != nil {
-		prefix = p.Below()
+	if p.PathPrefix != nil {
+		prefix = p.PathPrefix()
 	}
 	switch name, below := strings.CutPrefix(r.URL.Path, prefix); {
 	case below && name == "livez":

@@ -26,7 +26,7 @@ func ask(h http.Handler, method, target string) string {
 	return fmt.Sprint(w.Code, " ", w.Body)
 }
 
-func TestEachAudienceGetsItsForm(t *testing.T) {
+func TestReadyzDetailDependsOnAudience(t *testing.T) {
 	for _, test := range []struct {
 		checks     List
 		to         Audience
@@ -52,13 +52,13 @@ func TestEachAudienceGetsItsForm(t *testing.T) {
 				t.Errorf("%s /livez: got %q, want ok", method, got)
 			}
 		}
-		if got := ask(p, http.MethodGet, "/readyz?"+Query); test.json != "" && got != test.json {
+		if got := ask(p, http.MethodGet, "/readyz?"+JSONQuery); test.json != "" && got != test.json {
 			t.Errorf("got %s, want %s", got, test.json)
 		}
 	}
 }
 
-func TestProbesArePlainTextThatNoCacheKeeps(t *testing.T) {
+func TestProbeResponsesAreUncacheablePlainText(t *testing.T) {
 	const want = "map[Cache-Control:[no-store] Content-Type:[text/plain; charset=utf-8] X-Content-Type-Options:[nosniff]]"
 	for _, path := range []string{"/livez", "/readyz"} {
 		w := httptest.NewRecorder()
@@ -69,7 +69,7 @@ func TestProbesArePlainTextThatNoCacheKeeps(t *testing.T) {
 	}
 }
 
-func TestMetricsFollowTheChecks(t *testing.T) {
+func TestMetricsReflectCheckResults(t *testing.T) {
 	for _, test := range []struct {
 		checks List
 		want   []string

@@ -12,7 +12,7 @@ import (
 
 // JSONQuery is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many monitors that
 // match on the plain text accept JSON by default.
-const Query = "format=json"
+const JSONQuery = "format=json"
 
 // Audience describes who can reach a listener, and determines how much detail /readyz reveals there.
 type Audience int
@@ -61,7 +61,7 @@ func (l List) Findings() (all []Finding) {
 }
 
 // FindingText returns the text of the named check's first finding, or "".
-func TextOf(findings []Finding, check string) string {
+func FindingText(findings []Finding, check string) string {
 	for _, f := range findings {
 		if f.Check == check {
 			return f.Text
@@ -82,7 +82,7 @@ func (l List) Report(server Server) Report {
 }
 
 // WantsJSON reports whether r requests the JSON form of /readyz.
-func Requested(r *http.Request) bool { return r.URL.Query().Get("format") == "json" }
+func WantsJSON(r *http.Request) bool { return r.URL.Query().Get("format") == "json" }
 
 // Write responds to a /readyz request with status 200 or 503, in JSON or plain text as requested.
 func (r Report) Write(w http.ResponseWriter, request *http.Request, to Audience) {
@@ -97,7 +97,7 @@ func (r Report) Write(w http.ResponseWriter, request *http.Request, to Audience)
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
 
-	if Requested(request) {
+	if WantsJSON(request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
 		_ = json.MarshalWrite(w, r, jsontext.AllowInvalidUTF8(true)) // an error means that the client has disconnected

@@ -17,7 +17,7 @@ func ID(w http.ResponseWriter) string {
 }
 
 // ClaimFailure returns the request ID, and tells Handler not to log the request's failure, because the caller logs it.
-func Claim(w http.ResponseWriter) string {
+func ClaimFailure(w http.ResponseWriter) string {
 	if res := find(w); res != nil {
 		res.claimed = true
 	}
@@ -35,7 +35,7 @@ func LogUnanswered(w http.ResponseWriter, log *slog.Logger, level slog.Level, fi
 
 // SetPlannedOutage registers a function that reports whether the server is deliberately out of service, as during shutdown. A 503
 // is then logged at INFO instead of WARN. isPlanned is called only if there is a line to write.
-func SetPlanned(w http.ResponseWriter, isPlanned func() bool) {
+func SetPlannedOutage(w http.ResponseWriter, isPlanned func() bool) {
 	if res := find(w); res != nil {
 		res.isPlanned = isPlanned
 	}

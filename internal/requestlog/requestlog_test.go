@@ -52,7 +52,7 @@ func respond(status int) http.HandlerFunc {
 	}
 }
 
-func TestResponseCarriesID(t *testing.T) {
+func TestResponseEchoesOrGeneratesRequestID(t *testing.T) {
 	const random = "a random one"
 	tests := []struct {
 		status     int
@@ -91,7 +91,7 @@ func (slowUpload) Read([]byte) (int, error) {
 	return 0, io.EOF
 }
 
-func TestLines(t *testing.T) {
+func TestSlowAndFailedRequestsAreLogged(t *testing.T) {
 	const slow = `level=WARN msg="slow request" route=/records/{did} method=POST status=200 duration=3s request_id=mine`
 	tests := map[string]struct {
 		handle http.HandlerFunc
@@ -120,7 +120,7 @@ func TestLines(t *testing.T) {
 			w.WriteHeader(503)
 		}, `level=WARN msg="request not answered" route=data method=POST status=503 duration=0s request_id=mine reason=unreachable`},
 		"logged by the handler": {func(w http.ResponseWriter, _ *http.Request) {
-			Claim(w)
+			ClaimFailure(w)
 			w.WriteHeader(500)
 		}, ""},
 		"readiness probe": {func(w http.ResponseWriter, _ *http.Request) {
@@ -146,7 +146,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-func TestLinesAreLimitedExceptForInternalErrors(t *testing.T) {
+func TestLoggingIsRateLimitedExceptForInternalErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for status, want := range map[int]int{200: linesPerPeriod, 503: linesPerPeriod, 500: linesPerPeriod + 7} {
 			s := newServer(func(w http.ResponseWriter, _ *http.Request) {
@@ -182,7 +182,7 @@ func (w *fileSender) ReadFrom(r io.Reader) (int64, error) {
 	return 0, nil
 }
 
-func TestDownloadKeepsSendfileAndMakesNoID(t *testing.T) {
+func TestDownloadUsesSendfileAndGeneratesNoRequestID(t *testing.T) {
 	file := &io.LimitedReader{R: strings.NewReader("")}
 	h := Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		SetRoute(w, "data")

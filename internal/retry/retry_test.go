@@ -17,7 +17,7 @@ func demand(pause time.Duration) func(error) (bool, time.Duration) {
 	return func(error) (bool, time.Duration) { return true, pause }
 }
 
-func TestScheduleOfTries(t *testing.T) {
+func TestBackoffSchedule(t *testing.T) {
 	const s = time.Second
 	for name, c := range map[string]struct {
 		policy   Policy
@@ -88,7 +88,7 @@ func TestJitterShortensPausesByAtMostHalf(t *testing.T) {
 	})
 }
 
-func TestLaterTryDoesNotHideUnknownOutcome(t *testing.T) {
+func TestRetryPreservesEarlierUnknownOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		next := cause.OutcomeUnknown.Attach(io.EOF)
 		err := Run(t.Context(), Policy{For: time.Minute, First: time.Second}, func() error {

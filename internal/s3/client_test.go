@@ -6,7 +6,7 @@ import (
 )
 
 // The test presigns a URL to see the host without sending a request.
-func TestGivenEndpointIsUsedAsItIs(t *testing.T) {
+func TestExplicitEndpointIsNotRewrittenToDualStack(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 

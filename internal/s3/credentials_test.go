@@ -98,7 +98,7 @@ func (c *cloud) expectOutage(t *testing.T, client *Client, cause string) {
 	c.signedBy.Store("no request")
 	_, err := client.BucketExists(t.Context(), "vault")
 
-	text := fmt.Sprint(client.Explain(err, err))
+	text := fmt.Sprint(client.ExplainError(err, err))
 	namesAgent := strings.Contains(text, "credentials agent") && strings.Contains(text, cause)
 	if !IsUnavailable(err) || !namesAgent || strings.Contains(text, "secret") || c.signedBy.Load() != "no request" {
 		t.Errorf("got %s, and the bucket got %q; want only an outage of the agent, with the cause %q", text, c.signedBy.Load(), cause)
@@ -112,8 +112,8 @@ var agentFaults = map[int32]string{
 	silent:                         "not responded within 10s",
 }
 
-func TestRoleIsUsedOnlyOnRequestAndWithoutOtherKeys(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+func TestCloudRoleIsOnlyAnOptInFallback(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 
 		for _, options := range []Options{{}, {InstanceCredentials: true, CredentialsFile: filepath.Join(t.TempDir(), "absent")}} {
@@ -132,7 +132,7 @@ func TestRoleIsUsedOnlyOnRequestAndWithoutOtherKeys(t *testing.T) {
 }
 
 func TestRoleKeysAreRenewedBeforeTheyExpire(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 		client := c.connect(t)
 
@@ -144,10 +144,10 @@ func TestRoleKeysAreRenewedBeforeTheyExpire(t *testing.T) {
 	})
 }
 
-func TestRoleKeysOutlastFailingAgentUntilTheyExpire(t *testing.T) {
+func TestCachedRoleKeysAreUsedUntilExpiryIfRenewalFails(t *testing.T) {
 	for status, cause := range agentFaults {
 		t.Run(cause, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				c := newCloud(t, http.StatusOK)
 				client := c.connect(t)
 				c.status.Store(status)
@@ -174,10 +174,10 @@ func TestRoleKeysOutlastFailingAgentUntilTheyExpire(t *testing.T) {
 	}
 }
 
-func TestAgentThatFailsAtTheStartIsAnOutage(t *testing.T) {
+func TestCredentialsAgentFailureAtStartupIsTemporary(t *testing.T) {
 	for status, cause := range agentFaults {
 		t.Run(cause, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				c := newCloud(t, status)
 				began := time.Now()
 				client := c.connect(t)
@@ -194,8 +194,8 @@ func TestAgentThatFailsAtTheStartIsAnOutage(t *testing.T) {
 	}
 }
 
-func TestCancellationEndsWaitForSilentAgent(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+func TestCancelAbortsWaitForHungCredentialsAgent(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 		c.options.Region = "" // the region lookup fetches keys through a different code path
 		client := c.connect(t)
@@ -212,8 +212,8 @@ func TestCancellationEndsWaitForSilentAgent(t *testing.T) {
 	})
 }
 
-func TestAgentWithoutRoleFailsAtOnce(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+func TestConnectFailsFastIfCloudRoleIsMissing(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusNotFound)
 
 		began := time.Now()

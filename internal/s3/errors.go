@@ -28,7 +28,7 @@ func IsUnavailable(err error) bool {
 }
 
 // RegionFromError returns the bucket's actual region if err says that the request went to the wrong region, and "" otherwise.
-func (c *Client) OtherRegion(err error) string {
+func (c *Client) RegionFromError(err error) string {
 	refusal := minio.ToErrorResponse(err)
 	misdirected := refusal.StatusCode == http.StatusMovedPermanently || refusal.StatusCode == http.StatusBadRequest
 	if !misdirected || refusal.Region == c.Region {
@@ -39,7 +39,7 @@ func (c *Client) OtherRegion(err error) string {
 
 // ExplainError adds a diagnosis to a rejected request's error, if the cause is clock skew, the credentials, the region or the
 // endpoint. A HEAD response has no error body, so the caller may pass the error of a second request as detailed.
-func (c *Client) Explain(err, detailed error) error {
+func (c *Client) ExplainError(err, detailed error) error {
 	switch minio.ToErrorResponse(detailed).Code {
 	case "RequestTimeTooSkewed":
 		return fmt.Errorf("this machine's clock differs from that of the bucket's server: %w", detailed)
@@ -48,7 +48,7 @@ func (c *Client) Explain(err, detailed error) error {
 	}
 
 	setting := c.options.Setting
-	if region := cmp.Or(c.OtherRegion(err), c.OtherRegion(detailed)); region != "" {
+	if region := cmp.Or(c.RegionFromError(err), c.RegionFromError(detailed)); region != "" {
 		return SettingError(fmt.Sprintf("the bucket is in the region %.40q: set %s-region to that", region, setting))
 	}
 	if minio.ToErrorResponse(err).StatusCode == http.StatusMovedPermanently {

@@ -11,16 +11,16 @@ import (
 )
 
 // MarkerFile is the file that records that a server has run before (DESIGN.md, "A first start"). The zero value is never written.
-type Marker struct {
+type MarkerFile struct {
 	kind  string
-	paths durable.Marker
+	paths durable.MarkerFile
 }
 
 // NewMarkerFile returns a server's marker file, located beside its key or in systemd's state directory. The file name contains a
 // hash of identity (the organisation or the public key), so that one server's marker file never blocks another server.
-func NewMarker(kind, identity, keyFile string, env map[string]string) Marker {
+func NewMarkerFile(kind, identity, keyFile string, env map[string]string) MarkerFile {
 	name := fmt.Sprintf("started-%s-%.4x", kind, sha256.Sum256([]byte(identity)))
-	m := Marker{kind: kind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}
+	m := MarkerFile{kind: kind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}
 	if dir, _, _ := strings.Cut(env["STATE_DIRECTORY"], ":"); dir != "" {
 		m.paths = append(m.paths, filepath.Join(dir, name))
 	}
@@ -28,10 +28,10 @@ func NewMarker(kind, identity, keyFile string, env map[string]string) Marker {
 }
 
 // ExistingPaths returns the paths at which the marker file exists.
-func (m Marker) Existing() []string { return m.paths.Existing() }
+func (m MarkerFile) ExistingPaths() []string { return m.paths.Existing() }
 
 // Write creates the marker file, and logs any failure. A server in a real (non-test) country calls it once its data exists.
-func (m Marker) Write(log *slog.Logger) {
+func (m MarkerFile) Write(log *slog.Logger) {
 	text := "This " + m.kind + " has run. While this file exists, it does not start again without its data.\n"
 	if err := m.paths.Write(text); err != nil { // for example, in a container
 		log.Info("this server cannot leave a marker beside its key, so it may not notice the loss of its data", "error", err)

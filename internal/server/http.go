@@ -42,18 +42,18 @@ type Parts struct {
 	AnnouncesLater bool
 
 	// Middleware wraps all routes of the public listener, including the probes.
-	Front func(http.Handler) http.Handler
+	Middleware func(http.Handler) http.Handler
 	// HideDetails omits the metrics and the details of /readyz from the public listener.
-	Discreet bool
+	HideDetails bool
 	// ProbePrefix returns the path prefix of livez and readyz on the public listener, with a trailing slash. Default: /.
-	ProbesAt func() string
+	ProbePrefix func() string
 	// OwnProbes is set if Public serves /livez, /readyz and /metrics itself. The common metrics are registered with it. Public
 	// must then build /readyz from HTTP.Checks, and set Cache-Control on all its responses.
 	OwnProbes prometheus.Registerer
 }
 
 // AsJob adapts a function that runs until its context is done, and cannot fail, for use as Parts.Run or in Parts.Jobs.
-func Runs(run func(context.Context)) func(context.Context) error {
+func AsJob(run func(context.Context)) func(context.Context) error {
 	return func(ctx context.Context) error { run(ctx); return nil }
 }
 
@@ -80,7 +80,7 @@ func OpenHTTP(ctx context.Context, p *Process, c httpservice.Config, open func(c
 	if err != nil {
 		return nil, err
 	}
-	if err := listener.Listen(httpservice.Places(listener.Descriptors)); err != nil {
+	if err := listener.Listen(httpservice.ConnectionLimit(listener.Descriptors)); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
 
@@ -106,7 +106,7 @@ func (h *HTTP) Run(parent context.Context) error {
 		jobs = append(jobs, h.parts.Run)
 	}
 	if len(h.signers.keys) > 0 {
-		jobs = append(jobs, Runs(h.signers.run))
+		jobs = append(jobs, AsJob(h.signers.run))
 	}
 	listens := h.Listener.URL() != ""
 	if listens {
@@ -207,15 +207,15 @@ func (h *HTTP) Probes(to readiness.Audience, metrics, next http.Handler) readine
 func (h *HTTP) public() http.Handler {
 	next := h.parts.Public
 	switch {
-	case h.parts.Discreet:
+	case h.parts.HideDetails:
 		probes := h.Probes(readiness.StatusOnly, nil, next)
-		probes.Below = h.parts.ProbesAt
+		probes.PathPrefix = h.parts.ProbePrefix
 		next = probes
 	case h.parts.OwnProbes == nil:
 		next = h.Probes(readiness.Public, promhttp.HandlerFor(h.Metrics, promhttp.HandlerOpts{}), next)
 	}
-	if h.parts.Front != nil {
-		next = h.parts.Front(next)
+	if h.parts.Middleware != nil {
+		next = h.parts.Middleware(next)
 	}
 	if h.parts.OwnProbes == nil {
 		next = httpservice.NoStoreByDefault(next)

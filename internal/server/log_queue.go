@@ -15,7 +15,7 @@ import (
 const maxQueuedLog = 1 << 20
 
 // finalFlushTimeout is how long an exiting process waits for the queued lines to be written.
-const lastWords = time.Second
+const finalFlushTimeout = time.Second
 
 // LogQueue keeps a slow consumer of the server log from blocking the server. Write only queues a line, and one goroutine writes
 // the queue to the output. A full queue drops its oldest lines, and a line whose write fails is dropped too. The number of
@@ -102,7 +102,7 @@ func (q *LogQueue) run() {
 		if line == nil {
 			return
 		}
-		if dropped > told && q.tell(dropped-told) == nil {
+		if dropped > told && q.logDropped(dropped-told) == nil {
 			told = dropped
 		}
 		if _, err := q.out.Write(line); err != nil {
@@ -114,7 +114,7 @@ func (q *LogQueue) run() {
 }
 
 // logDropped logs how many lines were dropped, in the same format as other lines.
-func (q *LogQueue) tell(lines uint64) error {
+func (q *LogQueue) logDropped(lines uint64) error {
 	q.mu.Lock()
 	direct := q.direct
 	q.mu.Unlock()
@@ -132,13 +132,13 @@ func (q *LogQueue) Dropped() uint64 {
 
 // Close waits up to finalFlushTimeout for all queued lines to be written. Call it just before the process exits: later lines may
 // be lost.
-func (q *LogQueue) End() {
+func (q *LogQueue) Close() {
 	q.mu.Lock()
 	q.ended = true
 	q.changed.Signal()
 	q.mu.Unlock()
 	select {
 	case <-q.done:
-	case <-time.After(lastWords):
+	case <-time.After(finalFlushTimeout):
 	}
 }

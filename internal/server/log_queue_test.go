@@ -63,7 +63,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 
 		// The reader resumes. It gets the first line, a note of the loss, and then the newest lines in order.
 		close(r.reads)
-		q.End()
+		q.Close()
 		text := strings.Split(strings.TrimSpace(r.text.String()), "\n")
 		if len(text) != lines-int(dropped)+1 {
 			t.Fatalf("%d lines are written, %d of %d were lost: expected all others and one that says so", len(text), dropped, lines)
@@ -100,7 +100,7 @@ func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 
 		r.gone = false
 		log.Info("read")
-		q.End()
+		q.Close()
 		missing, read, _ := strings.Cut(r.text.String(), "\n")
 		if !strings.Contains(missing, `"lines":3}`) || !strings.Contains(read, `"msg":"read"`) || strings.Contains(read, "unread") {
 			t.Errorf("the log says %q: expected a note of 3 lost lines, and then only the new line", r.text.String())
@@ -115,7 +115,7 @@ func TestLogQueueFlushTimesOut(t *testing.T) {
 		r := &logReader{reads: make(chan struct{})}
 		q := NewLogQueue(r)
 		q.Logger(textHandler).Info("last words")
-		q.End()
+		q.Close()
 		close(r.reads) // a real process would have exited by now
 	})
 }

@@ -15,7 +15,7 @@ import (
 func (p *Process) limitMemory() int64 {
 	cgroupLimit, err := memory.CgroupLimit()
 	if p.Env["GOMEMLIMIT"] != "" {
-		return operatorsLimit(cgroupLimit, p.Log)
+		return explicitLimit(cgroupLimit, p.Log)
 	}
 
 	if err != nil {
@@ -32,7 +32,7 @@ func (p *Process) limitMemory() int64 {
 }
 
 // explicitLimit returns the limit set by GOMEMLIMIT, or 0 if it is "off". cgroupLimit is 0 if the cgroup has no limit.
-func operatorsLimit(cgroupLimit int64, log *slog.Logger) int64 {
+func explicitLimit(cgroupLimit int64, log *slog.Logger) int64 {
 	limit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
 	if cgroupLimit > 0 && limit > cgroupLimit {
 		log.Warn("GOMEMLIMIT allows more memory than the cgroup, so this server may be killed under load: lower it, or unset it",

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOnlyATightLimitChangesTheCollectorsPace(t *testing.T) {
+func TestGCPercentIsRaisedOnlyUnderTightMemoryLimit(t *testing.T) {
 	const usual = 100
 	before := debug.SetGCPercent(usual)
 	defer debug.SetGCPercent(before)

@@ -74,7 +74,7 @@ func (n *notifier) Ready(url string) {
 
 // PingWatchdog sends watchdog keep-alives until ctx is done, if the watchdog is enabled. It sends one each time that alive
 // returns nil. While alive blocks it sends none, and the service manager kills the process.
-func (n *notifier) Live(ctx context.Context, alive func(context.Context) error) {
+func (n *notifier) PingWatchdog(ctx context.Context, alive func(context.Context) error) {
 	if n != nil && n.every > 0 {
 		timeutil.Every(ctx, n.every/3, func() {
 			if alive(ctx) == nil {

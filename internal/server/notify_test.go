@@ -28,7 +28,7 @@ func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 		m := &fakeServiceManager{messages: map[string]int{}}
 		n := &notifier{conn: m, every: 30 * time.Second}
 		free := make(chan struct{})
-		go n.Live(t.Context(), func(ctx context.Context) error {
+		go n.PingWatchdog(t.Context(), func(ctx context.Context) error {
 			select {
 			case <-free:
 				return nil

@@ -49,8 +49,8 @@ type Process struct {
 	WaitsForDisk bool  // requests read from a large store, so raise GOMAXPROCS on small machines
 	MemoryLimit  int64 // in bytes, or 0 for none; set by Run before it opens the server
 
-	Watched      bool // systemd expects notifications: refuse to start without them, and exit sooner if broken
-	ReportsEarly bool // send READY=1 once the server is open, instead of with the ready file
+	NotifyRequired   bool // systemd expects notifications: refuse to start without them, and exit sooner if broken
+	NotifyReadyEarly bool // send READY=1 once the server is open, instead of with the ready file
 
 	OnReady func(Addresses) // called once the ready file is written
 	Exit    func()          // terminates the process
@@ -69,7 +69,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // never reset: SIGHUP must not kill a server during shutdown either
 	manager, err := newNotifier(p.Env)
-	if err != nil && p.Watched {
+	if err != nil && p.NotifyRequired {
 		return errtag.UsageError{Err: err}
 	}
 	defer manager.Close()
@@ -95,14 +95,14 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 		return err
 	}
 	brokenLimit := limit // an auditor that stops on a finding needs time to flush its state
-	if p.Watched {
+	if p.NotifyRequired {
 		brokenLimit = p.Grace + brokenGrace
 	}
 	work.Go(func() { p.exitIfHung(ctx, s.Broken(), brokenLimit, ended) })
 
 	var supervision sync.WaitGroup
 	var unannounced error
-	supervision.Go(func() { manager.Live(ctx, s.Alive) })
+	supervision.Go(func() { manager.PingWatchdog(ctx, s.Alive) })
 	supervision.Go(func() {
 		unannounced = p.supervise(ctx, s, manager, hangups)
 		stop(unannounced) // stop if the ready file failed: nobody would learn that the server is ready
@@ -118,7 +118,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 
 // supervise announces the server when it is ready, and reloads it on each SIGHUP, until ctx is done.
 func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, hangups <-chan os.Signal) error {
-	if p.ReportsEarly {
+	if p.NotifyReadyEarly {
 		manager.Ready(s.Addresses().HTTP)
 	} else {
 		manager.Send("STATUS=waiting until the " + p.Name + " can serve")

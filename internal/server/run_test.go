@@ -49,7 +49,7 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 					}
 				}
 				parts := &Parts{
-					Run: Runs(func(ctx context.Context) {
+					Run: AsJob(func(ctx context.Context) {
 						<-ctx.Done()
 						step("run")
 					}),
@@ -68,7 +68,7 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 				start := time.Now()
 				var exited time.Duration
 				var log strings.Builder
-				p := &Process{Log: slog.New(slog.NewTextHandler(&log, nil)), Delay: delay, Grace: grace, Watched: row.watched,
+				p := &Process{Log: slog.New(slog.NewTextHandler(&log, nil)), Delay: delay, Grace: grace, NotifyRequired: row.watched,
 					OnReady: func(Addresses) {}}
 				p.Exit = sync.OnceFunc(func() { exited = time.Since(start).Round(time.Second) })
 				err := Run(ctx, p, func(ctx context.Context) (Server, error) {
@@ -89,7 +89,7 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 }
 
 // A second server in the same directory must leave the ready file of the first alone.
-func TestRefusedStartKeepsTheReadyFile(t *testing.T) {
+func TestSecondInstanceDoesNotRemoveReadyFile(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

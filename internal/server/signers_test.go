@@ -10,7 +10,7 @@ import (
 )
 
 // A server that is not ready gets no requests, so treating a busy ssh-agent as a failure would cause an outage.
-func TestBusyAgentLeavesTheServerReady(t *testing.T) {
+func TestBusySSHAgentDoesNotFailReadiness(t *testing.T) {
 	for refusal, ready := range map[error]bool{keyfile.ErrAgentBusy: true, io.EOF: false} {
 		key := jws.ExternalKey(jws.PublicKey{}, func([]byte) ([]byte, error) { return nil, refusal })
 		p := &signerProbe{keys: []jws.PrivateKey{key}, log: slog.New(slog.DiscardHandler)}

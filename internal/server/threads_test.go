@@ -3,7 +3,7 @@ package server
 import "testing"
 
 // A node raises a low GOMAXPROCS, unless the operator has set that variable, or Go has lowered it for a CPU limit.
-func TestOnlyASmallMachineGetsMoreProcs(t *testing.T) {
+func TestGOMAXPROCSIsRaisedOnlyOnSmallMachines(t *testing.T) {
 	for _, c := range []struct {
 		name, setting     string
 		procs, processors int

@@ -44,7 +44,7 @@ func Fields(settings any) (all []Field) {
 }
 
 // HasOption reports whether the field's comma-separated `setting` tag contains word.
-func (f Field) Is(word string) bool {
+func (f Field) HasOption(word string) bool {
 	return slices.Contains(strings.Split(f.Tag.Get("setting"), ","), word)
 }
 
@@ -67,7 +67,7 @@ func WithDefaults[T any](settings T) T {
 // decides whether 0 means the default or is a mistake.
 func Validate(settings any) error {
 	for _, f := range Fields(settings) {
-		isUnset := f.Value.IsZero() && f.DescribesDefault()
+		isUnset := f.Value.IsZero() && f.HelpDescribesDefault()
 		if !f.IsNumber() || isUnset || f.isOff() {
 			continue
 		}
@@ -80,7 +80,7 @@ func Validate(settings any) error {
 
 // HelpDescribesDefault reports whether the help text states the default in words. The code that uses such a setting interprets 0
 // itself.
-func (f Field) DescribesDefault() bool { return strings.Contains(f.Tag.Get("help"), "(default") }
+func (f Field) HelpDescribesDefault() bool { return strings.Contains(f.Tag.Get("help"), "(default") }
 
 // IsNumber reports whether the setting is a number, a size or a duration.
 func (f Field) IsNumber() bool { return f.Value.CanConvert(floatType) }
@@ -103,7 +103,7 @@ func (f Field) checkBounds() (advice string) {
 	isInvalid := n < number(f.parse(lower)) || math.IsNaN(n) || math.IsInf(n, 0)
 
 	switch {
-	case f.Is("rate") && (isInvalid || n == 0):
+	case f.HasOption("rate") && (isInvalid || n == 0):
 		return "expected a number above 0, or never for no limit"
 	case most != "" && (isInvalid || n > number(f.parse(most))):
 		advice = "expected " + lower + " to " + most
@@ -123,12 +123,12 @@ func (f Field) checkBounds() (advice string) {
 
 // SharedValues returns the settings that are tagged "shared", as a map from name to text. Nodes of different releases compare
 // these strings, so their format must not change. A path is only reported as "set", since it may differ between machines.
-func Shared(settings any) map[string]string {
+func SharedValues(settings any) map[string]string {
 	texts := map[string]string{}
 	for _, f := range Fields(settings) {
 		switch {
-		case !f.Is("shared"):
-		case f.Is("path") && !f.Value.IsZero():
+		case !f.HasOption("shared"):
+		case f.HasOption("path") && !f.Value.IsZero():
 			texts[f.Name] = "set"
 		case f.Tag.Get("never") != "" && f.Value.IsZero():
 			texts[f.Name] = f.Tag.Get("never")
@@ -148,7 +148,7 @@ func (f Field) parse(text string) reflect.Value {
 	switch {
 	case f.Value.Type() == reflect.TypeFor[time.Duration]():
 		value, err = input.Duration(text)
-	case f.Is("size"):
+	case f.HasOption("size"):
 		value, err = input.Size(text)
 	case f.IsNumber():
 		value, err = strconv.ParseFloat(text, 64)

@@ -76,8 +76,8 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-func TestSharedTexts(t *testing.T) {
-	got := Shared(WithDefaults(example{TLSCert: "/etc/cert.pem", Peers: []string{"b", "a"}}))
+func TestSharedValuesFormat(t *testing.T) {
+	got := SharedValues(WithDefaults(example{TLSCert: "/etc/cert.pem", Peers: []string{"b", "a"}}))
 	want := map[string]string{"rate": "1000", "cache": "2097152", "tls-cert": "set", "peer": "b a", "remove": "-1s"}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -76,7 +76,7 @@ func Read(local time.Time, server Source) Reading {
 func (r Reading) Differs() bool { return !r.Local.Equal(r.Server) }
 
 // CorrectedTime returns the server's time, or the local time if the clocks are more than ten minutes apart.
-func (r Reading) Correct() time.Time {
+func (r Reading) CorrectedTime() time.Time {
 	if r.Local.Sub(r.Server).Abs() > maxCorrection {
 		return r.Local
 	}
@@ -85,7 +85,7 @@ func (r Reading) Correct() time.Time {
 
 // AnnotateError appends the clock offset to err if the clocks disagree. server names the other side, such as "registry". err may
 // be nil.
-func (r Reading) Explain(err error, server string) error {
+func (r Reading) AnnotateError(err error, server string) error {
 	if err == nil || !r.Differs() {
 		return err
 	}

@@ -13,7 +13,7 @@ const HedgeDelay = 2 * time.Second
 
 // Attempt sends the request to one node, and reports whether the response is final, so that no other node need be tried. It must
 // return soon after ctx is done. Each call to alive restarts the node's HedgeDelay; alive is safe for concurrent use.
-type Try func(ctx context.Context, node int, alive func()) (settled bool)
+type Attempt func(ctx context.Context, node int, alive func()) (settled bool)
 
 // Hedge tries the nodes 0 to n-1 in turn, starting with first. It returns the node that gave a final response, or -1. After a
 // failure it tries the next node at once. If a node stalls for HedgeDelay, it tries the next node in parallel, and the stalled
@@ -22,13 +22,13 @@ type Try func(ctx context.Context, node int, alive func()) (settled bool)
 //
 // Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when Hedge
 // returns. Unless a node stalls, they run on the caller's goroutine.
-func Hedge(ctx context.Context, n, first int, try Try) int {
+func Hedge(ctx context.Context, n, first int, try Attempt) int {
 	return HedgeIf(ctx, n, first, try, func(int) bool { return true })
 }
 
 // HedgeIf is like Hedge, but when a node stalls, it tries the next node only once allowed returns true for the stalled node, or
 // the stalled attempt fails. allowed is called repeatedly.
-func HedgeIf(ctx context.Context, n, first int, try Try, allowed func(silent int) bool) int {
+func HedgeIf(ctx context.Context, n, first int, try Attempt, allowed func(silent int) bool) int {
 	order := make([]int, n)
 	for i := range order {
 		order[i] = (first + i) % n
@@ -37,7 +37,7 @@ func HedgeIf(ctx context.Context, n, first int, try Try, allowed func(silent int
 }
 
 type hedge struct {
-	try     Try
+	try     Attempt
 	allowed func(silent int) bool
 }
 

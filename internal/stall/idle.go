@@ -10,15 +10,15 @@ import (
 // Idle is an http.RoundTripper that cancels a request if the server neither accepts nor sends any data for Limit. The whole
 // transfer may take any time, and waiting for the local side, such as a pipe, does not count.
 type Idle struct {
-	Next    http.RoundTripper
-	Limit   time.Duration
-	Stalled error                              // returned for a request that Idle has cancelled
-	Broken  func(host string, err error) error // optional; converts an error from reading the response body
+	Next          http.RoundTripper
+	Limit         time.Duration
+	StallError    error                              // returned for a request that Idle has cancelled
+	WrapBodyError func(host string, err error) error // optional; converts an error from reading the response body
 }
 
 func (t Idle) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
-	stalled := func() { cancel(t.Stalled) }
+	stalled := func() { cancel(t.StallError) }
 
 	sending := time.AfterFunc(t.Limit, stalled)
 	r = r.WithContext(ctx)
@@ -64,8 +64,8 @@ func (d download) Read(p []byte) (int, error) {
 	d.timer.Reset(d.idle.Limit)
 	defer d.timer.Stop()
 	n, err := d.body.Read(p)
-	if err != nil && err != io.EOF && d.idle.Broken != nil {
-		err = d.idle.Broken(d.host, err)
+	if err != nil && err != io.EOF && d.idle.WrapBodyError != nil {
+		err = d.idle.WrapBodyError(d.host, err)
 	}
 	return n, err
 }

@@ -14,14 +14,14 @@ type Activity struct {
 }
 
 // Touch records that data has just arrived.
-func (a *Activity) Note() {
+func (a *Activity) Touch() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.last = time.Now()
 }
 
 // IdleFor returns the time since the last call to Touch.
-func (a *Activity) SilentFor() time.Duration {
+func (a *Activity) IdleFor() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Since(a.last)
@@ -37,7 +37,7 @@ func WithTimeout(ctx context.Context, limit time.Duration, parties ...*Activity)
 	check := func() {
 		silent := limit
 		for _, party := range parties {
-			silent = min(silent, party.SilentFor())
+			silent = min(silent, party.IdleFor())
 		}
 		if silent >= limit {
 			cancel(fmt.Errorf("%w: %w", Error(limit), context.DeadlineExceeded))

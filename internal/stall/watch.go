@@ -76,7 +76,7 @@ func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) 
 }
 
 // TranslateError returns an Error if the Watcher cancelled the call that failed with err, and otherwise err.
-func (w *Watcher) Explain(err error) error { return explain(err, w.cause()) }
+func (w *Watcher) TranslateError(err error) error { return explain(err, w.cause()) }
 
 // explain returns cause, the cancellation cause of a call's context, if the call failed because of a stall. Otherwise it returns
 // err.
@@ -102,7 +102,7 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := t.Next.RoundTrip(r.WithContext(ctx))
 	if err != nil {
 		w.Stop()
-		return nil, w.Explain(err)
+		return nil, w.TranslateError(err)
 	}
 	res.Body = watchedBody{res.Body, w}
 	return res, nil
@@ -129,7 +129,7 @@ type watchedBody struct {
 func (b watchedBody) Read(p []byte) (int, error) {
 	n, err := b.body.Read(p)
 	b.watcher.silent.Store(0)
-	return n, b.watcher.Explain(err)
+	return n, b.watcher.TranslateError(err)
 }
 
 func (b watchedBody) Close() error {

@@ -58,7 +58,7 @@ const maxPause = 6 * time.Hour
 // CreateOutput opens the output at path. task describes everything that the results depend on, apart from the rows. If an earlier
 // run left results, CreateOutput consumes the corresponding rows from next, and checks that the task and the rows are unchanged.
 // If they differ, or the results are too old, it sets Discarded, and the caller must restart from the first row.
-func Create(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
+func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
@@ -73,7 +73,7 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 	if o.file, err = os.OpenFile(path+".partial", fileowner.LockFlags, 0o600); err != nil {
 		return nil, errors.Join(fileowner.Explain(path+".partial", err), o.unlock())
 	}
-	fileowner.Give(o.file.Name()) // so that a trial run as root does not break the job's later runs
+	fileowner.ChownToDirOwner(o.file.Name()) // so that a trial run as root does not break the job's later runs
 
 	if err := o.resume(task, next); err != nil {
 		return nil, errors.Join(err, o.file.Close(), o.unlock())
@@ -196,7 +196,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	if err != nil {
 		return err
 	}
-	defer fileowner.Give(o.path + ".resume")
+	defer fileowner.ChownToDirOwner(o.path + ".resume")
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
@@ -204,7 +204,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 func (o *Output) Close(whole bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if whole {
-		_, err := outfile.Adopt(o.file, o.path).Commit(outfile.Streamed(nil, outfile.Replace))
+		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.AlreadyVerified(nil, outfile.Replace))
 		if errors.Is(err, syscall.EBUSY) {
 			err = o.copyInPlace()
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-func TestOutputReachesMountedFile(t *testing.T) {
+func TestOutputOverwritesBindMountedFile(t *testing.T) {
 	testkit.NeedRoot(t)
 	outside, inside := filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "out")
 	must(0, os.WriteFile(outside, []byte("earlier results\n"), 0o600))
@@ -23,7 +23,7 @@ func TestOutputReachesMountedFile(t *testing.T) {
 	t.Cleanup(func() { must(0, syscall.Unmount(inside, 0)) })
 
 	next := rowsOf("a")
-	o := must(Create(inside, "task", time.Now(), next))
+	o := must(CreateOutput(inside, "task", time.Now(), next))
 	fmt.Fprint(o, "A\n")
 	must(0, o.Save([]Row{must(next())}, nil, time.Now()))
 	must(0, o.Close(true))
@@ -36,7 +36,7 @@ func TestOutputReachesMountedFile(t *testing.T) {
 	}
 }
 
-func TestRootLeavesItsOutputToOwnerOfDirectory(t *testing.T) {
+func TestOutputWrittenByRootBelongsToDirectoryOwner(t *testing.T) {
 	testkit.NeedRoot(t)
 	const job = 4711
 	dir := t.TempDir()
@@ -44,7 +44,7 @@ func TestRootLeavesItsOutputToOwnerOfDirectory(t *testing.T) {
 
 	for _, whole := range []bool{false, true} {
 		next := rowsOf("a", "b")
-		o := must(Create(filepath.Join(dir, "out"), "task", time.Now(), next))
+		o := must(CreateOutput(filepath.Join(dir, "out"), "task", time.Now(), next))
 		fmt.Fprint(o, "A\n")
 		must(0, o.Save([]Row{must(next())}, nil, time.Now()))
 		must(0, o.Close(whole))

@@ -34,8 +34,8 @@ func must[T any](v T, err error) T {
 func interrupted(t *testing.T) (path string) {
 	path = filepath.Join(t.TempDir(), "out")
 	next := rowsOf("a", "b")
-	o := must(Create(path, "task", time.Now(), next))
-	if _, err := Create(path, "task", time.Now(), next); err == nil || !strings.Contains(err.Error(), "another dcann") {
+	o := must(CreateOutput(path, "task", time.Now(), next))
+	if _, err := CreateOutput(path, "task", time.Now(), next); err == nil || !strings.Contains(err.Error(), "another dcann") {
 		t.Errorf("concurrent Create: got %v, want an error about another dcann", err)
 	}
 
@@ -54,7 +54,7 @@ func interrupted(t *testing.T) (path string) {
 func TestOutputResumesAfterInterruption(t *testing.T) {
 	path := interrupted(t)
 	next := rowsOf("a", "b")
-	o := must(Create(path, "task", time.Now(), next))
+	o := must(CreateOutput(path, "task", time.Now(), next))
 	if row := must(next()); o.Rows != 1 || o.Counts["failed"] != 1 || row.Cell(0) != "b" {
 		t.Errorf("resumed with the progress %+v at the row %v, want 1 row done, 1 failed, and the row b", o.Progress, row)
 	}
@@ -73,7 +73,7 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 
 // A run resumes only with the same task, the same rows, recent results and a readable progress file. Each case violates one of
 // these conditions. first is the first input row, and progress overwrites the progress file.
-func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
+func TestOutputDiscardsMismatchedOrStaleProgress(t *testing.T) {
 	tests := map[string]struct {
 		task, first, progress, want string
 		later                       time.Duration
@@ -90,7 +90,7 @@ func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
 			must(0, os.WriteFile(path+".resume", []byte(tt.progress), 0o600))
 		}
 		now := time.Now().Add(tt.later)
-		o := must(Create(path, tt.task, now, rowsOf(tt.first)))
+		o := must(CreateOutput(path, tt.task, now, rowsOf(tt.first)))
 		if !strings.Contains(o.Discarded, tt.want) || o.Rows != 0 || len(o.Counts) != 0 {
 			t.Errorf("%s: got %q and %+v, want %q and no progress", name, o.Discarded, o.Progress, tt.want)
 		}
@@ -99,7 +99,7 @@ func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
 		fmt.Fprint(o, "new\n")
 		must(0, o.Save([]Row{{1, []string{tt.first}}}, nil, now))
 		must(0, o.Close(false))
-		o = must(Create(path, tt.task, now, rowsOf(tt.first)))
+		o = must(CreateOutput(path, tt.task, now, rowsOf(tt.first)))
 		must(0, o.Close(true))
 		if got := string(must(os.ReadFile(path))); got != "new\n" {
 			t.Errorf("%s: got the output %q, want only the new result", name, got)
@@ -108,7 +108,7 @@ func TestOutputStartsAgainAfterDifferentOrOldRun(t *testing.T) {
 }
 
 // The resume window starts at the last result, so a long run can be resumed, but attempts that add no result do not extend it.
-func TestOutputPauseCountsFromLastResult(t *testing.T) {
+func TestOutputResumeWindowStartsAtLastResult(t *testing.T) {
 	path := interrupted(t)
 	for _, run := range []struct {
 		after    time.Duration
@@ -120,7 +120,7 @@ func TestOutputPauseCountsFromLastResult(t *testing.T) {
 		{after: 12 * time.Hour, wantRows: 0},
 	} {
 		now := time.Now().Add(run.after)
-		o := must(Create(path, "task", now, rowsOf("a", "b")))
+		o := must(CreateOutput(path, "task", now, rowsOf("a", "b")))
 		if o.Rows != run.wantRows {
 			t.Errorf("after %s: resumed after %d rows, want %d", run.after, o.Rows, run.wantRows)
 		}
@@ -132,7 +132,7 @@ func TestOutputPauseCountsFromLastResult(t *testing.T) {
 func TestOutputRefusesProgressOfNewerRelease(t *testing.T) {
 	path := interrupted(t)
 	must(0, os.WriteFile(path+".resume", []byte(`{"v":2}`), 0o600))
-	if _, err := Create(path, "task", time.Now(), rowsOf("a")); err == nil || !strings.Contains(err.Error(), "newer release") {
+	if _, err := CreateOutput(path, "task", time.Now(), rowsOf("a")); err == nil || !strings.Contains(err.Error(), "newer release") {
 		t.Errorf("got %v, want an error about a newer release", err)
 	}
 }

@@ -21,7 +21,7 @@ var expand = strings.NewReplacer(
 
 // readKeys returns the line and the key of each row, as "2:$A 3:$B". columnFlag is the value of --column.
 func readKeys(text, columnFlag string) (string, error) {
-	t, err := Open(strings.NewReader(expand(text)), Identifiers(columnFlag))
+	t, err := Open(strings.NewReader(expand(text)), IdentifierColumn(columnFlag))
 	var all []string
 	for err == nil {
 		var row Row
@@ -84,7 +84,7 @@ func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 	}
 }
 
-func TestTypedQuotesKeepOtherCells(t *testing.T) {
+func TestLiteralQuotesInCellDoNotAffectOtherCells(t *testing.T) {
 	for typed, want := range map[string]string{
 		`"Big" Joe`:          `"Big" Joe`,
 		`"Berg, Anna" `:      `Berg, Anna`,
@@ -93,7 +93,7 @@ func TestTypedQuotesKeepOtherCells(t *testing.T) {
 		`5" disk`:            `5" disk`,
 	} {
 		text := expand("name,passport,note,city\n" + typed + ",$A,\"a,\"\" \nb\", Ulm\n")
-		row, err := must(Open(strings.NewReader(text), Identifiers(""))).Next()
+		row, err := must(Open(strings.NewReader(text), IdentifierColumn(""))).Next()
 		if want := []string{want, expand("$A"), "a,\" \nb", " Ulm"}; !slices.Equal(row.Cells, want) || err != nil {
 			t.Errorf("%s: got %q, %v, want %q", typed, row.Cells, err, want)
 		}
@@ -143,7 +143,7 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 }
 
 // Cells keep their original bytes, so IsUTF8 may be true only if the sample shows that the file is UTF-8.
-func TestIsUTF8NeedsEvidence(t *testing.T) {
+func TestEncodingIsReportedAsUTF8OnlyIfSampleShowsIt(t *testing.T) {
 	ascii := expand("$A," + strings.Repeat("x", 4000) + "\n")
 	long := strings.Repeat(ascii, sampleBytes/4000+1)
 	for name, tt := range map[string]struct {
@@ -157,14 +157,14 @@ func TestIsUTF8NeedsEvidence(t *testing.T) {
 		"a mark, and long ASCII": {BOM + long, true},
 		"UTF-16":                 {"\xff\xfe\xfc\x00", true},
 	} {
-		if got := must(Open(strings.NewReader(tt.text), Identifiers(""))).IsUTF8; got != tt.want {
+		if got := must(Open(strings.NewReader(tt.text), IdentifierColumn(""))).IsUTF8; got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)
 		}
 	}
 }
 
-func TestValueIsUTF8(t *testing.T) {
-	if got, want := Value(` "'caf`+"\xe9\""), "caf\uFFFD"; got != want {
+func TestCellValueReplacesInvalidUTF8(t *testing.T) {
+	if got, want := CellValue(` "'caf`+"\xe9\""), "caf\uFFFD"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -183,11 +183,11 @@ func TestFindLocatesStrandColumn(t *testing.T) {
 		{text: "did,name\n$A,Ann\n", want: -1},
 	}
 	for _, tt := range tests {
-		table, err := Open(strings.NewReader(expand(tt.text)), Identifiers(""))
+		table, err := Open(strings.NewReader(expand(tt.text)), IdentifierColumn(""))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := table.Find(Strands(tt.columnFlag)); got != tt.want || err != nil {
+		if got, err := table.FindColumn(StrandColumn(tt.columnFlag)); got != tt.want || err != nil {
 			t.Errorf("%q: column %d, %v, want %d", tt.text, got, err, tt.want)
 		}
 	}
@@ -217,13 +217,13 @@ func FuzzTable(f *testing.F) {
 	}
 	f.Add(expand("a,b\n$A,$B"), "b")
 	f.Fuzz(func(t *testing.T, text, columnFlag string) {
-		table, err := Open(strings.NewReader(text), Identifiers(columnFlag))
+		table, err := Open(strings.NewReader(text), IdentifierColumn(columnFlag))
 		if err != nil {
 			return
 		}
 
-		_, _ = table.Find(Strands(columnFlag))
-		names := table.Names("passport")
+		_, _ = table.FindColumn(StrandColumn(columnFlag))
+		names := table.ColumnNames("passport")
 		for line := 0; ; {
 			row, err := table.Next()
 			if err != nil {

@@ -23,7 +23,7 @@ var (
 // A spreadsheet that expects a different separator than the file uses ignores the cell's quotes, and starts a new cell after each
 // of its own separators and each line break. So formulas are escaped there too. The browser wallet has the same rule, and both
 // are tested with testdata/text.json.
-func AsText(cell string, separator rune) string {
+func EscapeFormulas(cell string, separator rune) string {
 	if !strings.ContainsAny(cell, formulaSigns) || number.MatchString(strings.TrimLeft(cell, " ")) {
 		return cell
 	}

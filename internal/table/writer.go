@@ -52,7 +52,7 @@ func (w *Writer) Write(cells, added []string) error {
 		if w.Escape != nil {
 			cell = w.Escape(cell)
 		}
-		row[i] = AsText(cell, w.csv.Comma)
+		row[i] = EscapeFormulas(cell, w.csv.Comma)
 	}
 	return w.csv.Write(row)
 }

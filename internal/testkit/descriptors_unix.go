@@ -29,7 +29,7 @@ func withoutDescriptors(t *testing.T, do func() error) error {
 
 // ExpectNoDataLossAdvice runs do with the open file limit set to 0, so the test must not be parallel. It expects an error that
 // says "too many open files", and neither claims corruption nor advises discarding data.
-func ExpectHarmlessAdvice(t *testing.T, do func() error) {
+func ExpectNoDataLossAdvice(t *testing.T, do func() error) {
 	t.Helper()
 	err := withoutDescriptors(t, do)
 	if err == nil || !strings.Contains(err.Error(), "too many open files") {

@@ -11,7 +11,7 @@ import (
 )
 
 // WaitTimeout is how long Eventually and Until wait. It is long, because the machine may be busy.
-const Patience = 90 * time.Second
+const WaitTimeout = 90 * time.Second
 
 // Eventually waits until ok returns true. After WaitTimeout, it fails t with a message that includes what.
 func Eventually(t testing.TB, what string, ok func() bool) {
@@ -22,7 +22,7 @@ func Eventually(t testing.TB, what string, ok func() bool) {
 // Until retries try until it returns nil. After WaitTimeout, it fails t with the last error.
 func Until(t testing.TB, try func() error) {
 	t.Helper()
-	Within(t, Patience, try)
+	Within(t, WaitTimeout, try)
 }
 
 // Within is like Until, with the given timeout.

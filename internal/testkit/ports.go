@@ -16,19 +16,19 @@ import (
 const firstPort, portCount = 10000, 10000
 
 // FreeAddress returns a free TCP address on Loopback. Its port is reserved until t ends.
-func Address(t testing.TB) string {
+func FreeAddress(t testing.TB) string {
 	t.Helper()
-	return AddressOn(t, Loopback())
+	return FreeAddressOn(t, Loopback())
 }
 
 // FreeAddressOn returns a free TCP address on host. Its port is reserved until t ends.
-func AddressOn(t testing.TB, host string) string {
+func FreeAddressOn(t testing.TB, host string) string {
 	t.Helper()
 	return net.JoinHostPort(host, strconv.Itoa(reserveFor(t, host, 0)))
 }
 
 // FreePort returns a free TCP port on 127.0.0.1, which is reserved until t ends.
-func Port(t testing.TB) string {
+func FreePort(t testing.TB) string {
 	t.Helper()
 	return strconv.Itoa(BasePort(t, 0))
 }

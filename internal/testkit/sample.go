@@ -8,14 +8,14 @@ import (
 
 // UseFixedRapidSample makes every rapid.Check in this test binary try the same few cases in every run. Call it in TestMain before
 // m.Run, so that the flags -rapid.checks and -rapid.seed can override it.
-func Sample(checks int) {
+func UseFixedRapidSample(checks int) {
 	must(0, flag.Set("rapid.seed", "1"))
 	must(0, flag.Set("rapid.checks", strconv.Itoa(checks)))
 }
 
 // SetRapidChecks sets the number of cases that rapid.Check tries, until t ends. t must not be parallel, because rapid's flags are
 // global.
-func LargeSample(t *testing.T, checks int) {
+func SetRapidChecks(t *testing.T, checks int) {
 	before := flag.Lookup("rapid.checks").Value.String()
 	t.Cleanup(func() { must(0, flag.Set("rapid.checks", before)) })
 	must(0, flag.Set("rapid.checks", strconv.Itoa(checks)))

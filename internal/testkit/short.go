@@ -3,7 +3,7 @@ package testkit
 import "testing"
 
 // SkipIfShort skips the test under -short.
-func Long(t testing.TB) {
+func SkipIfShort(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("not in the short form")
@@ -11,7 +11,7 @@ func Long(t testing.TB) {
 }
 
 // BenchSize returns a benchmark's problem size: usual, or tiny under -short, which only checks that the benchmark runs.
-func Size(usual, tiny int) int {
+func BenchSize(usual, tiny int) int {
 	if testing.Short() {
 		return tiny
 	}

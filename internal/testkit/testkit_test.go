@@ -46,7 +46,7 @@ func TestPoll(t *testing.T) {
 }
 
 // reserveAt relies only on the OS to detect a taken port, so it sees what another process would see.
-func TestReservedPortIsNotGivenAgain(t *testing.T) {
+func TestReservedPortCannotBeReservedTwice(t *testing.T) {
 	address := must(ReserveAddress("127.0.0.1"))
 	_, port, _ := net.SplitHostPort(address)
 
@@ -60,7 +60,7 @@ func TestReservedPortIsNotGivenAgain(t *testing.T) {
 	}
 }
 
-func TestBusyPortIsNotGiven(t *testing.T) {
+func TestPortWithListenerCannotBeReserved(t *testing.T) {
 	// Find two free ports in a row (the offsets 0 and 1 from base), listen on the second, and give up the reservation.
 	base, held, err := reserve("127.0.0.1", 0, 1)
 	if err != nil {

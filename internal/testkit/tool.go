@@ -14,13 +14,13 @@ func Tool(t testing.TB, name string) string {
 	if err != nil {
 		path, err = exec.LookPath("/usr/sbin/" + name)
 	}
-	Need(t, name, err)
+	NeedTool(t, name, err)
 	return path
 }
 
 // NeedTool fails the test with installation advice if err, the result of looking for a tool, is not nil. It does not skip,
 // because a skipped test looks like a passed one.
-func Need(t testing.TB, what string, err error) {
+func NeedTool(t testing.TB, what string, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatalf("this test needs %s (%v): `.ci/run tools` installs it, and prints the directory to add to PATH", what, err)

@@ -11,7 +11,7 @@ import (
 // EscapeControls escapes everything in s that a terminal would interpret instead of displaying: control characters, line breaks,
 // and bidirectional text controls. Otherwise a registry, or the author of a record, could move the cursor, forge a line, or make
 // one identifier look like another.
-func Visible(s string) string {
+func EscapeControls(s string) string {
 	at := strings.IndexFunc(s, func(r rune) bool { return !strconv.IsPrint(r) || r == utf8.RuneError })
 	if at < 0 {
 		return s
@@ -36,16 +36,16 @@ func Visible(s string) string {
 }
 
 // EscapeLines applies EscapeControls to each line of a text that dcann wrote itself, and keeps the line breaks.
-func VisibleLines(s string) string {
+func EscapeLines(s string) string {
 	lines := strings.Split(s, "\n")
 	for i, line := range lines {
-		lines[i] = Visible(line)
+		lines[i] = EscapeControls(line)
 	}
 	return strings.Join(lines, "\n")
 }
 
 // PrefixIfSet returns lead + s, or "" if s is empty.
-func After(lead, s string) string {
+func PrefixIfSet(lead, s string) string {
 	if s == "" {
 		return ""
 	}
@@ -53,7 +53,7 @@ func After(lead, s string) string {
 }
 
 // Plural returns a number with its noun, such as "1 file" or "2 files".
-func Counted(n int, one, several string) string {
+func Plural(n int, one, several string) string {
 	if n == 1 {
 		return "1 " + one
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 // EscapeControls escapes everything that a terminal would interpret: control characters, bidirectional text controls, and invalid
 // UTF-8.
-func TestVisible(t *testing.T) {
+func TestEscapeControls(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{
 		{"Vault “Ünö” 数据 …", "Vault “Ünö” 数据 …"},
@@ -15,11 +15,11 @@ func TestVisible(t *testing.T) {
 		{"line\u2028end", `line\u2028end`},
 		{"\xff\x9b", `\xff\x9b`},
 	} {
-		if got := Visible(tt.text); got != tt.want {
+		if got := EscapeControls(tt.text); got != tt.want {
 			t.Errorf("%q is shown as %q: expected %q", tt.text, got, tt.want)
 		}
 	}
-	if got := VisibleLines("one\ntwo\x1b"); got != "one\ntwo\\x1b" {
-		t.Errorf("VisibleLines gives %q: expected the newline unchanged, and ESC escaped", got)
+	if got := EscapeLines("one\ntwo\x1b"); got != "one\ntwo\\x1b" {
+		t.Errorf("EscapeLines gives %q: expected the newline unchanged, and ESC escaped", got)
 	}
 }

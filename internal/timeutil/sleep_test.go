@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestFor(t *testing.T) {
+func TestSleep(t *testing.T) {
 	for _, c := range []struct {
 		name                    string
 		duration, timeout, took time.Duration

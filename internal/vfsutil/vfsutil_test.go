@@ -15,7 +15,7 @@ import (
 )
 
 // Directories and files created by MakeDir and ReplaceOn survive a power failure that loses all unsynced data.
-func TestPowerFailure(t *testing.T) {
+func TestMakeDirAndReplaceOnSurvivePowerFailure(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()
 	if err := MakeDir(disk, "a/b/c"); err != nil {
@@ -39,7 +39,7 @@ func TestPowerFailure(t *testing.T) {
 
 // A file can be created in a directory that is writable but not readable. Root can read any directory, so as root the test only
 // shows that the file is created.
-func TestDirectoriesThatCannotBeRead(t *testing.T) {
+func TestCreateInWriteOnlyDirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o300); err != nil {

@@ -35,8 +35,8 @@ func (st *Stamp) Include(x Version) {
 	st.n++
 }
 
-// Current reports whether counters, indexed by slot, still have the values in st. It takes no lock, and allocates nothing.
-func (st *Stamp) Current(counters []atomic.Uint64) bool {
+// IsCurrent reports whether counters, indexed by slot, still have the values in st. It takes no lock, and allocates nothing.
+func (st *Stamp) IsCurrent(counters []atomic.Uint64) bool {
 	if st.n == 0 {
 		return false
 	}

@@ -13,14 +13,14 @@ import (
 )
 
 // LookAlike is another organisation that a person could mistake for an applicant.
-type Alike struct {
+type LookAlike struct {
 	ID     registry.ID        `json:"id"`
 	Name   string             `json:"name"`
 	Status registry.OrgStatus `json:"status"`
 	By     string             `json:"by"` // what matched: "name" or "LEI"
 }
 
-func (a Alike) String() string {
+func (a LookAlike) String() string {
 	how := "its name looks like that of"
 	if a.By == "LEI" {
 		how = "it has the LEI of"

@@ -41,7 +41,7 @@ func TestLookAlikes(t *testing.T) {
 		a, b, _ := strings.Cut(pair, "|")
 		all := []*Entry{{ID: "a", Name: a}, {ID: "b", Name: b}}
 		for _, e := range all {
-			if got := NewIndex(all).Alike(e); (len(got) == 1) != want {
+			if got := NewLookAlikeIndex(all).Find(e); (len(got) == 1) != want {
 				t.Errorf("%s: %s has the look-alikes %v: expected a match: %t", pair, e.Name, got, want)
 			}
 		}
@@ -49,35 +49,35 @@ func TestLookAlikes(t *testing.T) {
 }
 
 // The list of look-alikes is capped. A hundred imitators must not push the accredited original out of it.
-func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
+func TestFloodOfLookAlikesCannotHideAccreditedName(t *testing.T) {
 	var all []*Entry
 	for i := range 100 {
 		all = append(all, &Entry{ID: registry.ID(fmt.Sprint(i)), Name: "Sparkase"})
 	}
 	bank := &Entry{ID: "bank", Name: "Sparkasse", LEI: "L"}
 	bank.Accreditation.Epoch = 1 // it has been accredited
-	index := NewIndex(append(all, bank))
+	index := NewLookAlikeIndex(append(all, bank))
 
-	if got := index.Alike(all[99]); len(got) != maxAlike || got[0].ID != bank.ID {
+	if got := index.Find(all[99]); len(got) != maxAlike || got[0].ID != bank.ID {
 		t.Errorf("the look-alikes are %v: expected %d, with the bank first", got, maxAlike)
 	}
 
 	// The same LEI (Legal Entity Identifier) matches, regardless of the name.
-	if got := index.Alike(&Entry{ID: "other", Name: "Other", LEI: "L"}); len(got) != 1 || got[0].By != "LEI" {
+	if got := index.Find(&Entry{ID: "other", Name: "Other", LEI: "L"}); len(got) != 1 || got[0].By != "LEI" {
 		t.Errorf("with the bank's LEI: %v: expected one match by LEI", got)
 	}
 }
 
-func TestNewerEntriesReplaceListedOnes(t *testing.T) {
-	listed := NewIndex([]*Entry{{ID: "renamed", Name: "Sparkasse"}, {ID: "same", Name: "Evergreen"}})
-	index := listed.With([]*Entry{{ID: "renamed", Name: "Falcon"}, {ID: "new", Name: "Tea Shop"}})
+func TestLookAlikeIndexOverridesReplaceOriginalEntries(t *testing.T) {
+	listed := NewLookAlikeIndex([]*Entry{{ID: "renamed", Name: "Sparkasse"}, {ID: "same", Name: "Evergreen"}})
+	index := listed.WithOverrides([]*Entry{{ID: "renamed", Name: "Falcon"}, {ID: "new", Name: "Tea Shop"}})
 
 	for name, want := range map[string]int{"Sparkasse": 0, "Falcon": 1, "Tea Shop": 1, "Evergreen": 1} {
-		if got := index.Alike(&Entry{ID: "other", Name: name}); len(got) != want {
+		if got := index.Find(&Entry{ID: "other", Name: name}); len(got) != want {
 			t.Errorf("%s has the look-alikes %v, want %d", name, got, want)
 		}
 	}
-	if got := listed.Alike(&Entry{ID: "other", Name: "Sparkasse"}); len(got) != 1 {
+	if got := listed.Find(&Entry{ID: "other", Name: "Sparkasse"}); len(got) != 1 {
 		t.Errorf("With has changed the original index: got %v, want the listed name", got)
 	}
 }

@@ -164,7 +164,7 @@ func compare(was, record *registry.Record) (all []Detail) {
 // lines returns Details as text.
 func (p *Application) lines() (lines []string) {
 	for _, d := range p.Details() {
-		lines = append(lines, line(d.Name, d.Value+text.After("  <- ", d.Change)))
+		lines = append(lines, line(d.Name, d.Value+text.PrefixIfSet("  <- ", d.Change)))
 	}
 	return lines
 }
@@ -182,7 +182,7 @@ func unredacted(value string) string {
 }
 
 // IsFirstApplication reports whether the organisation is pending, and has never been accredited.
-func (p *Application) IsFirst() bool {
+func (p *Application) IsFirstApplication() bool {
 	return p.Accreditation.Status == registry.OrgPending && p.unknown == nil && p.accredited == nil
 }
 
@@ -199,7 +199,7 @@ func (p *Application) Summary() string {
 
 // Describe lists the details that an approval would confirm, and flags those that have changed. epoch is the value of --epoch.
 func (p *Application) Describe(epoch uint64) []string {
-	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.After(": ", p.Accreditation.Reason))}
+	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.PrefixIfSet(": ", p.Accreditation.Reason))}
 	lines = append(lines, p.lines()...)
 	if p.handedIn {
 		lines = append(lines, describeHandedIn(p.Head))
@@ -245,7 +245,7 @@ func (p *Application) MayBeSold() bool {
 }
 
 // MayBeSoldReason explains why MayBeSold is true.
-func (p *Application) SaleSigns() string {
+func (p *Application) MayBeSoldReason() string {
 	if p.accredited == nil {
 		return "the organisation's name, LEI or jurisdiction may have changed since its last accreditation"
 	}
@@ -253,7 +253,7 @@ func (p *Application) SaleSigns() string {
 }
 
 // HasChangedLegalIdentity reports whether an organisation has ever had a different name, LEI or jurisdiction than it has now.
-func HadOtherIdentity(history *registry.Replay) bool {
+func HasChangedLegalIdentity(history *registry.Replay) bool {
 	return hasOtherIdentity(walletdir.Records(history.Operations()), history.InForce())
 }
 

@@ -27,13 +27,13 @@ type Verdict string
 
 // The verdicts.
 const (
-	Approved    Verdict = "approved"
-	Declined    Verdict = "declined"
-	PapersAsked Verdict = "papers-asked"
+	Approved           Verdict = "approved"
+	Declined           Verdict = "declined"
+	DocumentsRequested Verdict = "papers-asked"
 )
 
 // Valid reports whether v is one of the verdicts.
-func (v Verdict) Known() bool { return v == Approved || v == Declined || v == PapersAsked }
+func (v Verdict) Valid() bool { return v == Approved || v == Declined || v == DocumentsRequested }
 
 // Decision is a verdict, together with the state of the application that the operator reviewed.
 type Decision struct {
@@ -110,7 +110,7 @@ func (p *Application) changes() (all []string) {
 }
 
 // DecisionFile carries decisions to the machine that has the accreditation key, and carries the signed statuses back.
-type File struct {
+type DecisionFile struct {
 	V         int             `json:"v"`
 	Type      string          `json:"type"`
 	Policy    registry.Policy `json:"policy"`
@@ -136,19 +136,19 @@ const (
 )
 
 // IsDecisionFile reports whether text looks like a DecisionFile, complete or not.
-func IsFile(text []byte) bool { return bytes.Contains(text, []byte(`"`+fileType+`"`)) }
+func IsDecisionFile(text []byte) bool { return bytes.Contains(text, []byte(`"`+fileType+`"`)) }
 
 // NewDecisionFile returns a DecisionFile for the registry with this policy. It rejects a decision that cannot be shown or signed.
-func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
-	f := &File{V: fileVersion, Type: fileType, Policy: policy, Decisions: decisions}
+func NewDecisionFile(policy registry.Policy, decisions []Decision) (*DecisionFile, error) {
+	f := &DecisionFile{V: fileVersion, Type: fileType, Policy: policy, Decisions: decisions}
 	for i, d := range decisions {
 		head, err := registry.ParseOperation([]byte(d.Operation))
 		switch {
 		case err != nil:
 		case head.Record == nil || head.Record.Kind != registry.Organisation:
 			err = fmt.Errorf("%s is not an organisation", head.ID)
-		case !d.Verdict.Known():
-			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, PapersAsked)
+		case !d.Verdict.Valid():
+			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, DocumentsRequested)
 		case len(d.Warnings) > maxWarnings:
 			err = fmt.Errorf("the decision has %d warnings: expected at most %d", len(d.Warnings), maxWarnings)
 		case len(d.Changes) > maxChanges:
@@ -176,14 +176,14 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 }
 
 // ParseDecisionFile parses the output of DecisionFile.Bytes. name is the file's name, for error messages.
-func ParseFile(name string, text []byte) (*File, error) {
+func ParseDecisionFile(name string, text []byte) (*DecisionFile, error) {
 	if err := formatversion.CheckJSON(name, text, handedInVersion); err != nil {
 		return nil, err
 	}
-	f := new(File)
+	f := new(DecisionFile)
 	err := wire.Decode(text, f)
 	if err == nil {
-		f, err = NewFile(f.Policy, f.Decisions)
+		f, err = NewDecisionFile(f.Policy, f.Decisions)
 	}
 	if err != nil {
 		return nil, errtag.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
@@ -192,14 +192,14 @@ func ParseFile(name string, text []byte) (*File, error) {
 }
 
 // Bytes returns the file as JSON.
-func (f *File) Bytes() []byte {
+func (f *DecisionFile) Bytes() []byte {
 	// Marshalling a DecisionFile cannot fail.
 	b, _ := json.Marshal(f, json.Deterministic(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
 	return append(b, '\n')
 }
 
 // Count returns the number of decisions with this verdict.
-func (f *File) Count(v Verdict) (n int) {
+func (f *DecisionFile) Count(v Verdict) (n int) {
 	for _, d := range f.Decisions {
 		if d.Verdict == v {
 			n++
@@ -211,7 +211,7 @@ func (f *File) Count(v Verdict) (n int) {
 // Describe returns the text for the signer: first the decisions that Sign skips, then those that it signs. An organisation's
 // details come from the operation that the status refers to. Notes, warnings and changes are unverified claims by the file's
 // author.
-func (f *File) Describe() []string {
+func (f *DecisionFile) Describe() []string {
 	var left, signed []string
 	warned := 0
 	suspended := 0
@@ -267,9 +267,9 @@ func (f *File) Describe() []string {
 	}
 
 	total := fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
-		text.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked))
+		text.Plural(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(DocumentsRequested))
 	if suspended > 0 {
-		total += "; " + text.Counted(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
+		total += "; " + text.Plural(suspended, "decline to sign as a public suspension", "declines to sign as public suspensions")
 	}
 	return slices.Concat(left, signed, []string{total})
 }
@@ -304,7 +304,7 @@ func (d Decision) warnings() []string {
 
 // Sign signs a status for each approval and each public decline, dated at. The status for a handed-in update is dated with the
 // agreed time instead.
-func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
+func (f *DecisionFile) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
 			f.Policy.Accreditation)

@@ -27,7 +27,7 @@ func applicationOf(t *testing.T, name string, epoch uint64) *Application {
 
 // signingPrompt returns what dcann sign prints for decisions.
 func signingPrompt(t *testing.T, decisions ...Decision) string {
-	f, err := ParseFile("file", (&File{V: fileVersion, Type: fileType, Decisions: decisions}).Bytes())
+	f, err := ParseDecisionFile("file", (&DecisionFile{V: fileVersion, Type: fileType, Decisions: decisions}).Bytes())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func signingPrompt(t *testing.T, decisions ...Decision) string {
 
 // The prompt of dcann sign must show the signer what each approval means. The epoch is the version of a company's legal
 // identity.
-func TestDescribeShowsWhatIsSigned(t *testing.T) {
+func TestSigningPromptShowsDetailsAndWarnings(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
 	active := applicationOf(t, "Shop", 1)
@@ -88,12 +88,12 @@ func TestPaddedNotesCannotHideApproval(t *testing.T) {
 
 	// A file with too many warnings or changes is refused.
 	flooded := applicationOf(t, "Shop", 0).Decide(Approved, 0, slices.Repeat([]string{"x"}, 1000))
-	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
+	if _, err := NewDecisionFile(registry.Policy{}, []Decision{flooded}); err == nil {
 		t.Error("a file with 1000 warnings is accepted")
 	}
 
 	flooded.Warnings, flooded.Changes = nil, flooded.Warnings
-	if _, err := NewFile(registry.Policy{}, []Decision{flooded}); err == nil {
+	if _, err := NewDecisionFile(registry.Policy{}, []Decision{flooded}); err == nil {
 		t.Error("a file with 1000 changes is accepted")
 	}
 

@@ -67,7 +67,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	})
 }
 
-func TestDeskRaisesAlarmOnlyForDeclinedIdentity(t *testing.T) {
+func TestDeskAlertsOnlyIfTheDeclinedNameIsAccredited(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		const alarm = "Accredited without your approval"
 		id := c.apply("Evergreen")
@@ -86,7 +86,7 @@ func TestDeskRaisesAlarmOnlyForDeclinedIdentity(t *testing.T) {
 	})
 }
 
-func TestDeskRaisesAlarmForEachReplacedDecision(t *testing.T) {
+func TestDeskAlertsIfRegistryContradictsLatestDecision(t *testing.T) {
 	const alarm = `role="alert"`
 	inCountry(t, func(t *testing.T, c *country) {
 		link, _ := c.startDesk(c.url, t.TempDir())

@@ -84,7 +84,7 @@ func TestDeskFromApplicationToSignedDecision(t *testing.T) {
 	})
 }
 
-func TestDeskRefusesFormFromBeforeAnotherDecision(t *testing.T) {
+func TestDeskRejectsStaleFormAfterAnotherDecision(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.apply("Evergreen")
 		link, _ := c.startDesk(c.url, t.TempDir())
@@ -106,7 +106,7 @@ func TestDeskRefusesFormFromBeforeAnotherDecision(t *testing.T) {
 	})
 }
 
-func TestDeskKeepsTypedNote(t *testing.T) {
+func TestDeskKeepsTypedNoteWhenFormIsNotSaved(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		const shown = ">first line\nsecond line</textarea>"
 		id := c.apply("Evergreen")
@@ -136,7 +136,7 @@ func TestDeskKeepsTypedNote(t *testing.T) {
 	})
 }
 
-func TestDeskFindsSubmittedDecisions(t *testing.T) {
+func TestDeskSearchFindsSubmittedDecisions(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		good := c.apply("Evergreen")
 		bad := c.apply("Falcon")
@@ -160,7 +160,7 @@ func TestDeskFindsSubmittedDecisions(t *testing.T) {
 	})
 }
 
-func TestDeskSavesOnlyAChosenDecision(t *testing.T) {
+func TestDeskRejectsFormWithoutVerdict(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		link, _ := c.startDesk(c.url, t.TempDir())
 		id := c.apply("Nomad", atDomain(""), using())

@@ -23,25 +23,25 @@ import (
 
 // The path of the file in which a domain lists its organisations (FORMAT.md), and the file's maximum size in bytes.
 const (
-	WellKnownOrganisation = "/.well-known/dcann-organisation"
-	MaxDomainFile         = 256 << 10
+	DomainFilePath    = "/.well-known/dcann-organisation"
+	MaxDomainFileSize = 256 << 10
 )
 
 // DomainFileURL returns the URL of a domain's verification file. Only a test country has domains on localhost.
 func DomainFileURL(domain string) string {
 	if strings.HasPrefix(domain, "localhost:") {
-		return "http://" + domain + WellKnownOrganisation
+		return "http://" + domain + DomainFilePath
 	}
-	return "https://" + domain + WellKnownOrganisation
+	return "https://" + domain + DomainFilePath
 }
 
 // The results of a domain check.
 const (
-	Confirmed    = "confirmed"
-	NotConfirmed = "not-confirmed" // the host responded, but not with a file that lists the identifier
-	Unreachable  = "unreachable"
-	Unchecked    = "unchecked"
-	NoDomain     = "no-domain"
+	DomainConfirmed    = "confirmed"
+	DomainNotConfirmed = "not-confirmed" // the host responded, but not with a file that lists the identifier
+	DomainUnreachable  = "unreachable"
+	DomainUnchecked    = "unchecked"
+	NoDomain           = "no-domain"
 )
 
 // DomainCheck is the result of checking that an organisation's domain lists it in its verification file.
@@ -58,36 +58,36 @@ type DomainCheck struct {
 // may help.
 func (c DomainCheck) Err() error {
 	switch c.Result {
-	case Confirmed, NoDomain:
+	case DomainConfirmed, NoDomain:
 		return nil
-	case NotConfirmed:
+	case DomainNotConfirmed:
 		return errors.New(c.Detail)
 	}
 	return registry.Errorf(registry.Unavailable, "%s", cmp.Or(c.Detail, "the domain is not checked yet"))
 }
 
 // DomainOptions configures how a DomainChecker connects to the applicants' domains.
-type Env struct {
+type DomainOptions struct {
 	// NewGuardedTransport returns a transport that connects only to public addresses, as fetch.NewTransport does. config can be
 	// nil.
-	Guarded      func(config *tls.Config) http.RoundTripper
-	AllowPrivate bool           // allows private addresses; the guarded transport is then not used
-	Roots        *x509.CertPool // CAs to trust in addition to the system's; can be nil
-	Timeout      time.Duration  // per request; 0 means a minute
-	Version      string         // the program's version, for the User-Agent header
+	NewGuardedTransport func(config *tls.Config) http.RoundTripper
+	AllowPrivate        bool           // allows private addresses; the guarded transport is then not used
+	Roots               *x509.CertPool // CAs to trust in addition to the system's; can be nil
+	Timeout             time.Duration  // per request; 0 means a minute
+	Version             string         // the program's version, for the User-Agent header
 }
 
 // DomainChecker checks that organisations are listed by their domains. It is safe for concurrent use.
-type Domains struct{ env Env }
+type DomainChecker struct{ env DomainOptions }
 
-func NewDomains(env Env) *Domains { return &Domains{env: env} }
+func NewDomainChecker(env DomainOptions) *DomainChecker { return &DomainChecker{env: env} }
 
 // domainsAtOnce is the number of domains that Check queries concurrently.
 const domainsAtOnce = 32
 
 // Check checks the entries' domains in order, and queries each domain only once. It calls found with each result, one call at a
 // time. An entry gets no result if it has no domain, or if ctx ends before its domain responds.
-func (d *Domains) Check(ctx context.Context, entries []*Entry, found func(*Entry, DomainCheck)) {
+func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, found func(*Entry, DomainCheck)) {
 	sharing := map[string][]*Entry{}
 	for _, e := range entries {
 		sharing[e.Domain] = append(sharing[e.Domain], e)
@@ -119,11 +119,11 @@ func (d *Domains) Check(ctx context.Context, entries []*Entry, found func(*Entry
 }
 
 // CheckInPlace is like Check, but stores each result in its entry.
-func (d *Domains) Fill(ctx context.Context, entries ...*Entry) {
+func (d *DomainChecker) CheckInPlace(ctx context.Context, entries ...*Entry) {
 	d.Check(ctx, entries, func(e *Entry, c DomainCheck) { e.Check = c })
 }
 
-func (d *Domains) read(ctx context.Context, id registry.ID, url string) (domainFile, error) {
+func (d *DomainChecker) read(ctx context.Context, id registry.ID, url string) (domainFile, error) {
 	// For the registry, --ca replaces the system's CAs, but a domain's certificate may come from either. --insecure does not
 	// apply.
 	saved, err := fetchDomainFile(ctx, d.env, id, url, nil)
@@ -137,8 +137,8 @@ func (d *Domains) read(ctx context.Context, id registry.ID, url string) (domainF
 }
 
 // fetchDomainFile returns the body of a 200 response from url. The error's kind is Unavailable if a retry may help.
-func fetchDomainFile(ctx context.Context, env Env, id registry.ID, url string, config *tls.Config) ([]byte, error) {
-	transport := env.Guarded(config)
+func fetchDomainFile(ctx context.Context, env DomainOptions, id registry.ID, url string, config *tls.Config) ([]byte, error) {
+	transport := env.NewGuardedTransport(config)
 	if env.AllowPrivate {
 		transport = outbound.New(config)
 	}
@@ -175,12 +175,12 @@ func fetchDomainFile(ctx context.Context, env Env, id registry.ID, url string, c
 			"expected a text file with the organisation's identifier on a line", res.StatusCode)
 	}
 
-	saved, err := io.ReadAll(io.LimitReader(res.Body, MaxDomainFile+1))
+	saved, err := io.ReadAll(io.LimitReader(res.Body, MaxDomainFileSize+1))
 	switch {
 	case err != nil:
 		return nil, registry.Errorf(registry.Unavailable, "%v", err)
-	case len(saved) > MaxDomainFile:
-		return nil, fmt.Errorf("the domain's verification file is too long: expected at most %d bytes", MaxDomainFile)
+	case len(saved) > MaxDomainFileSize:
+		return nil, fmt.Errorf("the domain's verification file is too long: expected at most %d bytes", MaxDomainFileSize)
 	}
 	return saved, nil
 }

@@ -59,21 +59,21 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 
 // check returns the result for one organisation. unread is the error from reading the file, or nil.
 func (f domainFile) check(id registry.ID, url string, unread error) DomainCheck {
-	c := DomainCheck{Result: NotConfirmed, Detail: url + " does not confirm it: "}
+	c := DomainCheck{Result: DomainNotConfirmed, Detail: url + " does not confirm it: "}
 	switch {
 	case unread != nil:
 		if errors.Is(unread, registry.Unavailable) {
-			c.Result = Unreachable
+			c.Result = DomainUnreachable
 		}
 		c.Detail += fmt.Sprintf("%.500s", unread)
 	case f.listed[id]:
-		c = DomainCheck{Result: Confirmed, Contact: f.contact}
+		c = DomainCheck{Result: DomainConfirmed, Contact: f.contact}
 		if f.contact == "" && f.wrong > 0 {
 			c.ContactDetail = fmt.Sprintf(`line %d of %s could not be read: expected an identifier, or "contact:" and an address`, f.wrong, url)
 		}
 	default:
 		c.Detail += fmt.Sprintf("the file does not list %s: it has %s", id,
-			text.Counted(len(f.listed), "other identifier", "other identifiers"))
+			text.Plural(len(f.listed), "other identifier", "other identifiers"))
 		if f.wrong > 0 {
 			c.Detail += fmt.Sprintf(", and line %d is not one identifier alone", f.wrong)
 		}

@@ -54,7 +54,7 @@ func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	site := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, id) }))
 	defer site.Close()
 	config := site.Client().Transport.(*http.Transport).TLSClientConfig
-	env := Env{Guarded: fetch.NewTransport}
+	env := DomainOptions{NewGuardedTransport: fetch.NewTransport}
 
 	if _, err := fetchDomainFile(t.Context(), env, id, site.URL, config); !strings.Contains(fmt.Sprint(err), "add --allow-private") {
 		t.Errorf("without the flag: %v: expected advice to add --allow-private", err)
@@ -85,7 +85,7 @@ func TestDomainFileContact(t *testing.T) {
 	}
 }
 
-func TestUnreadableLineExplainsMissingContact(t *testing.T) {
+func TestDomainCheckReportsMalformedLineIfContactIsMissing(t *testing.T) {
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	for saved, want := range map[string]string{
 		"ID\nemail: a@b.example":             "line 2 of URL could not be read",

@@ -91,10 +91,10 @@ func fillIn(t *testing.T, link string, id registry.ID, verdict, note string) (st
 }
 
 // download downloads the decision file from the clerk's page, and signs it.
-func (c *country) download(link string) *accreditation.File {
+func (c *country) download(link string) *accreditation.DecisionFile {
 	c.t.Helper()
 	return c.sign([]byte(browse(c.t, link+"decisions.json", nil, 200, "")))
 }
 
 // prompt returns the text that is shown to the file's signer.
-func prompt(f *accreditation.File) string { return strings.Join(f.Describe(), "\n") }
+func prompt(f *accreditation.DecisionFile) string { return strings.Join(f.Describe(), "\n") }

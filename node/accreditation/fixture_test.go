@@ -78,7 +78,7 @@ type country struct {
 // inCountry runs a parallel test in virtual time, with a new country.
 func inCountry(t *testing.T, test func(*testing.T, *country)) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := &country{t: t, companyKey: testkit.Key()}
 		c.startNode()
 
@@ -111,13 +111,13 @@ func (c *country) startNode() {
 
 	select {
 	case <-n.Ready():
-	case <-time.After(testkit.Patience):
-		t.Fatalf("the node is not ready after %v", testkit.Patience)
+	case <-time.After(testkit.WaitTimeout):
+		t.Fatalf("the node is not ready after %v", testkit.WaitTimeout)
 	}
 
 	c.url = n.URL()
 	c.client = c.clientOf(c.url)
-	c.operatorKey = rogue.Must(jws.ParsePrivateKey(rogue.Must(os.ReadFile(filepath.Join(config.Data, node.AccreditationFile)))))
+	c.operatorKey = rogue.Must(jws.ParsePrivateKey(rogue.Must(os.ReadFile(filepath.Join(config.Data, node.AccreditationKeyFile)))))
 	testkit.Until(t, func() error {
 		_, err := c.client.CheckpointKey(t.Context())
 		return err
@@ -153,8 +153,8 @@ func localDomain(t *testing.T, h http.HandlerFunc) string {
 
 func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
-func newDomains() *accreditation.Domains {
-	return accreditation.NewDomains(accreditation.Env{Guarded: fetch.NewTransport})
+func newDomains() *accreditation.DomainChecker {
+	return accreditation.NewDomainChecker(accreditation.DomainOptions{NewGuardedTransport: fetch.NewTransport})
 }
 
 // edit changes a company's record.
@@ -227,7 +227,7 @@ func (c *country) setStatus(id registry.ID, status registry.OrgStatus, reason st
 // expectShown checks a company's name, status and epoch, as in "Firm: active, epoch 1".
 func (c *country) expectShown(id registry.ID, want string) {
 	c.t.Helper()
-	entries, err := accreditation.Reread(c.t.Context(), c.client, []registry.ID{id})
+	entries, err := accreditation.FetchEntries(c.t.Context(), c.client, []registry.ID{id})
 	c.must(err)
 	e := entries[0]
 	if got := fmt.Sprintf("%s: %s, epoch %d", e.Name, e.Accreditation.Status, e.Accreditation.Epoch); got != want {
@@ -235,17 +235,17 @@ func (c *country) expectShown(id registry.ID, want string) {
 	}
 }
 
-func (c *country) fileOf(decisions ...accreditation.Decision) *accreditation.File {
+func (c *country) fileOf(decisions ...accreditation.Decision) *accreditation.DecisionFile {
 	c.t.Helper()
 	about, err := c.client.Registry(c.t.Context())
 	c.must(err)
-	f, err := accreditation.NewFile(about.Policy, decisions)
+	f, err := accreditation.NewDecisionFile(about.Policy, decisions)
 	c.must(err)
 	return f
 }
 
 // decide returns a signed file with verdict v on each company's current application.
-func (c *country) decide(v accreditation.Verdict, ids ...registry.ID) *accreditation.File {
+func (c *country) decide(v accreditation.Verdict, ids ...registry.ID) *accreditation.DecisionFile {
 	c.t.Helper()
 	var decisions []accreditation.Decision
 	for _, id := range ids {
@@ -257,9 +257,9 @@ func (c *country) decide(v accreditation.Verdict, ids ...registry.ID) *accredita
 }
 
 // sign parses a decision file, and signs it.
-func (c *country) sign(saved []byte) *accreditation.File {
+func (c *country) sign(saved []byte) *accreditation.DecisionFile {
 	c.t.Helper()
-	f, err := accreditation.ParseFile("decisions.json", saved)
+	f, err := accreditation.ParseDecisionFile("decisions.json", saved)
 	c.must(err)
 	c.must(f.Sign(c.operatorKey, time.Now()))
 	return f
@@ -272,7 +272,7 @@ type sending struct {
 	err      error
 }
 
-func sendTo(ctx context.Context, to *client.Client, f *accreditation.File) (s sending) {
+func sendTo(ctx context.Context, to *client.Client, f *accreditation.DecisionFile) (s sending) {
 	say := func(format string, args ...any) { s.said += fmt.Sprintf(format, args...) + "\n" }
 	outcomes, err := f.Send(ctx, to, say, func(_ int64, refusal error) error { return refusal })
 	s.err = err
@@ -283,7 +283,7 @@ func sendTo(ctx context.Context, to *client.Client, f *accreditation.File) (s se
 }
 
 // expectSent sends a signed file. The pattern must match the whole text of the outcomes.
-func (c *country) expectSent(f *accreditation.File, pattern string) {
+func (c *country) expectSent(f *accreditation.DecisionFile, pattern string) {
 	c.t.Helper()
 	s := sendTo(c.t.Context(), c.client, f)
 	c.must(s.err)

@@ -23,7 +23,7 @@ const maxNotice = 30 * 24 * time.Hour
 
 // FetchHandedInUpdate is like FetchApplication, but returns the application as it would be after the update. It verifies the
 // update's signature, and rejects an update that the registry would not accept at the agreed time.
-func FetchHandedIn(ctx context.Context, c *client.Client, update *registry.Operation) (*Application, error) {
+func FetchHandedInUpdate(ctx context.Context, c *client.Client, update *registry.Operation) (*Application, error) {
 	asked, history, err := fetchApplication(ctx, c, update.ID)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func registryTime(c *client.Client) time.Time {
 }
 
 // handedIn returns the handed-in update that the file approves, or nil if there is none.
-func (f *File) handedIn() *registry.Operation {
+func (f *DecisionFile) handedIn() *registry.Operation {
 	if len(f.Decisions) != 1 || !f.Decisions[0].HandedIn || f.Decisions[0].Verdict != Approved {
 		return nil
 	}
@@ -95,7 +95,7 @@ func (f *File) handedIn() *registry.Operation {
 
 // AgreedTime returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
 // file has no such update.
-func (f *File) AgreedTime() (at, until time.Time, ok bool) {
+func (f *DecisionFile) AgreedTime() (at, until time.Time, ok bool) {
 	update := f.handedIn()
 	if update == nil {
 		return at, until, false
@@ -107,7 +107,7 @@ func (f *File) AgreedTime() (at, until time.Time, ok bool) {
 //
 // The registry would accept the approval a few minutes early. However, a status that is dated in the future prevents the operator
 // from suspending the organisation until that time.
-func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *registry.StatusStatement,
+func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, status *registry.StatusStatement,
 	say func(format string, args ...any)) error {
 	update := f.handedIn()
 	if done, err := f.Decisions[0].check(ctx, c, update, status); done || err != nil {
@@ -115,14 +115,14 @@ func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *re
 	}
 
 	at := agreedTime(update)
-	if walletdir.Retires(update.Content) { // must not arrive early, and the registry reports its time in whole seconds
+	if walletdir.RetiresKey(update.Content) { // must not arrive early, and the registry reports its time in whole seconds
 		at = at.Add(2 * time.Second)
 	}
 	if !registryTime(c).Before(at) {
 		return nil
 	}
 
-	if err := checkRegistryTakes(ctx, c, status); err != nil {
+	if err := checkRegistryAccepts(ctx, c, status); err != nil {
 		return err
 	}
 	say("waiting until %s, the time for which the update is signed. Ctrl-C stops this", agreedTime(update).Format(time.RFC3339))
@@ -141,7 +141,7 @@ func (f *File) awaitAgreedTime(ctx context.Context, c *client.Client, status *re
 }
 
 // checkRegistryAccepts returns an error if the approval's signer is not an accreditation key of the registry's current policy.
-func checkRegistryTakes(ctx context.Context, c *client.Client, status *registry.StatusStatement) error {
+func checkRegistryAccepts(ctx context.Context, c *client.Client, status *registry.StatusStatement) error {
 	about, err := c.Registry(ctx)
 	if err != nil {
 		return err

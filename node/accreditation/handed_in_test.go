@@ -26,9 +26,9 @@ func (c *country) accredited(name string) registry.ID {
 }
 
 // approveUpdate returns the signed approval of a handed-in update.
-func (c *country) approveUpdate(update *registry.Operation) *accreditation.File {
+func (c *country) approveUpdate(update *registry.Operation) *accreditation.DecisionFile {
 	c.t.Helper()
-	asked, err := accreditation.FetchHandedIn(c.t.Context(), c.client, update)
+	asked, err := accreditation.FetchHandedInUpdate(c.t.Context(), c.client, update)
 	c.must(err)
 	return c.sign(c.fileOf(asked.Decide(accreditation.Approved, 0, nil)).Bytes())
 }
@@ -54,11 +54,11 @@ func TestHandedInUpdateIsSentWithItsApprovalAtAgreedTime(t *testing.T) {
 	})
 }
 
-func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
+func TestInvalidLateOrOutdatedHandedInUpdateIsRejected(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		fetch := func(update *registry.Operation) error {
-			_, err := accreditation.FetchHandedIn(t.Context(), c.client, update)
+			_, err := accreditation.FetchHandedInUpdate(t.Context(), c.client, update)
 			return err
 		}
 
@@ -97,7 +97,7 @@ func TestHandedInUpdateChangesNothingUnlessAllIsInOrder(t *testing.T) {
 	})
 }
 
-func TestHopelessApprovalIsRefusedBeforeTheWait(t *testing.T) {
+func TestSendRejectsUnknownSignerBeforeWaiting(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		f := c.approveUpdate(c.signUpdate(c.accredited("Vault"), 2*time.Minute, named("Other")))
 
@@ -112,7 +112,7 @@ func TestHopelessApprovalIsRefusedBeforeTheWait(t *testing.T) {
 	})
 }
 
-func TestSendWaitsOnIfClocksHaveDrifted(t *testing.T) {
+func TestSendWaitsForAgreedTimeDespiteClockDrift(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		began := time.Now()
@@ -137,7 +137,7 @@ func TestSendWaitsOnIfClocksHaveDrifted(t *testing.T) {
 
 // Anyone who has the signed update can submit it without the approval, which makes the organisation pending. Sending the approval
 // afterwards must make it active again.
-func TestApprovalFollowsUpdateThatWasSentAlone(t *testing.T) {
+func TestApprovalSucceedsIfUpdateWasAlreadySubmitted(t *testing.T) {
 	inCountry(t, func(_ *testing.T, c *country) {
 		id := c.accredited("Vault")
 		update := c.signUpdate(id, 0, named("Other"))

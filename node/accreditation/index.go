@@ -10,7 +10,7 @@ import (
 )
 
 // LookAlikeIndex finds organisations with a similar name or the same LEI. It is immutable.
-type Index struct {
+type LookAlikeIndex struct {
 	listed   keyTable
 	newer    keyTable             // see WithOverrides
 	replaced map[registry.ID]bool // the organisations in newer
@@ -18,11 +18,11 @@ type Index struct {
 
 // NewLookAlikeIndex indexes the entries. Lookups return applicants last, so that a flood of applications cannot hide the
 // established organisation that they imitate.
-func NewIndex(all []*Entry) Index { return Index{listed: newKeyTable(all)} }
+func NewLookAlikeIndex(all []*Entry) LookAlikeIndex { return LookAlikeIndex{listed: newKeyTable(all)} }
 
 // WithOverrides returns a copy of x in which the newer entries add to or replace the original ones. It discards the overrides of
 // any earlier call. Its cost does not depend on the size of x.
-func (x Index) With(newer []*Entry) Index {
+func (x LookAlikeIndex) WithOverrides(newer []*Entry) LookAlikeIndex {
 	x.newer = newKeyTable(newer)
 	x.replaced = make(map[registry.ID]bool, len(newer))
 	for _, e := range newer {
@@ -32,7 +32,7 @@ func (x Index) With(newer []*Entry) Index {
 }
 
 // Find returns up to maxAlike look-alikes of e, with applicants last.
-func (x Index) Alike(e *Entry) (found []Alike) {
+func (x LookAlikeIndex) Find(e *Entry) (found []LookAlike) {
 	keys := keysOf(e)
 	matches := make([][]*Entry, len(keys))
 	for i, key := range keys {
@@ -45,9 +45,9 @@ func (x Index) Alike(e *Entry) (found []Alike) {
 				if other.ID == e.ID || examined == IsApplicant(other.Accreditation) {
 					continue
 				}
-				if len(found) < maxAlike && !slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {
+				if len(found) < maxAlike && !slices.ContainsFunc(found, func(a LookAlike) bool { return a.ID == other.ID }) {
 					by, _, _ := strings.Cut(key, ":")
-					found = append(found, Alike{other.ID, other.Name, other.Accreditation.Status, by})
+					found = append(found, LookAlike{other.ID, other.Name, other.Accreditation.Status, by})
 				}
 			}
 		}

@@ -19,9 +19,9 @@ import (
 
 // The values of Entry.Waits: the reasons why an organisation is in the operator's queue.
 const (
-	WaitsNew     = "new"     // it has never had a status, or has changed its record after a decline
-	WaitsChanged = "changed" // its name, LEI, jurisdiction, roles or domain have changed
-	WaitsUses    = "uses"    // it is active, and has added or changed a use
+	QueuedAsNew     = "new"     // it has never had a status, or has changed its record after a decline
+	QueuedAsChanged = "changed" // its name, LEI, jurisdiction, roles or domain have changed
+	QueuedForUses   = "uses"    // it is active, and has added or changed a use
 )
 
 // Entry is an organisation from the registry's list, with the results of the domain and look-alike checks. The list is not
@@ -46,12 +46,12 @@ type Entry struct {
 	Accredited   []string         `json:"-"`                 // accredited uses
 
 	Check DomainCheck `json:"domainCheck"`
-	Alike []Alike     `json:"lookAlikes"`
+	Alike []LookAlike `json:"lookAlikes"`
 }
 
 func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	e := &Entry{ID: shown.ID, Head: shown.Head, Accreditation: *shown.Organisation, Since: shown.Organisation.Since, Name: r.Name,
-		LEI: r.LEI, Jurisdiction: r.Jurisdiction, Roles: r.Roles, Domain: r.Domain, Check: DomainCheck{Result: Unchecked}}
+		LEI: r.LEI, Jurisdiction: r.Jurisdiction, Roles: r.Roles, Domain: r.Domain, Check: DomainCheck{Result: DomainUnchecked}}
 	if e.Domain == "" {
 		e.Check.Result = NoDomain
 	}
@@ -63,22 +63,22 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 		}
 		e.Uses = append(e.Uses, input.FormatUse(use))
 		for _, class := range use.Class {
-			if term, _ := dpv.PersonalData(class); term.Special && !slices.Contains(e.Special, input.Name(class)) {
-				e.Special = append(e.Special, input.Name(class))
+			if term, _ := dpv.PersonalData(class); term.Special && !slices.Contains(e.Special, input.TermName(class)) {
+				e.Special = append(e.Special, input.TermName(class))
 			}
 		}
 	}
 
 	switch status := e.Accreditation.Status; {
 	case status == registry.OrgPending && e.Accreditation.Epoch == 0:
-		e.Waits = WaitsNew
+		e.Waits = QueuedAsNew
 	case decline.Reapplied(status, e.Accreditation.Reason, shown.Seq):
-		e.Waits = WaitsNew
+		e.Waits = QueuedAsNew
 		e.Since = shown.Updated
 	case status == registry.OrgPending:
-		e.Waits = WaitsChanged
+		e.Waits = QueuedAsChanged
 	case status == registry.OrgActive && len(e.Uses) > 0:
-		e.Waits = WaitsUses
+		e.Waits = QueuedForUses
 		e.Since = shown.Updated
 	}
 	return e
@@ -94,7 +94,7 @@ func IsApplicant(s wire.AccreditationStatus) bool {
 func (e *Entry) Warnings() (all []string) {
 	if e.Check.Result == NoDomain {
 		all = append(all, "it has no domain, so nothing shows whose identifier this is")
-	} else if e.Check.Result != Confirmed {
+	} else if e.Check.Result != DomainConfirmed {
 		all = append(all, cmp.Or(e.Check.Detail, "its domain is not checked yet"))
 	}
 	for _, other := range e.Alike {
@@ -108,7 +108,7 @@ func (e *Entry) Warnings() (all []string) {
 
 // ListOrganisations returns all organisations of a registry, sorted by Since. It runs no checks. If progress is not nil, it is
 // called after each page with the number of organisations read so far.
-func List(ctx context.Context, c *client.Client, progress func(count int)) (all []*Entry, _ error) {
+func ListOrganisations(ctx context.Context, c *client.Client, progress func(count int)) (all []*Entry, _ error) {
 	for page, err := range c.OrganisationPages(ctx, wire.OrganisationQuery{}) {
 		if err != nil {
 			return nil, err
@@ -132,7 +132,7 @@ func List(ctx context.Context, c *client.Client, progress func(count int)) (all 
 }
 
 // FetchEntries returns the current entries of the given organisations. It omits closed and unknown organisations.
-func Reread(ctx context.Context, c *client.Client, ids []registry.ID) (all []*Entry, _ error) {
+func FetchEntries(ctx context.Context, c *client.Client, ids []registry.ID) (all []*Entry, _ error) {
 	err := c.Resolve(ctx, ids, func(line wire.ResolveLine) error {
 		if line.Record == nil || line.Record.Status != registry.Active {
 			return nil
@@ -170,10 +170,10 @@ func OldestFirst(a, b *Entry) int {
 
 // Queue returns the entries that await a decision, oldest first, and fills in their look-alikes. all must be the result of
 // ListOrganisations.
-func (x Index) Queue(all []*Entry) (waiting []*Entry) {
+func (x LookAlikeIndex) Queue(all []*Entry) (waiting []*Entry) {
 	for _, e := range all {
 		if e.Waits != "" {
-			e.Alike = x.Alike(e)
+			e.Alike = x.Find(e)
 			waiting = append(waiting, e)
 		}
 	}
@@ -195,7 +195,7 @@ func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) [
 
 	out := table.NewWriter(w, "", []string{"since", "waits", "id", "name", "lei", "jurisdiction", "roles", "domain", "domain_check",
 		"domain_detail", "contact", "look_alikes", "special_categories", "uses", HeadColumn}, added)
-	out.Escape = func(cell string) string { return text.Visible(strings.ReplaceAll(cell, "\n", " ")) }
+	out.Escape = func(cell string) string { return text.EscapeControls(strings.ReplaceAll(cell, "\n", " ")) }
 	if err := out.WriteHeader(); err != nil {
 		return err
 	}

@@ -17,9 +17,9 @@ import (
 
 func (c *country) queue() []*accreditation.Entry {
 	c.t.Helper()
-	all, err := accreditation.List(c.t.Context(), c.client, nil)
+	all, err := accreditation.ListOrganisations(c.t.Context(), c.client, nil)
 	c.must(err)
-	return accreditation.NewIndex(all).Queue(all)
+	return accreditation.NewLookAlikeIndex(all).Queue(all)
 }
 
 // expectWaiting checks the number of applications in the queue and in the node's metrics.
@@ -34,7 +34,7 @@ func (c *country) expectWaiting(n int) {
 }
 
 // The queue lists new companies, changed names and new uses, each with its warnings.
-func TestQueueHasEachKindOfApplication(t *testing.T) {
+func TestQueueListsNewCompaniesChangedNamesAndNewUses(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		used := c.apply("Firm 1")
 		renamed := c.apply("Old")
@@ -47,7 +47,7 @@ func TestQueueHasEachKindOfApplication(t *testing.T) {
 		c.update(used, using("Age", "Health"))
 
 		queue := c.queue()
-		newDomains().Fill(t.Context(), queue...)
+		newDomains().CheckInPlace(t.Context(), queue...)
 		var got strings.Builder
 		for _, e := range queue {
 			fmt.Fprintln(&got, e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses)
@@ -68,24 +68,24 @@ func TestQueueHasEachKindOfApplication(t *testing.T) {
 	})
 }
 
-func TestOnlyAFileThatListsTheApplicantConfirmsItsDomain(t *testing.T) {
+func TestDomainIsConfirmedOnlyIfFileListsApplicant(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("xz", registry.OpIDOf([32]byte{}))
 	serves := func(text string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, text) }
 	}
 
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		for _, test := range []struct {
 			answer         http.HandlerFunc
 			result, detail string
 		}{
-			{serves(string(id)), accreditation.Confirmed, "^$"},
-			{http.NotFound, accreditation.NotConfirmed, "status 404"},
-			{http.RedirectHandler("/www", http.StatusFound).ServeHTTP, accreditation.NotConfirmed, `redirects to "/www"`},
-			{serves("\n"), accreditation.NotConfirmed, "does not list"},
-			{serves(string(id) + strings.Repeat("\n", accreditation.MaxDomainFile)), accreditation.NotConfirmed, "too long"},
-			{func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, accreditation.Unreachable, "status 503"},
+			{serves(string(id)), accreditation.DomainConfirmed, "^$"},
+			{http.NotFound, accreditation.DomainNotConfirmed, "status 404"},
+			{http.RedirectHandler("/www", http.StatusFound).ServeHTTP, accreditation.DomainNotConfirmed, `redirects to "/www"`},
+			{serves("\n"), accreditation.DomainNotConfirmed, "does not list"},
+			{serves(string(id) + strings.Repeat("\n", accreditation.MaxDomainFileSize)), accreditation.DomainNotConfirmed, "too long"},
+			{func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, accreditation.DomainUnreachable, "status 503"},
 		} {
 			e := &accreditation.Entry{ID: id, Domain: localDomain(t, func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path != "/.well-known/dcann-organisation" {
@@ -93,12 +93,12 @@ func TestOnlyAFileThatListsTheApplicantConfirmsItsDomain(t *testing.T) {
 				}
 				test.answer(w, r)
 			})}
-			newDomains().Fill(t.Context(), e)
+			newDomains().CheckInPlace(t.Context(), e)
 
 			expectMatch(t, e.Check.Detail, test.detail)
 			err := e.Check.Err()
-			if e.Check.Result != test.result || (err == nil) != (test.result == accreditation.Confirmed) ||
-				errors.Is(err, registry.Unavailable) != (test.result == accreditation.Unreachable) {
+			if e.Check.Result != test.result || (err == nil) != (test.result == accreditation.DomainConfirmed) ||
+				errors.Is(err, registry.Unavailable) != (test.result == accreditation.DomainUnreachable) {
 				t.Errorf("%s: got %s with the error %v, want %s", test.detail, e.Check.Result, err, test.result)
 			}
 		}

@@ -17,11 +17,11 @@ import (
 
 // The values of Outcome.Result. A successful decline has the result Declined.
 const (
-	Accredited = "accredited"
-	Already    = "already-accredited"
-	Prepared   = "prepared" // written to a file for dcann sign
-	Refused    = "refused"
-	Unanswered = "unanswered" // the result is unknown; send again to find out
+	Accredited        = "accredited"
+	AlreadyAccredited = "already-accredited"
+	AwaitingSignature = "prepared" // written to a file for dcann sign
+	Refused           = "refused"
+	NoResponse        = "unanswered" // the result is unknown; send again to find out
 )
 
 // Outcome is the result of submitting one decision.
@@ -37,7 +37,7 @@ func (o *Outcome) Fail(err error) {
 	o.Result = Refused
 	o.Detail = err.Error()
 	if errors.Is(err, registry.Unavailable) || errors.Is(err, registry.Stale) || errors.Is(err, context.Canceled) {
-		o.Result = Unanswered
+		o.Result = NoResponse
 	}
 }
 
@@ -48,7 +48,7 @@ const sentAtOnce = 8
 //
 // For a handed-in update, Send first waits until the agreed time, and announces the wait through say. It passes each failed
 // status's iat and error to explain, which can add advice.
-func (f *File) Send(ctx context.Context, c *client.Client, say func(format string, args ...any),
+func (f *DecisionFile) Send(ctx context.Context, c *client.Client, say func(format string, args ...any),
 	explain func(iat int64, refusal error) error) ([]Outcome, error) {
 	statuses := make([]*registry.StatusStatement, len(f.Decisions))
 	for i, d := range f.Decisions {
@@ -86,7 +86,7 @@ func (f *File) Send(ctx context.Context, c *client.Client, say func(format strin
 			} else if f.Decisions[i].Verdict == Declined {
 				o.Result = string(Declined)
 			}
-			if o.Result == Unanswered {
+			if o.Result == NoResponse {
 				return err // cancel the rest, which would wait just as long
 			}
 			return nil
@@ -98,11 +98,11 @@ func (f *File) Send(ctx context.Context, c *client.Client, say func(format strin
 }
 
 // send sends the status of decision i, together with its update if that was handed in.
-func (f *File) send(ctx context.Context, c *client.Client, i int, status *registry.StatusStatement) (result string, _ error) {
+func (f *DecisionFile) send(ctx context.Context, c *client.Client, i int, status *registry.StatusStatement) (result string, _ error) {
 	d := f.Decisions[i]
 	done, err := d.check(ctx, c, f.heads[i], status)
 	if done || err != nil {
-		return Already, err
+		return AlreadyAccredited, err
 	}
 
 	var sent client.Result
@@ -116,7 +116,7 @@ func (f *File) send(ctx context.Context, c *client.Client, i int, status *regist
 	}
 
 	if sent.Known && sent.Tries == 1 {
-		return Already, err
+		return AlreadyAccredited, err
 	}
 	return Accredited, err
 }

@@ -26,7 +26,7 @@ func (c *country) losingResponses(seen func(*http.Request)) *client.Client {
 	return c.clientOf(server.URL)
 }
 
-func TestApprovalHoldsOnlyIfApplicantIsUnchanged(t *testing.T) {
+func TestApprovalIsRejectedIfApplicantChangedAfterReview(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		stays := c.apply("Stays")
 		renames := c.apply("Renames")

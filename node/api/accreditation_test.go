@@ -37,9 +37,9 @@ func (b *twoCountries) askBoth(t *testing.T, id registry.ID, path string) (answe
 }
 
 // The DID metadata and the JWK Sets reflect each change of an organisation's status, even when they are served from a cache.
-func TestStandardRoutesShowAccreditation(t *testing.T) {
+func TestDIDMetadataAndJWKSReflectAccreditationStatus(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.organisation("Vault", "https://a.example/")
 		expect := func(status registry.OrgStatus, epoch uint64) {
@@ -103,11 +103,13 @@ func TestStandardRoutesShowAccreditation(t *testing.T) {
 // cutOffCluster is a node that has lost its leader.
 type cutOffCluster struct{ Cluster }
 
-func (cutOffCluster) Bounded() error { return registry.Errorf(registry.Unavailable, "no leader") }
+func (cutOffCluster) CheckBoundedRead() error {
+	return registry.Errorf(registry.Unavailable, "no leader")
+}
 
-func TestAccreditedKeysAreNeverStale(t *testing.T) {
+func TestAccreditedJWKSFailsInsteadOfServingStaleKeys(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		path := jwksPath(vault.id)
@@ -125,9 +127,9 @@ func TestAccreditedKeysAreNeverStale(t *testing.T) {
 	})
 }
 
-func TestMetadataSaysWhyStrandsAreWithheld(t *testing.T) {
+func TestDIDMetadataGivesReasonForWithheldStrands(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		first := b.home.provider("https://a.example/")
 		second := b.home.provider("https://b.example/")
@@ -152,9 +154,9 @@ func TestMetadataSaysWhyStrandsAreWithheld(t *testing.T) {
 }
 
 // The passport moves abroad, but its vault stays in the old country. The new country's node must not report the vault as absent.
-func TestNodeDoesNotReportVaultAbroadAsAbsent(t *testing.T) {
+func TestDocumentWithForeignVaultIsReportedAsIncomplete(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
@@ -188,7 +190,7 @@ func TestNodeDoesNotReportVaultAbroadAsAbsent(t *testing.T) {
 
 func TestApprovalRoute(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, vault, _ := f.passportWithProvider("https://a.example/")
 

@@ -21,7 +21,7 @@ import (
 // Every read response must report the node's staleness, measured before the lookup. Write responses must not report it.
 func TestReadsReportStaleness(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -96,7 +96,7 @@ func TestReadsReportStaleness(t *testing.T) {
 // still be rejected if the data is then too old.
 func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -119,7 +119,7 @@ func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 // A write that lands after the staleness is measured, but before the lookup, must appear in the response.
 func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -149,9 +149,9 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 }
 
 // The response to a write must carry the Raft index of its entry, even on a node that has not applied the entry yet.
-func TestWriteResponseHasEntryIndex(t *testing.T) {
+func TestWriteResponseIncludesRaftIndex(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -163,7 +163,7 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 		index := func(a answer) uint64 {
 			t.Helper()
 			c, err := wire.ParseCursor(a.Header.Get("Dcann-Index"))
-			if err != nil || c.Epoch != f.store.Timelines().Present().Epoch {
+			if err != nil || c.Epoch != f.store.Timelines().Current().Number {
 				t.Fatalf("Dcann-Index: got error %v in %v, want a cursor of the current timeline", err, a.Header)
 			}
 			return c.Number()
@@ -180,13 +180,13 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 
 			cl.submit = func() (state.Result, error) {
 				return state.Result{
-					ID:       op.ID,
-					Op:       op.Name,
-					Seq:      1,
-					Position: 1,
-					Index:    1 << 40,
-					Known:    known,
-					Epoch:    f.store.Timelines().Present().Epoch,
+					ID:             op.ID,
+					Op:             op.Name,
+					Seq:            1,
+					Position:       1,
+					Index:          1 << 40,
+					Duplicate:      known,
+					TimelineNumber: f.store.Timelines().Current().Number,
 				}, nil
 			}
 			if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, status)); n != 1<<40 {
@@ -201,7 +201,9 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 		}
 
 		// If the entry is older than the node's state, the header has the node's applied index.
-		cl.submit = func() (state.Result, error) { return state.Result{ID: op.ID, Op: op.Name, Index: 1, Known: true}, nil }
+		cl.submit = func() (state.Result, error) {
+			return state.Result{ID: op.ID, Op: op.Name, Index: 1, Duplicate: true}, nil
+		}
 		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 200)); n != f.cluster.AppliedIndex() {
 			t.Errorf("old entry: got index %d, want the applied index %d", n, f.cluster.AppliedIndex())
 		}
@@ -215,9 +217,9 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 
 // When an address is over its creation limit, the node must validate the creation against the cluster's newest state, not its own
 // lagging copy. If it cannot catch up, it must respond with Unavailable.
-func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
+func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
@@ -267,7 +269,7 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 // limit.
 func TestUnavailableHasRetryAfter(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{onWait: func(ctx context.Context) {
 			if deadline, ok := ctx.Deadline(); !ok || time.Until(deadline) > wire.MaxWait {
 				t.Errorf("the cluster call has the deadline %v, want one within %v", deadline, wire.MaxWait)
@@ -353,9 +355,9 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 
 // A node that has not heard from a leader since it started must try ReadIndex before it rejects a bounded read. A node that has
 // lost its leader rejects the read at once.
-func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
+func TestJustStartedNodeFallsBackToLinearizableRead(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		late := registry.Errorf(registry.Unavailable, "too old")
 		asked, heard := 0, false
 		cl := &faultyCluster{

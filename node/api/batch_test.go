@@ -34,7 +34,7 @@ func ndjson[T any](t testing.TB, body []byte) []T {
 // A batch lookup returns one line for each identifier, in order. A bad identifier fails only its own line.
 func TestResolveBatch(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var known []registry.ID
 		for range 5 {
@@ -132,7 +132,7 @@ func TestResolveBatch(t *testing.T) {
 // lines for its identifier fail too, but other lines are unaffected.
 func TestOperationBatch(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		const width = 40
 		parties := make([]*party, width)
@@ -222,9 +222,9 @@ func TestOperationBatch(t *testing.T) {
 
 // The first line identifies its passport, but its signer is not a valid key. The second line is valid, but must be skipped
 // because it is for the same passport.
-func TestLineAfterMalformedOperationIsSkipped(t *testing.T) {
+func TestMalformedBatchLineSkipsLaterLinesForSamePassport(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		good := p.sign(nil)
@@ -243,7 +243,7 @@ func TestLineAfterMalformedOperationIsSkipped(t *testing.T) {
 
 func TestOperationBatchLimits(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		post := func(body []byte) answer { return f.post(wire.PathBatch, wire.TypeNDJSON, body) }
 		if a := post(nil).want(t, 200); len(a.body) != 0 {
@@ -298,9 +298,9 @@ func (e *endlessBody) Read(p []byte) (int, error) {
 
 // The list of organisations can be filtered and paged. Of the seven providers here, 0, 2, 4 and 6 are active, and the rest
 // pending.
-func TestOrganisations(t *testing.T) {
+func TestOrganisationListFiltersAndPagination(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		tag := rand.Text()
 		var all []registry.ID
@@ -366,7 +366,7 @@ func TestOrganisations(t *testing.T) {
 // record.
 func TestHistoryPages(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://v.example/")
 		holder, _ := f.passport(provider)

@@ -11,9 +11,9 @@ import (
 
 // The requests follow the HTTP(S) binding of DID Resolution. In the table, DID is a placeholder for a passport with the services
 // strand-1 and strand-2, and NOBODY for a DID without a record.
-func TestBinding(t *testing.T) {
+func TestDIDResolutionHTTPBinding(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://vault.example/")
 		holder, disclosures := f.passport(provider, provider)

@@ -22,7 +22,7 @@ import (
 // a request ends, its slot is released.
 func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
 		const (
 			header = "X-Forwarded-For"
@@ -112,9 +112,9 @@ func heldBy(b *limit.Budget, addr string) int64 {
 
 // A batch's operations may take longer than the deadline for reading its body. The server must not mistake the expired deadline
 // for a disconnected client.
-func TestBatchMayOutlastBodyDeadline(t *testing.T) {
+func TestSlowBatchSucceedsAfterBodyReadDeadline(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) { c.BodySilence = time.Second },
@@ -142,11 +142,11 @@ func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 // Clients that announce a body but do not send it must leave memory for other requests.
 func TestPendingBodyReservesLittleMemory(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		w, answered := f.startPost(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
-		testkit.Eventually(t, "the request", func() bool { return f.Limits.Memory.Used() == lookup.AnnouncedBytes })
+		testkit.Eventually(t, "the request", func() bool { return f.Limits.Memory.Used() == lookup.PendingBodyBytes })
 
 		// Block parsing, so that the request stays in flight with its full reservation once the body has arrived.
 		free := takeAllTokens(f.writes.parseTokens)
@@ -164,9 +164,9 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
 // The table of budgets in limits.md must match the API's constants. A test in package node covers the table's first rows.
-func TestBudgetsTable(t *testing.T) {
+func TestDocumentedLimitsMatchCode(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		text, err := os.ReadFile("../../docs/reference/limits.md")
 		if err != nil {
 			t.Fatal(err)
@@ -180,7 +180,7 @@ func TestBudgetsTable(t *testing.T) {
 			"records created | – | `creations-per-hour`",
 			fmt.Sprintf("scrapes of `/metrics` | – | %d a second, %d at once;", lookup.ScrapesPerSecond, lookup.ScrapeBurst),
 			fmt.Sprintf("memory of in-flight requests: %d KiB each (%d KiB until the body arrives), plus large bodies and responses | %d MiB | a quarter of what is free",
-				lookup.RequestBytes>>10, lookup.AnnouncedBytes>>10, lookup.DefaultMemoryBytes>>20),
+				lookup.RequestBytes>>10, lookup.PendingBodyBytes>>10, lookup.DefaultMemoryBytes>>20),
 			fmt.Sprintf("event streams | %d, each for %s at most | %d, and a quarter of what is free",
 				wire.MaxStreams, map[time.Duration]string{time.Hour: "an hour"}[wire.StreamLife], wire.MaxStreamsPerAddress),
 			fmt.Sprintf("batches of operations | – | %d", wire.MaxBatchesPerAddress),

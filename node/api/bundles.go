@@ -36,7 +36,7 @@ func (s proofHandlers) bundlesAsJSON(c *echo.Context) error {
 // lookup.Page: it waits in a queue, and pauses between steps while the machine is overloaded.
 func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 	r := c.Request()
-	if err := lookup.ExpectType(r, wire.TypeJSON); err != nil {
+	if err := lookup.CheckContentType(r, wire.TypeJSON); err != nil {
 		return err
 	}
 	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamPolicyFrom, wire.ParamSealed)
@@ -52,7 +52,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 		return err
 	}
 
-	memory := limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(r)}
+	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(r)}
 	defer memory.Release()
 	body, err := s.ReadBody(c, wire.MaxBundlesBytes, &memory)
 	if err != nil {
@@ -63,7 +63,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 		return err
 	}
 
-	if err := s.config.Unprovable(); err != nil {
+	if err := s.config.CheckProvable(); err != nil {
 		return err
 	}
 	at, err := s.ReadBarrier(r.Context(), fresh)
@@ -93,7 +93,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) error {
 	var size uint64
 	for _, id := range ids {
-		needed, err := s.state.Log().SizeFor(id, proof.Query{})
+		needed, err := s.state.Log().RequiredSize(id, proof.Query{})
 		if err != nil {
 			return err
 		}
@@ -159,13 +159,13 @@ func (s proofHandlers) renderBundles(
 		if lines%lookup.PageStep != 0 {
 			return nil
 		}
-		return p.CheckIn(ctx)
+		return p.Yield(ctx)
 	})
 
 	if err != nil && !errors.Is(err, errPageFull) {
 		return err
 	}
-	return p.CheckIn(ctx)
+	return p.Yield(ctx)
 }
 
 // bundleListOf converts a response of POST /v1/bundles into the format of POST /v1/bundles.json. In the input, the first line is

@@ -23,7 +23,7 @@ var sealDependentFields = regexp.MustCompile(`"size":\d+,"asOf":"[^"]*"|at size 
 // line holds the rest of one bundle.
 func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 
 		// The batch asks for records in many states, and for one of them twice.

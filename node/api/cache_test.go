@@ -19,7 +19,7 @@ import (
 // change is acknowledged, every representation of the passport must show it.
 func TestProviderChangeInvalidatesCache(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://v0.example/")
 
@@ -76,7 +76,7 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 // A read with If-None-Match gets 304 while the response is unchanged, and 200 with a new ETag once it has changed.
 func TestConditionalReads(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://v.example/")
 		for _, path := range []string{wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id)} {
@@ -106,9 +106,9 @@ func TestConditionalReads(t *testing.T) {
 }
 
 // Once the time finalAt has passed, responses must omit it, even if they were cached before.
-func TestCachedFinalAtExpires(t *testing.T) {
+func TestCachedResponseExpiresWhenChangeBecomesFinal(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
 		holder, _ := f.passport()
 
@@ -137,9 +137,9 @@ func TestCachedFinalAtExpires(t *testing.T) {
 	})
 }
 
-func TestNodeDropsOnlyIdleAnswers(t *testing.T) {
+func TestCacheEvictsOnlyIdleResponses(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		idle, _ := f.passport()
 		popular, _ := f.passport()
@@ -178,9 +178,9 @@ func (f *fixture) cacheHits() float64 {
 }
 
 // A response is cached after its second request, and noCache bypasses the cache.
-func TestCacheIsUsed(t *testing.T) {
+func TestResponseIsCachedAfterSecondRequest(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		path := wire.PathIdentifiers + string(p.id)

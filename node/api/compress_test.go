@@ -56,9 +56,9 @@ func newCompressibleFixture(t testing.TB, with fixtureOptions) (*fixture, *party
 
 // Long responses are compressed if the client accepts it, with zstd in preference to gzip. They must shrink by more than
 // a quarter, and decompress to the plain response.
-func TestLongAnswersAreCompressed(t *testing.T) {
+func TestLongResponsesAreCompressed(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, holder := newCompressibleFixture(t, fixtureOptions{})
 		list := slices.Repeat([]registry.ID{holder.id}, 200)
 		ids, err := wire.Encode(list)
@@ -121,9 +121,9 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 }
 
 // Each content coding of openapi.yaml has its own strong ETag, which works in If-None-Match.
-func TestCompressedTagsMatch(t *testing.T) {
+func TestEachContentEncodingHasItsOwnETag(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		seen := make(map[string]bool)
 		for _, coding := range []string{"identity", "gzip", "zstd"} {
@@ -144,7 +144,7 @@ func TestCompressedTagsMatch(t *testing.T) {
 // exactly as they are sent.
 func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, holder := newCompressibleFixture(t, fixtureOptions{})
 		for _, path := range []string{
 			wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id), wire.PathRegistry,
@@ -163,9 +163,9 @@ func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	})
 }
 
-func TestNoMemoryToCompress(t *testing.T) {
+func TestResponseIsUncompressedWhenMemoryIsShort(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, holder := newCompressibleFixture(t, fixtureOptions{api: func(c *Config) { c.MemoryBytes = lookup.CompressorBytes }})
 		a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if a.Header.Get("Content-Encoding") != "" {
@@ -177,7 +177,7 @@ func TestNoMemoryToCompress(t *testing.T) {
 // A resolver on a slow link depends on compressed bundles.
 func TestBundlesAreCompressed(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		holder, _, _ := f.passportWithProvider("https://vault.example/")
 		f.trust()

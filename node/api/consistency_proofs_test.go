@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestBundlesComeWithConsistencyProof(t *testing.T) {
+func TestBundleResponsesIncludeConsistencyProof(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		f.trust()
 		old := f.store.Log().Published()

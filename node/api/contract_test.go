@@ -128,7 +128,7 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 	if err := yaml.Unmarshal(openAPI, &file); err != nil {
 		return nil, err
 	}
-	contractkit.ForbidOtherMembers(file)
+	contractkit.ForbidUnknownProperties(file)
 
 	text, err := json.Marshal(file)
 	if err != nil {

@@ -45,7 +45,7 @@ func (c *sharedCache) get(origin string) http.Header {
 // even if a different client filled the shared cache.
 func TestBrowserBehindSharedCacheReadsLookupHeaders(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		record := wire.RecordPath(holder.id)

@@ -22,9 +22,9 @@ import (
 // restoredTwice holds the timelines of a registry that was restored twice from the same backup. The backup has 3 log entries, up
 // to Raft index 20. Each row gives the log position and the Raft index at which a timeline branched off.
 var restoredTwice = state.Timelines{
-	{Epoch: 100, Position: 0, Index: 2, Began: 2},
-	{Epoch: 200, Position: 3, Index: 20, Began: 23},
-	{Epoch: 300, Position: 3, Index: 20, Began: 24},
+	{Number: 100, Position: 0, Index: 2, StartIndex: 2},
+	{Number: 200, Position: 3, Index: 20, StartIndex: 23},
+	{Number: 300, Position: 3, Index: 20, StartIndex: 24},
 }
 
 // A cursor has the form TIMELINE.POSITION. Each restore begins a new timeline. A cursor from an earlier timeline stays valid only
@@ -32,7 +32,7 @@ var restoredTwice = state.Timelines{
 // has no timelines yet.
 func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
-	founded := state.Timelines{{Epoch: 500, Position: 0, Index: 2}, {Epoch: 600, Position: 0, Index: 2}}
+	founded := state.Timelines{{Number: 500, Position: 0, Index: 2}, {Number: 600, Position: 0, Index: 2}}
 	for name, c := range map[string]struct {
 		history   state.Timelines
 		after     string
@@ -128,7 +128,7 @@ type manualCluster struct {
 	st *state.Store
 }
 
-func (d manualCluster) Bounded() error                   { return nil }
+func (d manualCluster) CheckBoundedRead() error          { return nil }
 func (d manualCluster) ReadIndex(context.Context) error  { return nil }
 func (d manualCluster) Staleness() (time.Duration, bool) { return 0, true }
 func (d manualCluster) AppliedIndex() uint64 {
@@ -263,7 +263,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	// Cluster version 2 begins the first timeline. The open stream continues in it.
 	d.apply(t, clusterVersion)
 	d.create(t)
-	firstTimeline := st.Timelines().Present().Epoch
+	firstTimeline := st.Timelines().Current().Number
 	if e := event(old); e.Cursor != wire.CursorAt(firstTimeline, 2) {
 		t.Errorf("at cluster version 2 the cursor is %s, want %d.2", e.Cursor, firstTimeline)
 	}
@@ -274,7 +274,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	event(ahead) // position 3
 
 	d.apply(t, state.TimelineProposal(3, 0))
-	secondTimeline := st.Timelines().Present().Epoch
+	secondTimeline := st.Timelines().Current().Number
 	fresh := follow("2")
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(secondTimeline, 3) {
@@ -284,7 +284,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	d.apply(t, state.TimelineProposal(st.NextPosition(), 0)) // the log keeps every entry that the stream "fresh" has read
 	event(fresh)
 	d.create(t)
-	if e := event(fresh); e.Cursor != wire.CursorAt(st.Timelines().Present().Epoch, 5) {
+	if e := event(fresh); e.Cursor != wire.CursorAt(st.Timelines().Current().Number, 5) {
 		t.Errorf("an unaffected stream continues with %s, want position 5 of the current timeline", e.Cursor)
 	}
 
@@ -303,7 +303,7 @@ func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 
 	body, _ := io.ReadAll(res.Body)
 	if res.StatusCode != http.StatusConflict ||
-		!strings.Contains(string(body), `"after":"`+wire.CursorAt(st.Timelines().Present().Epoch, 2).String()+`"`) {
+		!strings.Contains(string(body), `"after":"`+wire.CursorAt(st.Timelines().Current().Number, 2).String()+`"`) {
 		t.Errorf("reconnect with the old cursor: got %s %s, want 409 that suggests position 2", res.Status, body)
 	}
 }

@@ -43,9 +43,9 @@ func newKey(id string, uses ...registry.Use) registry.Key {
 }
 
 // A key counts as stolen if its retirement is backdated, or if it is removed without being retired.
-func TestDocumentLeavesOutStolenKeys(t *testing.T) {
+func TestDIDDocumentOmitsStolenKeys(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		vault.update(func(r *registry.Record) {
@@ -94,9 +94,9 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 }
 
 // A key that was added by an update which was later undone does not appear even in the document of that version.
-func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
+func TestDIDDocumentOmitsKeyAddedByUndoneUpdate(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		strong, weak := vault.rotation[0], testkit.Key()

@@ -35,17 +35,17 @@ type eventPage struct {
 // few render it. It is safe for concurrent use.
 type eventPages struct {
 	mu    sync.Mutex
-	from  journalState // the version in which all cached pages were rendered
+	from  renderVersion // the version in which all cached pages were rendered
 	pages map[eventKey]*eventPage
 }
 
 // renderVersion changes whenever existing log entries would render differently, which invalidates the page cache. erasure rises
 // when a record is erased, which may remove content from its events. timelineNumber rises with a restore from a backup, and is
 // part of each event's cursor.
-type journalState struct{ erasure, epoch uint64 }
+type renderVersion struct{ erasure, timelineNumber uint64 }
 
-func (a journalState) before(b journalState) bool {
-	return a.erasure < b.erasure || a.epoch < b.epoch
+func (a renderVersion) before(b renderVersion) bool {
+	return a.erasure < b.erasure || a.timelineNumber < b.timelineNumber
 }
 
 type eventKey struct {
@@ -63,7 +63,7 @@ const maxEventPages = 128
 
 // get returns the cached page for want, or nil. now is the current renderVersion, and end is the end of the log. A page that is
 // not full is valid only until the log grows. A query with a limit never uses the cache.
-func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventPage {
+func (p *eventPages) get(now renderVersion, end uint64, want *eventQuery) *eventPage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -77,7 +77,7 @@ func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventP
 }
 
 // put caches a page. from is the renderVersion from before the page was rendered.
-func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
+func (p *eventPages) put(from renderVersion, want *eventQuery, page *eventPage) {
 	if want.hasLimit() {
 		return
 	}
@@ -96,11 +96,11 @@ func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 
 // cachedPage returns the page for want if another stream has rendered it, and otherwise nil.
 func (s *eventHandlers) cachedPage(want *eventQuery) *eventPage {
-	return s.pageCache.get(s.journalState(), s.state.NextPosition(), want)
+	return s.pageCache.get(s.renderVersion(), s.state.NextPosition(), want)
 }
 
-func (s *eventHandlers) journalState() journalState {
-	return journalState{s.state.ErasureIndex(), s.state.Timelines().Present().Epoch}
+func (s *eventHandlers) renderVersion() renderVersion {
+	return renderVersion{s.state.ErasureIndex(), s.state.Timelines().Current().Number}
 }
 
 // renderEvents renders the next page for want. The caller must have acquired the semaphore renderTokens, and renderEvents
@@ -112,7 +112,7 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	}()
 
 	began := time.Now()
-	from := s.journalState()
+	from := s.renderVersion()
 	end := s.state.NextPosition()
 	if page := s.cachedPage(want); page != nil {
 		s.Throttle.PauseAfter(began.Add(-page.took)) // sending a page costs about as much as rendering it
@@ -138,14 +138,14 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventPage) error {
 	for read := 0; read < maxPageEntries; {
 		asked := want.page
-		entries, err := s.state.Journal(page.next.Next, asked)
+		entries, err := s.state.LogEntries(page.next.Next, asked)
 		if err != nil {
 			return err
 		}
 
 		for i := range entries {
 			e := &entries[i]
-			page.next = wire.CursorAt(e.Epoch, e.Position)
+			page.next = wire.CursorAt(e.TimelineNumber, e.Position)
 			if e.Type == registry.EntrySeal && !want.seals {
 				continue
 			}
@@ -165,7 +165,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 			}
 		}
 
-		want.page = min(2*want.page, maxJournalRead) // all entries fitted, so read more next time
+		want.page = min(2*want.page, maxLogRead) // all entries fitted, so read more next time
 		if len(entries) < asked {
 			return nil
 		}
@@ -177,13 +177,13 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 
 // appendEvent appends an entry in the format of wire.Event: as a server-sent event if sse is true, and otherwise as a line of
 // NDJSON.
-func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
+func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 	kind := e.Type.String()
 	if kind == "" {
 		return dst, registry.Errorf(registry.Internal, "log entry %d has the unknown type %d", e.Position, e.Type)
 	}
 
-	cursor := wire.CursorAt(e.Epoch, e.Position)
+	cursor := wire.CursorAt(e.TimelineNumber, e.Position)
 	if sse {
 		dst = append(dst, "id: "...)
 		dst = cursor.Append(dst)
@@ -220,7 +220,7 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 
 // appendEventObject adds the members that only events of organisations and policies have: the organisation's identifier, and
 // the signed object. For a change of status, the object is the status statement or the operation that caused it.
-func appendEventObject(dst []byte, e *state.JournalEntry) ([]byte, error) {
+func appendEventObject(dst []byte, e *state.LogEntry) ([]byte, error) {
 	if e.ID != "" {
 		dst = lookup.AppendMember(dst, "id", e.ID)
 	}

@@ -12,7 +12,7 @@ import (
 func TestEventPageCache(t *testing.T) {
 	t.Parallel()
 	var pages eventPages
-	version := journalState{erasure: 5, epoch: 1}
+	version := renderVersion{erasure: 5, timelineNumber: 1}
 
 	// The log has 10 entries; its length is the second argument of get. lastPage reaches the end of the log, and fullPage stops
 	// earlier because it is full.
@@ -46,9 +46,9 @@ func TestEventPageCache(t *testing.T) {
 		}
 	}
 
-	for name, next := range map[string]journalState{
-		"an erasure": {erasure: 6, epoch: 1},
-		"a restore":  {erasure: 5, epoch: 2},
+	for name, next := range map[string]renderVersion{
+		"an erasure": {erasure: 6, timelineNumber: 1},
+		"a restore":  {erasure: 5, timelineNumber: 2},
 	} {
 		if pages.get(next, 10, &fullQuery) != nil {
 			t.Errorf("a page outlives %s", name)
@@ -56,7 +56,7 @@ func TestEventPageCache(t *testing.T) {
 	}
 
 	// A page rendered before an erasure must not replace one rendered after it.
-	erased := journalState{erasure: 6, epoch: 1}
+	erased := renderVersion{erasure: 6, timelineNumber: 1}
 	pages.put(erased, &fullQuery, lastPage)
 	pages.put(version, &fullQuery, fullPage) // a slow stream stores its page late
 	if pages.get(erased, 10, &fullQuery) != lastPage {

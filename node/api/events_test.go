@@ -113,9 +113,9 @@ func (w *eventReader) event() wire.Event {
 
 // The events list every change in order. An organisation's events carry its identifier and the signed object. A passport's events
 // reveal only a hashed subject.
-func TestEvents(t *testing.T) {
+func TestEventStreamListsChangesInOrder(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, d := f.passportWithProvider("https://v.example/")
 		holder.update(nil)
@@ -190,9 +190,9 @@ func TestEvents(t *testing.T) {
 
 // A cursor may be past the end of this node's log. If the node is merely lagging, it catches up and accepts the cursor. If no
 // node has reached that position, the cursor is from another history, and is rejected.
-func TestEventsBeyondTheEnd(t *testing.T) {
+func TestCursorPastEndOfLogIsRejectedUnlessNodeLags(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -232,12 +232,12 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 }
 
 // A live stream sends heartbeats and new events, both as NDJSON (w) and as server-sent events (s).
-func TestEventsLive(t *testing.T) {
+func TestLiveEventStreamSendsHeartbeatsAndNewEvents(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
-		present := f.store.Timelines().Present().Epoch
+		present := f.store.Timelines().Current().Number
 		start := wire.CursorAt(present, f.store.NextPosition()-1)
 		w := f.followEvents(wire.EventsPath(start, 0, true))
 		s := f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/html, text/event-stream")
@@ -292,7 +292,7 @@ func TestEventsLive(t *testing.T) {
 // are no new events, which that node cannot know.
 func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -321,7 +321,7 @@ func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 // A stream ends after Config.StreamLife. The client reconnects, and misses no event.
 func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.StreamLife, c.Heartbeat = 100*time.Millisecond, time.Hour }})
 		f.followEvents(wire.PathEvents).drain()
 		c, err := client.New(f.url, client.Options{Transport: memnet.Transport()})
@@ -361,9 +361,9 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 }
 
 // A stream beyond MaxStreams is refused, until one of the open streams ends.
-func TestEventStreamsAreBounded(t *testing.T) {
+func TestConcurrentEventStreamsAreLimited(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.MaxStreams = 2 }})
 		f.followEvents(wire.PathEvents)
 		w := f.followEvents(wire.PathEvents)
@@ -415,7 +415,7 @@ func (w lineCounter) Write(b []byte) (int, error) {
 // A stream that is waiting for events must retain neither its last page, here about 30 KiB, nor a buffer. The test is not
 // parallel, because it measures the memory of the process.
 func TestIdleStreamsHoldNoBuffers(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = time.Hour }})
 		f.passports(130)
 		eventCount := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
@@ -458,7 +458,7 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 // error, because a clean end would imply that it has received all events.
 func TestCloseEndsLaggingEventStream(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		f.passports(300) // more than fit into a buffer
 		f.Close()
@@ -489,7 +489,7 @@ func TestCloseEndsLaggingEventStream(t *testing.T) {
 // must then end.
 func TestStalledBatchReaderIsDisconnected(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.WriteTimeout = 200 * time.Millisecond }})
 		p, _ := f.passport()
 		body := []byte("[" + strings.Repeat(`"`+string(p.id)+`",`, wire.MaxResolve-1) + `"` + string(p.id) + `"]`)

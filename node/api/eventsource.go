@@ -25,7 +25,7 @@ func appendRetry(dst []byte, after time.Duration) []byte {
 // EventSourceRetryBody returns a text/event-stream body that makes an EventSource reconnect later. The caller sends it instead of
 // problem, whose detail appears as a comment in the body. It returns nil if r is not from an EventSource, or if problem is
 // permanent.
-func ComeAgain(r *http.Request, problem wire.Problem) []byte {
+func EventSourceRetryBody(r *http.Request, problem wire.Problem) []byte {
 	temporary := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
 	if !temporary || r.URL.Path != wire.PathEvents || !lookup.AcceptsEvents(r.Header["Accept"]) {
 		return nil

@@ -43,7 +43,7 @@ func (s *localState) ReadBarrier(ctx context.Context, f lookup.Freshness) (looku
 // The cluster checks the data's age first. But the clock may jump, or the process may be paused, before the age is read again for
 // the header. That second reading is therefore checked too, so that the header never shows an age above the bound.
 func (s *localState) bounded() (lookup.AsOf, error) {
-	if err := s.cluster.Bounded(); err != nil {
+	if err := s.cluster.CheckBoundedRead(); err != nil {
 		return lookup.AsOf{}, err
 	}
 
@@ -85,7 +85,7 @@ func (s *localState) waitIndex(ctx context.Context, f lookup.Freshness) error {
 		return nil
 	}
 	if f.Consistency == wire.Bounded {
-		if err := s.cluster.Bounded(); err != nil && !s.justStarted() {
+		if err := s.cluster.CheckBoundedRead(); err != nil && !s.justStarted() {
 			return err
 		}
 	}

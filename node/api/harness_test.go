@@ -34,7 +34,7 @@ import (
 const country = registry.Country("zz")
 
 // fixture is a registry with one real node, which keeps its state and Raft log in a temporary directory, and serves on the
-// in-memory network. Tests use it inside testkit.Virtual, so that no timeout depends on the machine's speed.
+// in-memory network. Tests use it inside testkit.InVirtualTime, so that no timeout depends on the machine's speed.
 type fixture struct {
 	testing.TB
 	*Server
@@ -53,7 +53,7 @@ type fixtureOptions struct {
 	raft   func(Cluster) Cluster
 	server func(*http.Server)
 	signer jws.Signer // signs checkpoints; if nil, nothing is published
-	zone   state.Zone
+	zone   state.TrustFunc
 }
 
 // newFixture starts a registry with a policy. It is closed when the test ends.
@@ -68,7 +68,7 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 
 	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClocks{}}
 	if options.signer != nil {
-		member.LogSigner = &logsigner.Signer{Host: "registry.example", Key: options.signer, Guard: filepath.Join(dir, "signed")}
+		member.LogSigner = &logsigner.Signer{Host: "registry.example", Key: options.signer, GuardPath: filepath.Join(dir, "signed")}
 	}
 
 	cl, err := cluster.Open(t.Context(), member, store, nil, slog.New(slog.DiscardHandler))
@@ -103,7 +103,7 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 		if faulty, ok := raft.(interface{ Ready() error }); ok {
 			return readiness.List{readiness.Fail.Check("reads", faulty.Ready())}
 		}
-		return readiness.List{readiness.Fail.Check("reads", cl.Unready()...)}
+		return readiness.List{readiness.Fail.Check("reads", cl.NotReadyReasons()...)}
 	}
 	if f.Server, err = New(config, raft, store, slog.New(slog.NewTextHandler(f.log, nil))); err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func (steadyClocks) Boot() string             { return "boot" }
 func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 	defer cancel()
-	if err := retry.Run(ctx, retry.Policy{For: retry.Forever, First: 2 * time.Millisecond}, f.cluster.Bounded); err != nil {
+	if err := retry.Run(ctx, retry.Policy{For: retry.Forever, First: 2 * time.Millisecond}, f.cluster.CheckBoundedRead); err != nil {
 		f.Fatal(err)
 	}
 
@@ -455,4 +455,4 @@ func (b *syncBuffer) String() string {
 }
 
 // patience is the longest time that a test waits for something that must happen.
-const patience = testkit.Patience
+const patience = testkit.WaitTimeout

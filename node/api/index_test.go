@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestHomePageReflectsNothingOfTheRequest(t *testing.T) {
+func TestHomePageDoesNotEchoRequestData(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		request := httptest.NewRequest(http.MethodGet, "http://reflected.example/?q=reflected", nil)
 		request.Header.Set("X-Forwarded-Host", "reflected.example")
@@ -28,9 +28,9 @@ func TestHomePageReflectsNothingOfTheRequest(t *testing.T) {
 	})
 }
 
-func TestHomePageShowsLostVoters(t *testing.T) {
+func TestHomePageWarnsOfUnreachableVoters(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		for _, c := range []struct {
 			voters lookup.Voters
 			banner string
@@ -59,9 +59,9 @@ func TestHomePageShowsLostVoters(t *testing.T) {
 	})
 }
 
-func TestHomePageExampleIsValidAndAbsent(t *testing.T) {
+func TestHomePageExampleLookupReturnsNotFound(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		page := f.get("/").want(t, http.StatusOK).body
 		example := regexp.MustCompile(`v1/records/did:[a-z0-9:]+`).Find(page)

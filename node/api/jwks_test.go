@@ -45,9 +45,9 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 
 // A JWK Set has a passport's grant keys or an organisation's signing keys, except for retired ones. A deactivated record's set is
 // empty. A node and a resolver must agree.
-func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
+func TestJWKSetListsOnlyActiveSigningKeys(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		expect := func(p *party, keys ...registry.Key) {
 			t.Helper()
@@ -94,9 +94,9 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 }
 
 // A request for the JWK Set gets the same status, header names and Cache-Control as a request for the record, even on errors.
-func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
+func TestJWKSetAndRecordHaveSameHeadersAndErrors(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		absent := registry.OpIDOf([32]byte{1})

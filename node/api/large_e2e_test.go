@@ -17,14 +17,14 @@ import (
 // This is TestRandomRequests with at least 4000 requests.
 func TestManyRandomRequests(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 4000) })
+	testkit.InVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 4000) })
 }
 
 // A search that finds no match must end its page after examining maxExamined organisations, and return a cursor for the next
 // page.
 func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		key := testkit.Key()
 		var body []byte

@@ -32,9 +32,9 @@ func (f *fixture) createFrom(address string) bool {
 	return true
 }
 
-func TestCreationsByNetwork(t *testing.T) {
+func TestCreationLimitCanBeSetPerNetwork(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 			c.CreationsPerHour = 2
@@ -70,7 +70,7 @@ func TestCreationsByNetwork(t *testing.T) {
 
 		f.createFrom("198.51.100.2") // stays within its limit
 		const want = "{Requests:[] Creations:[198.51.100.1/32 2001:db8:2::/64] Networks:[2001:db8:1::/48 192.0.2.128/25 192.0.2.0/24]}"
-		if got := fmt.Sprintf("%+v", f.Limited()); got != want {
+		if got := fmt.Sprintf("%+v", f.LimitReport()); got != want {
 			t.Errorf("at their limits:\ngot  %s\nwant %s", got, want)
 		}
 		if later := f.Limits.Creations.Exhausted(time.Now().Add(time.Hour)); len(later) > 0 {

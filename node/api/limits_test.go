@@ -24,7 +24,7 @@ import (
 // All clients behind a proxy count as one address unless trusted-proxies lists the proxy. The server log warns of this once.
 func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		for _, c := range []struct {
 			what, host, header string
 			from               string // default: 127.0.0.1
@@ -60,9 +60,9 @@ func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 }
 
 // Each client address has its own rate limit. The test acts as a trusted proxy, and names the client in X-Forwarded-For.
-func TestRequestLimit(t *testing.T) {
+func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.RequestsPerSecond = 1
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -94,9 +94,9 @@ func TestRequestLimit(t *testing.T) {
 
 // Requests for the metrics have their own rate limit, separate from the address's other requests, so that monitoring keeps
 // working.
-func TestScrapesAreLimited(t *testing.T) {
+func TestMetricsScrapesHaveSeparateRateLimit(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			trustLoopbackProxy(c)
 			c.RequestsPerSecond = 1
@@ -106,7 +106,7 @@ func TestScrapesAreLimited(t *testing.T) {
 			f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
 		}
 		scrape("192.0.2.1").want(t, http.StatusOK)
-		f.Limits.Scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*lookup.ScrapeBurst, time.Now()) // uses up the allowance
+		f.Limits.Scrapes.Refund(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*lookup.ScrapeBurst, time.Now()) // uses up the allowance
 		scrape("192.0.2.1").problem(t, registry.Quota)
 		scrape("192.0.2.2").want(t, http.StatusOK)
 	})
@@ -114,9 +114,9 @@ func TestScrapesAreLimited(t *testing.T) {
 
 // The creation limit is checked last. A creation that is a duplicate, or invalid for another reason, gets its usual response
 // instead of 429. Only successful creations count towards the limit.
-func TestCreationLimit(t *testing.T) {
+func TestCreationLimitCountsOnlySuccessfulCreations(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
 
 		// This is the first of the two creations that the limit allows.
@@ -167,9 +167,9 @@ func TestCreationLimit(t *testing.T) {
 
 // An address over its limit sends creations whose iat is just outside the allowed range. The node must respond with Quota, not
 // Invalid, because the leader's clock may differ slightly and the leader might accept that iat.
-func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
+func TestCreationOverLimitGets429IfIatIsBorderline(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var leader *countingCluster
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },

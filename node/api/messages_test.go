@@ -16,16 +16,16 @@ import (
 )
 
 // bootstrappingCluster is the Cluster of a node whose registry has no policy yet.
-type foundingCluster struct {
+type bootstrappingCluster struct {
 	manualCluster
 	ready, space error
 }
 
-func (f foundingCluster) Ready() error { return f.ready }
-func (f foundingCluster) Space() error { return f.space }
+func (f bootstrappingCluster) Ready() error { return f.ready }
+func (f bootstrappingCluster) Space() error { return f.space }
 
 // A node without a policy must report what it is waiting for, and must not tell clients to ask the operator.
-func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
+func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
 	if err != nil {
@@ -37,7 +37,7 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 	unavailable := func(why string) error { return registry.Errorf(registry.Unavailable, "%s", why) }
 
 	// Each key is the cause that the response must name. Not being ready takes precedence over a full disk.
-	for want, cl := range map[string]foundingCluster{
+	for want, cl := range map[string]bootstrappingCluster{
 		"node n2 has not caught up":     {ready: unavailable("node n2 has not caught up"), space: unavailable("and the disk is full")},
 		"the disk is full":              {space: unavailable("the disk is full")},
 		"first policy is being written": {},
@@ -63,9 +63,9 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 
 // The error for a bad cursor must name the offending header or parameter, and must not suggest a value that would also be
 // rejected.
-func TestWrongCursorsAreNamed(t *testing.T) {
+func TestBadCursorErrorNamesHeaderOrParameter(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p := f.get(wire.PathEvents+"?after=0", wire.HeaderLastEventID, "x").problem(t, registry.Invalid)
 		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) {
@@ -90,7 +90,7 @@ func TestWrongCursorsAreNamed(t *testing.T) {
 // status, but does after a stream has ended.
 func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{bounded: registry.Errorf(registry.Unavailable, "no leader")}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestHighSIsAcceptedAndStoredLow(t *testing.T) {
+func TestHighSSignatureIsAcceptedAndStoredAsLowS(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		vault := f.provider("https://vault.example/")
 		rotation := testkit.KeyOf(jws.ES256)
@@ -57,7 +57,7 @@ func TestHighSIsAcceptedAndStoredLow(t *testing.T) {
 	})
 }
 
-func TestHighSIsLoweredInStatementButNotInBundle(t *testing.T) {
+func TestHighSSignatureIsNormalizedInStatementButNotInBundle(t *testing.T) {
 	t.Parallel()
 	m := rogue.Must(jws.Sign(testkit.KeyOf(jws.ES256), "k", "t", []byte("{}")))
 	high := testkit.HighS(m)
@@ -77,9 +77,9 @@ func TestHighSIsLoweredInStatementButNotInBundle(t *testing.T) {
 	}
 }
 
-func TestRefusalsOfLibraryDefaultsSayWhatToSet(t *testing.T) {
+func TestErrorsForJWTLibraryDefaultsSuggestFix(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		for _, route := range []struct{ path, mediaType, typ, end string }{
 			{wire.PathOperations, wire.TypeOperation, registry.TypOperation, "~"},

@@ -36,7 +36,7 @@ func (a answer) conforms(t testing.TB) {
 // openapi.yaml must describe exactly the routes that are registered.
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var want, got []string
 		for _, op := range mustLoadContract(t).operations {
@@ -68,7 +68,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 // validation must reject them.
 func TestOpenAPICheckFindsUndocumentedMember(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, _, _ := f.passportWithProvider("https://vault.example/")
 		a := f.get(wire.RecordPath(alice.id)).want(t, http.StatusOK)
@@ -86,7 +86,7 @@ func TestOpenAPICheckFindsUndocumentedMember(t *testing.T) {
 	})
 }
 
-func TestOpenAPILimits(t *testing.T) {
+func TestOpenAPILimitsMatchCode(t *testing.T) {
 	t.Parallel()
 	file := mustLoadContract(t).file
 	schemas := file.at("components", "schemas")
@@ -192,9 +192,9 @@ func TestOpenAPILimits(t *testing.T) {
 	}
 }
 
-func TestWellKnown(t *testing.T) {
+func TestRegistryInfoHealthAndMetricsRoutes(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var info wire.Registry
 		decode(t, f.get(wire.PathRegistry).want(t, 200).body, &info)

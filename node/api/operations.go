@@ -30,7 +30,7 @@ type writeHandlers struct {
 
 func newWriteHandlers(local *localState) *writeHandlers {
 	lines := linesInFlight(local.config.MemoryBytes)
-	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, lines), bundleTokens: lookup.LongWorkTokens()}
+	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, lines), bundleTokens: lookup.NewLongWorkSemaphore()}
 }
 
 // submission returns the handler for one type of signed object. If the query has sealed=true, the handler responds only when a
@@ -82,7 +82,7 @@ func (s *writeHandlers) submitSigned(c *echo.Context, how wire.Submission) (stat
 	if err != nil {
 		return state.Result{}, err
 	}
-	return s.parseAndSubmit(c.Request(), state.CommandOf(how.Typ), body)
+	return s.parseAndSubmit(c.Request(), state.CommandForTyp(how.Typ), body)
 }
 
 // submitApproval submits an organisation's update together with the status that accredits it.
@@ -111,7 +111,7 @@ var withBundle = map[string]state.CommandType{
 // submitWithBundle submits a statement that comes with a bundle. In the client's rate limit each KiB counts as one request,
 // because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (state.Result, error) {
-	memory := limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(c.Request())}
+	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(c.Request())}
 	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
 	if err != nil {
@@ -160,7 +160,7 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 		return s.overLimit(ctx, op, limitErr)
 	}
 	result, err := s.cluster.Submit(ctx, op)
-	if err != nil || result.Known {
+	if err != nil || result.Duplicate {
 		refund()
 	}
 	return result, err
@@ -200,7 +200,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	default: // it is invalid for a reason other than the time
 		return state.Result{}, err
 	}
-	s.Refusals("creations").Inc()
+	s.RejectionCounter("creations").Inc()
 	return state.Result{}, limitErr
 }
 
@@ -210,7 +210,7 @@ const maxClockSkew = time.Minute
 // submitted sends the response for a signed object that was accepted, now (201) or earlier (200).
 func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 	status := http.StatusCreated
-	if r.Known {
+	if r.Duplicate {
 		status = http.StatusOK
 	}
 	body := appendSubmitted(make([]byte, 0, 256), r)
@@ -239,7 +239,7 @@ func appendSubmitted(dst []byte, r state.Result) []byte {
 
 // readSigned checks the media type and the HTTP preconditions of a request that carries a signed object, and reads its body.
 func (s *localState) readSigned(c *echo.Context, mediaType string, limit int, memory *limit.Reservation) ([]byte, error) {
-	if err := lookup.ExpectType(c.Request(), mediaType); err != nil {
+	if err := lookup.CheckContentType(c.Request(), mediaType); err != nil {
 		return nil, err
 	}
 	if err := lookup.CheckPreconditions(c.Request()); err != nil {

@@ -61,7 +61,7 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	if _, err := lookup.ParseQuery(r); err != nil {
 		return err
 	}
-	if err := lookup.ExpectType(r, wire.TypeNDJSON); err != nil {
+	if err := lookup.CheckContentType(r, wire.TypeNDJSON); err != nil {
 		return err
 	}
 	if r.ContentLength > wire.MaxBatchBytes {
@@ -73,16 +73,16 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	}
 
 	from := s.Limits.Source(r)
-	if err := s.Limits.Batches.Take(from, 1); err != nil {
+	if err := s.Limits.Batches.Acquire(from, 1); err != nil {
 		return err
 	}
-	defer s.Limits.Batches.Give(from, 1)
-	results := limit.Reservation{Of: s.Limits.Memory, From: from}
+	defer s.Limits.Batches.Release(from, 1)
+	results := limit.Reservation{Budget: s.Limits.Memory, From: from}
 	defer results.Release()
 
 	items, err := s.submitLines(c, &results)
 	if err != nil {
-		c.Set(lookup.UnreadKey, true)
+		c.Set(lookup.BodyUnreadKey, true)
 		if len(items) > 0 {
 			return cause.OutcomeUnknown.Attach(err)
 		}
@@ -246,9 +246,9 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	var problem wire.Problem
 	switch {
 	case item.err != nil:
-		problem = s.LineProblem(request, item.err)
+		problem = s.BatchLineProblem(request, item.err)
 		status = problem.Status
-	case item.result.Known: // the operation had been accepted earlier
+	case item.result.Duplicate: // the operation had been accepted earlier
 		status = http.StatusOK
 	}
 

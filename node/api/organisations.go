@@ -54,7 +54,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 			return err
 		}
 		if len(views) < want.Limit {
-			examined += state.LookedAt // too few matched, so assume that the store has examined its maximum for one call
+			examined += state.MaxOrganisationsScanned // too few matched, so assume that the store has examined its maximum for one call
 		} else {
 			examined += len(views)
 		}

@@ -66,7 +66,7 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 // pages must contain every operation.
 func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		id, want := f.longHistory()
 		pages, seqs := 0, []uint64{}
@@ -96,9 +96,9 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 
 // A page of organisations is rendered in steps. No organisation may be lost between two steps, and rendering must stop when the
 // client disconnects.
-func TestOrganisationsInSteps(t *testing.T) {
+func TestOrganisationPagesAreCompleteAndStopOnCancel(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		const n = 2*lookup.PageStep + 3
 		for i := range n {
@@ -160,7 +160,7 @@ func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 // drops them after the write timeout.
 func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		const memory = 32 << 20
 		f := newFixture(t, fixtureOptions{
 			api: func(c *Config) {
@@ -202,9 +202,9 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 }
 
 // Many unread responses on one HTTP/2 connection count towards the memory budget as if they were on separate connections.
-func TestUnreadStreamsOfOneConnection(t *testing.T) {
+func TestUnreadHTTP2ResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		const memory = 32 << 20
 		protocols := new(http.Protocols)
 		protocols.SetUnencryptedHTTP2(true)

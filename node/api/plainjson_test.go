@@ -28,7 +28,7 @@ func linesOf(values ...jsontext.Value) []byte {
 // The plain JSON route for a batch returns as an array what the NDJSON route returns as lines.
 func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 
@@ -61,7 +61,7 @@ func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 // The plain JSON route for bundles returns the first NDJSON line as "policy", and the other lines as "parts".
 func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{signer: testkit.Key()})
 		alice, vault, _ := f.passportWithProvider("https://a.example/")
 		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
@@ -84,9 +84,9 @@ func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 
 // The JSON pages of events, concatenated, equal the NDJSON stream. Both requests send an Accept header for a different format,
 // which must have no effect.
-func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
+func TestJSONEventPagesMatchNDJSONStream(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		createPassports(f, 250) // their events exceed eventBytes
 		stream := f.get(wire.PathEvents+"?follow=false", "Accept", wire.TypeJSON).want(t, http.StatusOK).body

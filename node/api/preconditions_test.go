@@ -27,7 +27,7 @@ func (f *fixture) doUnchecked(method, path string, body []byte, header ...string
 // If-Match and If-None-Match must follow RFC 9110, section 13. In the table, TAG is a placeholder for the response's ETag.
 func TestConditionalRequests(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		deactivated, _ := f.passport()
@@ -127,7 +127,7 @@ func TestConditionalRequests(t *testing.T) {
 // A 412 response must name the header whose condition failed, and must not claim that an unchanged ETag has changed.
 func TestPreconditionFailedNamesHeader(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		did := wire.PathIdentifiers + string(holder.id)
@@ -150,7 +150,7 @@ func TestPreconditionFailedNamesHeader(t *testing.T) {
 // member.
 func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		op := holder.sign(nil)
@@ -166,9 +166,9 @@ func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	})
 }
 
-func TestHeadOfEvents(t *testing.T) {
+func TestHEADOnEventStreamReturnsHeadersAtOnce(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		for accept, want := range map[string]string{"": wire.TypeNDJSON, wire.TypeEventStream: wire.TypeEventStream} {
 			a := f.do("HEAD", wire.PathEvents, nil, "Accept", accept).want(t, http.StatusOK)
@@ -183,7 +183,7 @@ func TestHeadOfEvents(t *testing.T) {
 // TestUnsupportedMediaTypeNamesSupportedOne checks that 415 names what is supported (RFC 9110, section 15.5.16).
 func TestUnsupportedMediaTypeNamesSupportedOne(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 
 		// Each row has the request's media type and content coding, then the response header that must name the supported

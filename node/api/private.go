@@ -52,9 +52,9 @@ func (s recordHandlers) private(c *echo.Context) error {
 
 	// Validate the request's age against this node's clock, not s.Now(). s.Now() follows the time of the newest entry, which
 	// never decreases, and so can be far ahead of the holder's clock.
-	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
+	v, err := s.state.PrivateView(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
-		return at.MarkNotFound(c, err)
+		return at.SetHeadersIfNotFound(c, err)
 	}
 	if !earlier {
 		v.Earlier = nil
@@ -62,7 +62,7 @@ func (s recordHandlers) private(c *echo.Context) error {
 
 	h := c.Response().Header()
 	lookup.SetCommonHeaders(h)
-	at.Put(h)
+	at.SetHeaders(h)
 	h.Set("Cache-Control", "private, no-store")
 	return c.Blob(http.StatusOK, wire.TypeJSON, lookup.AppendPrivateRecord(nil, v, s.Now()))
 }

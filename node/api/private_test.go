@@ -21,7 +21,7 @@ import (
 
 // passportWithPrivateStrand creates a passport with one public and one private strand. It returns the private strand's
 // disclosure.
-func (f *fixture) passportWithGrantedStrand() (*party, registry.Disclosure) {
+func (f *fixture) passportWithPrivateStrand() (*party, registry.Disclosure) {
 	alice, vault, public := f.passportWithProvider("http://localhost:8080/")
 	private := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "health", Provider: vault.id, Path: "s/hidden",
 		Visibility: registry.Granted}))
@@ -35,9 +35,9 @@ func (f *fixture) passportWithGrantedStrand() (*party, registry.Disclosure) {
 // with one of the passport's current rotation keys.
 func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		alice, private := f.passportWithGrantedStrand()
+		alice, private := f.passportWithPrivateStrand()
 		bob, _ := f.passport()
 		removedKey := alice.rotation[1]
 		alice.update(func(r *registry.Record) { r.Rotation = r.Rotation[:1] })
@@ -85,9 +85,9 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 // A removed strand that a recovery could still bring back is shown only with ?earlier=true.
 func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		alice, private := f.passportWithGrantedStrand()
+		alice, private := f.passportWithPrivateStrand()
 		slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo it
 		alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
 		request := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
@@ -102,11 +102,11 @@ func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 
 // Client.Private returns both the public and the private strand, even of a deactivated passport, and checks each against its
 // disclosure.
-func TestClientReadsGrantedStrands(t *testing.T) {
+func TestClientReadsAndVerifiesPrivateStrands(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
-		alice, private := f.passportWithGrantedStrand()
+		alice, private := f.passportWithPrivateStrand()
 		alice.deactivate()
 		c := rogue.Must(client.New(f.url, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()

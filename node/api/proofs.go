@@ -128,7 +128,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 			cacheControl = lookup.ValueNoStore // no majority has confirmed these hashes yet
 		}
 
-		if present := s.state.Timelines().Present().Epoch; timeline != 0 && timeline != present {
+		if present := s.state.Timelines().Current().Number; timeline != 0 && timeline != present {
 			return registry.Errorf(registry.NotFound, "the log of timeline %d is not available: "+
 				"this registry serves only the log of timeline %d", timeline, present)
 		}
@@ -166,14 +166,14 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 		return err
 	}
 	if c.Request().Method == http.MethodPost {
-		memory := limit.Reservation{Of: s.Limits.Memory, From: s.Limits.Source(c.Request())}
+		memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Source(c.Request())}
 		defer memory.Release()
 		if want.Disclosures, err = s.readDisclosures(c, &memory); err != nil {
 			return err
 		}
 	}
 
-	needed := func() (uint64, error) { return s.state.Log().SizeFor(id, want) }
+	needed := func() (uint64, error) { return s.state.Log().RequiredSize(id, want) }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if s.state.Policy() == nil {
 			return nil, s.noPolicy()
@@ -239,7 +239,7 @@ func (s proofHandlers) bundle(
 	if err != nil {
 		return err
 	}
-	if err := s.config.Unprovable(); err != nil {
+	if err := s.config.CheckProvable(); err != nil {
 		return err
 	}
 	at, err := s.ReadBarrier(c.Request().Context(), fresh)
@@ -263,7 +263,7 @@ func (s proofHandlers) bundle(
 		return (&lookup.Page{Body: body}).Send(c, s.Resources, at)
 	}
 	if err != nil && !errors.Is(err, errLongBundle) {
-		return at.MarkNotFound(c, err)
+		return at.SetHeadersIfNotFound(c, err)
 	}
 
 	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.Page) error {
@@ -274,13 +274,13 @@ func (s proofHandlers) bundle(
 			if read%lookup.PageStep != 0 {
 				return nil
 			}
-			return p.CheckIn(ctx)
+			return p.Yield(ctx)
 		})
 		if err != nil {
 			return err
 		}
 		p.Body = b.JSON()
-		return p.CheckIn(ctx)
+		return p.Yield(ctx)
 	})
 }
 
@@ -324,12 +324,12 @@ func (s *localState) awaitProvable(ctx context.Context, size uint64) error {
 
 // awaitPublished waits until the published log has at least this size. It returns false if Config.PublishWait passes first.
 func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
-	ctx, cancel := context.WithTimeout(ctx, s.config.SealWait)
+	ctx, cancel := context.WithTimeout(ctx, s.config.PublishWait)
 	defer cancel()
 
 	log := s.state.Log()
 	for {
-		next := log.NextPublished()
+		next := log.NotifyPublished()
 		if p := log.Published(); p != nil && uint64(p.Size) >= size {
 			return true
 		}

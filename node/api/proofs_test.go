@@ -51,14 +51,14 @@ func (f *fixture) verifyBundle(trust *proof.Trust, path string, known proof.Know
 
 // newSigningFixture starts a registry that signs checkpoints of its log.
 func newSigningFixture(t testing.TB) *fixture {
-	return newFixture(t, fixtureOptions{signer: testkit.Key(), api: func(c *Config) { c.SealWait = patience }})
+	return newFixture(t, fixtureOptions{signer: testkit.Key(), api: func(c *Config) { c.PublishWait = patience }})
 }
 
 // A bundle is a record with the proofs that it is in the registry's log. Each kind of bundle must verify against the
 // registry's checkpoint key.
-func TestBundles(t *testing.T) {
+func TestEachKindOfBundleVerifies(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		trust := f.trust()
 		holder, provider, strand := f.passportWithProvider("https://vault.example/")
@@ -110,9 +110,9 @@ func TestBundles(t *testing.T) {
 
 // A node renders only a few pages at a time, limited by the semaphore PageTokens. A bundle of more than PageStep entries needs a
 // token. A shorter bundle is served even while all tokens are taken.
-func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
+func TestOnlyLongBundlesQueueForRendering(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 		short, _ := f.passport()
 		long, _ := f.passport()
@@ -136,9 +136,9 @@ func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 
 // The log is served as tiles, at tile/LEVEL/INDEX, with .p/WIDTH for a partial tile. A tile is immutable only if it is full and
 // its URL identifies the log, by the prefix /zz or by the timeline number.
-func TestTiles(t *testing.T) {
+func TestLogTileSizesAndCacheHeaders(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)
 
 		// 32 × 8 passports fill one tile. With the policy and the seals, the log extends into a second tile.
@@ -196,8 +196,8 @@ func TestTiles(t *testing.T) {
 // A node without a checkpoint key (the fixture's default) accepts writes, but cannot prove them, and says so.
 func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.SealWait = time.Millisecond }})
+	testkit.InVirtualTime(t, func(t *testing.T) {
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.PublishWait = time.Millisecond }})
 		holder, _ := f.passport()
 		op := holder.sign(nil)
 		if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); p.Cause != "outcome-unknown" {

@@ -47,7 +47,7 @@ func newGenerator(t *testing.T, c *contract) *generator {
 	f := newFixture(t, fixtureOptions{
 		policy: func(p *registry.Policy) { p.RecoveryWindow = 1 },
 		raft:   func(c Cluster) Cluster { return noWaitCluster{c} },
-		api:    func(c *Config) { c.StreamLife, c.SealWait = time.Millisecond, time.Millisecond },
+		api:    func(c *Config) { c.StreamLife, c.PublishWait = time.Millisecond, time.Millisecond },
 		signer: testkit.Key(),
 	})
 

@@ -24,7 +24,7 @@ var randomSeed = flag.Uint64("seed", 1, "make the random requests of this seed")
 // until each operation has succeeded once.
 func TestRandomRequests(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 500) })
+	testkit.InVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 500) })
 }
 
 // requestAtRandom sends atLeast requests, and then more until each operation has succeeded once. It gives up after

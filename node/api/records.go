@@ -40,7 +40,7 @@ func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, err
 	if err != nil {
 		return nil, err
 	}
-	v.Keys = lookup.WithoutStolen(v, ring)
+	v.Keys = lookup.WithoutStolenKeys(v, ring)
 	return v, nil
 }
 
@@ -58,7 +58,7 @@ func (o nodeRecords) version(want lookup.Query) (*view.Record, error) {
 }
 
 // Current implements lookup.Source.
-func (o nodeRecords) Current(stamp *view.Stamp, _ *view.Proof) bool { return o.state.Current(*stamp) }
+func (o nodeRecords) Current(stamp *view.Stamp, _ *view.Proof) bool { return o.state.IsCurrent(*stamp) }
 
 // BatchHandler implements lookup.Source.
 func (o nodeRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {

@@ -13,11 +13,11 @@ import (
 )
 
 // Neither a cached response nor one that is being sent may share its buffer with another request.
-func TestLookupsDoNotOverwriteEachOther(t *testing.T) {
+func TestConcurrentLookupsDoNotShareResponseBuffers(t *testing.T) {
 	t.Parallel()
 	for name, cacheBytes := range map[string]int64{"cached": 0, "uncached": -1} {
 		t.Run(name, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				f := newFixture(t, fixtureOptions{api: func(c *Config) { c.CacheBytes = cacheBytes }})
 
 				var clients sync.WaitGroup

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestResolverLogsSlowAndFailedLookupsWithoutPassport(t *testing.T) {
+func TestResolverLogsSlowAndFailedLookupsWithoutPassportID(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		expectLine := func(id registry.ID, want string) {
 			t.Helper()
@@ -40,7 +40,7 @@ func TestResolverLogsSlowAndFailedLookupsWithoutPassport(t *testing.T) {
 
 func TestRequestedWaitIsNotLoggedAsSlow(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		alice, _ := f.passport()
 
@@ -52,9 +52,9 @@ func TestRequestedWaitIsNotLoggedAsSlow(t *testing.T) {
 	})
 }
 
-func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
+func TestNodeRateLimitsWarningsAboutUnavailableRequests(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -74,7 +74,7 @@ func TestNodeLimitsLinesAboutUnansweredRequests(t *testing.T) {
 		time.Sleep(time.Minute + time.Second)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
-		cl.bounded = peerrpc.Planned(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
+		cl.bounded = peerrpc.PlannedStop(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
 		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{

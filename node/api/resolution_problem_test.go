@@ -54,7 +54,7 @@ func (a answer) wantResult(t testing.TB, kind registry.Kind, members string) {
 
 func TestResolutionInOutageHasErrorInItsMetadata(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.PathIdentifiers + string(alice.id)
@@ -74,7 +74,7 @@ func TestResolutionInOutageHasErrorInItsMetadata(t *testing.T) {
 
 func TestRefusedResolutionHasErrorInItsMetadata(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.RequestsPerSecond = 1
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}

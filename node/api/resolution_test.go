@@ -45,9 +45,9 @@ func expectResolutionError(t testing.TB, a answer, code wire.ResolutionCode) {
 
 // A passport and a provider resolve to DID documents with their keys and services. The fixture gives the passport the
 // keys grant-1 and auth-1, and strand-1 at the path s/a. It gives the provider the key sign-1.
-func TestResolve(t *testing.T) {
+func TestResolveReturnsDIDDocumentWithKeysAndServices(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://vault.example/")
 		path := wire.PathIdentifiers + string(holder.id)
@@ -91,9 +91,9 @@ func TestResolve(t *testing.T) {
 }
 
 // The Accept header chooses the representation, and the parameter accept overrides it.
-func TestRepresentations(t *testing.T) {
+func TestAcceptHeaderSelectsDIDRepresentation(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _, _ := f.passportWithProvider("https://vault.example/")
 		path := wire.PathIdentifiers + string(holder.id)
@@ -152,7 +152,7 @@ func TestRepresentations(t *testing.T) {
 // TestResolutionErrors checks the specification's table of errors, in the order of its checks.
 func TestResolutionErrors(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		id := string(holder.id)
@@ -236,9 +236,9 @@ func TestResolutionErrors(t *testing.T) {
 }
 
 // A deactivated DID gets 410 in every form. Only its versions from before the deactivation still resolve.
-func TestDeactivatedIsGone(t *testing.T) {
+func TestDeactivatedDIDReturns410(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		first := holder.head
@@ -267,10 +267,10 @@ func TestDeactivatedIsGone(t *testing.T) {
 	})
 }
 
-// TestErasedIsGone checks that no version of an erased record resolves, either by versionId or by versionTime.
-func TestErasedIsGone(t *testing.T) {
+// TestErasedDIDReturns410ForEveryVersion checks that no version of an erased record resolves, either by versionId or by versionTime.
+func TestErasedDIDReturns410ForEveryVersion(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
 		holder, _ := f.passport()
 		first := holder.head
@@ -294,9 +294,9 @@ func TestErasedIsGone(t *testing.T) {
 }
 
 // versionId and versionTime select a version of the document, and its metadata links to the next one.
-func TestVersions(t *testing.T) {
+func TestResolveByVersionIDAndVersionTime(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		first := holder.head
@@ -350,9 +350,9 @@ func TestVersions(t *testing.T) {
 }
 
 // An earlier version of a document lists a strand's endpoint only while the provider currently accepts the strand.
-func TestServicesOfAnEarlierVersion(t *testing.T) {
+func TestEarlierVersionListsOnlyCurrentlyAcceptedServices(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://vault.example/")
 		holder, disclosures := f.passport(provider)
@@ -368,9 +368,9 @@ func TestServicesOfAnEarlierVersion(t *testing.T) {
 }
 
 // Resolution options are accepted in the query, in an encoded DID URL, and in the body of a POST.
-func TestOptions(t *testing.T) {
+func TestResolutionOptionsInQueryURLAndBody(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + string(holder.id)
@@ -425,9 +425,9 @@ func TestOptions(t *testing.T) {
 }
 
 // A DID URL with ?service redirects to that service, and one with a fragment returns that part of the document.
-func TestDereference(t *testing.T) {
+func TestDereferenceServiceAndFragment(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, provider, _ := f.passportWithProvider("https://vault.example/base/", "https://second.example/")
 		path := wire.PathIdentifiers + string(holder.id)
@@ -491,9 +491,9 @@ func TestDereference(t *testing.T) {
 }
 
 // A DID URL with a fragment never yields a resolution result. The server uses the Accept header's next preference instead.
-func TestNegotiateFragments(t *testing.T) {
+func TestFragmentNeverNegotiatesResolutionResult(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + url.PathEscape(string(holder.id)+"#grant-1")

@@ -29,9 +29,9 @@ func (b *twoCountries) changes(t *testing.T, query string) (changes wire.Changes
 	return changes
 }
 
-func TestResolverListsTheTokenThatABatchLineWatches(t *testing.T) {
+func TestChangeFeedListsWatchTokenOfUpdatedRecord(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)
 		alice, _ := b.home.passport()
 		first := b.changes(t, "")
@@ -59,9 +59,9 @@ func TestResolverListsTheTokenThatABatchLineWatches(t *testing.T) {
 	})
 }
 
-func TestRefusedChangesNameTheWayOut(t *testing.T) {
+func TestChangeFeedErrorsIncludeAdvice(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)
 		cursor := b.changes(t, "").Cursor
 		alice, _ := b.home.passport()
@@ -82,9 +82,9 @@ func TestRefusedChangesNameTheWayOut(t *testing.T) {
 	})
 }
 
-func TestWaitsForChangesAreLimitedAndEndAtShutdown(t *testing.T) {
+func TestChangeFeedLongPollsAreLimitedAndEndAtShutdown(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)
 		query := "?after=" + b.changes(t, "").Cursor
 		began := time.Now()

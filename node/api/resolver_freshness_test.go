@@ -48,9 +48,9 @@ func expectText(t *testing.T, a answer, text string, want bool) {
 }
 
 // Each write directly follows a checkpoint, so the lookup must wait a second for the next checkpoint.
-func TestLinearizableLookupAtResolverHasEachAcknowledgedWrite(t *testing.T) {
+func TestResolverLinearizableLookupSeesAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		alice, strands := b.home.passport(vault)
@@ -101,7 +101,7 @@ func TestLinearizableLookupAtResolverHasEachAcknowledgedWrite(t *testing.T) {
 
 func TestLateCheckpointFailsOnlyLookupsThatNeedIt(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		const backoff = true
 		b := startTwoCountries(t, noMissLimit, backoff)
 		var changed []*party
@@ -141,9 +141,9 @@ func TestLateCheckpointFailsOnlyLookupsThatNeedIt(t *testing.T) {
 	})
 }
 
-func TestSealedBundleWaitsOnlyForWhatItShows(t *testing.T) {
+func TestBundleWaitsOnlyForPublicationOfItsOwnEntries(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		f := b.home
 		alice, vault, public := f.passportWithProvider("https://a.example/")
@@ -187,9 +187,9 @@ func TestSealedBundleWaitsOnlyForWhatItShows(t *testing.T) {
 	})
 }
 
-func TestResolverRefusesOldKeysToStockClients(t *testing.T) {
+func TestResolverRejectsTooStaleJWKSAndDIDDocuments(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		emigrant, strands := b.home.passport(vault)
@@ -232,7 +232,7 @@ func TestResolverRefusesOldKeysToStockClients(t *testing.T) {
 
 func TestLookupByTimeShowsNoAccreditation(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.organisation("Vault", "https://a.example/")
 		vault.accredit(registry.OrgSuspended)

@@ -112,7 +112,7 @@ func startTwoCountries(t *testing.T, misses int, backoff bool, follow ...registr
 
 	b.resolver = &fixture{TB: t, log: new(syncBuffer)}
 	b.resolverAPI = rogue.Must(resolverserver.NewAPI(lookup.Config{LimitLoopback: true},
-		resolverserver.APIConfig{Resolver: r, MissesPerSecond: misses, Follows: follow != nil},
+		resolverserver.APIConfig{Resolver: r, MissesPerSecond: misses, FollowsLogs: follow != nil},
 		slog.New(slog.NewTextHandler(b.resolver.log, nil))))
 	b.resolver.Server = &Server{Server: b.resolverAPI.Server}
 	b.resolver.serve(nil)
@@ -156,7 +156,7 @@ var serverSpecificFields = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"pos
 // serverSpecificFields and the body of a 404 may differ.
 func TestResolverResponsesMatchNode(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/", "https://b.example/")
 		bob, _, _ := b.home.passportWithProvider("https://c.example/")
@@ -191,7 +191,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 // The resolver stops serving a cached response once it learns of a newer record or of a failure in that country.
 func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.RecordPath(alice.id)
@@ -266,7 +266,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 // service must report the failure. The document still resolves, and is marked as incomplete.
 func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
@@ -295,7 +295,7 @@ func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 // provider's endpoint changes.
 func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		for i, path := range []string{wire.RecordPath(alice.id), wire.PathIdentifiers + string(alice.id)} {
@@ -330,7 +330,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 // bundle that verifies. A hint must be a country code in lower case.
 func TestResolverServesBundleWithCountryHint(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
@@ -359,7 +359,7 @@ func TestResolverServesBundleWithCountryHint(t *testing.T) {
 // If an identifier's home country is suspended, the resolver searches the others, beginning with the hinted one.
 func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		b.homeSuspended.Store(true)
 		b.failure.Store(resolver.Suspended)
@@ -378,7 +378,7 @@ func TestResolverBatchFollowsCountryHint(t *testing.T) {
 // The create operation and proof.MaxEntries updates overflow a page by one entry. The client must join the two pages.
 func TestResolverServesMultiPageBundle(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		var batch []byte
@@ -410,7 +410,7 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 	record := wire.RecordPath(alice.id)
 	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 	s := b.home.store
-	for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
+	for grown := s.NotifyAppend(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.NotifyAppend(false) {
 		<-grown
 	}
 	pages := b.home.post(record+wire.SuffixBundle+"?sealed=true", wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
@@ -422,7 +422,7 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 // In a batch, each identifier gets its own status, and the limit on cache misses refuses only the lookups beyond it.
 func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
 		alice, _, _ := b.home.passportWithProvider("https://a.example/")
 		b.askResolver(t, wire.RecordPath(alice.id))
@@ -454,9 +454,9 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 
 // Each lookup takes longer than the resolver's deadline for a single lookup. The whole batch takes longer than the client's idle
 // timeout, so the resolver must send each line as soon as it is ready.
-func TestResolverSendsLinesOfSlowBatchAsTheyCome(t *testing.T) {
+func TestResolverStreamsResultsOfSlowBatch(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _, _ := b.home.passportWithProvider("https://a.example/")
 		b.askResolver(t, wire.RecordPath(alice.id))
@@ -483,9 +483,9 @@ func TestResolverSendsLinesOfSlowBatchAsTheyCome(t *testing.T) {
 }
 
 // An attacker can make a company look up one passport repeatedly. That must not block the company's other lookups.
-func TestResolverRefusesOnlyTheIdentifierThatMissesTooOften(t *testing.T) {
+func TestResolverLimitsCacheMissesPerIdentifier(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 
@@ -518,7 +518,7 @@ func TestResolverRefusesOnlyTheIdentifierThatMissesTooOften(t *testing.T) {
 // A passport moves from the home country to xb, through the HTTP routes of both.
 func TestMoveOverHTTP(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		record := wire.RecordPath(alice.id)
@@ -527,7 +527,7 @@ func TestMoveOverHTTP(t *testing.T) {
 		// The holder signs the transfer, and waits until it is final.
 		alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 		s := b.home.store
-		for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
+		for grown := s.NotifyAppend(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.NotifyAppend(false) {
 			<-grown
 		}
 
@@ -573,7 +573,7 @@ func TestMoveOverHTTP(t *testing.T) {
 // A company needs these endpoints to query the closed provider's gate for the successors of its grants.
 func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		_, vault, _ := b.home.passportWithProvider("https://a.example/")
 		vault.deactivate()
@@ -591,7 +591,7 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 // because its own clock has passed that time.
 func TestResolverKeepsFinalAtOfStaleRecord(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		alice.rotation = alice.rotation[1:] // sign with the weaker key, so that the deactivation can be undone

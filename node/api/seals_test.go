@@ -53,9 +53,9 @@ func (d manualCluster) seal(t *testing.T, times int) {
 }
 
 // The event stream always includes policies. It includes seals only on request.
-func TestPoliciesAndSealsAreEvents(t *testing.T) {
+func TestEventStreamIncludesPoliciesAndOptionalSeals(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
 
 		// The positions are: 0 policy, 1 create, 2 seal, 3 create, 4 seal.
@@ -94,15 +94,15 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 		}
 
 		// A seal's event carries the root and the time of its log entry.
-		entries, err := f.store.Journal(0, len(events))
+		entries, err := f.store.LogEntries(0, len(events))
 		if err != nil {
 			t.Fatal(err)
 		}
 
 		for _, i := range []int{2, 4} {
 			want := wire.Event{
-				Position: uint64(i), Cursor: wire.CursorAt(entries[i].Epoch, uint64(i)), Type: "seal", Time: wire.Time(entries[i].Time),
-				Root: wire.Subject(entries[i].Subject).String(), Epoch: f.store.Timelines().Present().Epoch,
+				Position: uint64(i), Cursor: wire.CursorAt(entries[i].TimelineNumber, uint64(i)), Type: "seal", Time: wire.Time(entries[i].Time),
+				Root: wire.Subject(entries[i].Subject).String(), Epoch: f.store.Timelines().Current().Number,
 			}
 			if events[i] != want {
 				t.Errorf("seal event: got %+v, want %+v", events[i], want)
@@ -120,13 +120,13 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 // heartbeats while only seals are written.
 func TestEventStreamSkipsSeals(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
 		d.seal(t, 2*maxPageEntries)
 		w := f.followEvents(wire.PathEvents)
 		w.event() // the policy
 		w.next(func(line string) bool { return line == "" })
-		last := wire.CursorAt(f.store.Timelines().Present().Epoch, f.store.NextPosition()-1)
+		last := wire.CursorAt(f.store.Timelines().Current().Number, f.store.NextPosition()-1)
 		d.create(t)
 		w.event()
 
@@ -156,9 +156,9 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 
 // A response must be compressed even if it begins with pages of skipped seals. Such empty pages must not flush the headers,
 // because the server cannot yet know whether the body is worth compressing.
-func TestSealsBeforeACompressedEvent(t *testing.T) {
+func TestEventStreamIsCompressedAfterSkippedSeals(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f, d := newManualFixture(t)
 		d.seal(t, 2*maxPageEntries)
 		for range 20 {

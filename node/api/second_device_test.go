@@ -25,7 +25,7 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 		return memnet.Transport().RoundTrip(r)
 	}
 	out := httptest.NewRecorder()
-	rogue.Refuse(out, registry.Kind(kind))
+	rogue.WriteProblem(out, registry.Kind(kind))
 	return out.Result(), nil
 }
 
@@ -33,13 +33,13 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 // source) and the new one (the destination), and must warn if strands may be lost. The steps build on each other.
 func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
 
 		// Two passports, each with a private strand, have begun their transfer to xb.
 		var holders [2]*party
 		for i := range holders {
-			holder, _ := b.home.passportWithGrantedStrand()
+			holder, _ := b.home.passportWithPrivateStrand()
 			holder.send(holder.sign(func(c *registry.Content) { c.Act, c.To = registry.Transfer, "xb" }))
 			holders[i] = holder
 		}

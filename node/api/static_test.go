@@ -12,9 +12,9 @@ import (
 
 // The JSON-LD context file and the terms page must contain every term that a DID document's context defines. The page must have
 // no other terms.
-func TestTerms(t *testing.T) {
+func TestTermsPageMatchesJSONLDContext(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		page := f.get(wire.PathTerms).want(t, http.StatusOK)
 		file := f.get(wire.PathContext).want(t, http.StatusOK)

@@ -33,11 +33,11 @@ func (s statusHandlers) registry(c *echo.Context) error {
 		return err
 	}
 
-	s.AsOf().Put(c.Response().Header())
+	s.AsOf().SetHeaders(c.Response().Header())
 	restorePending := s.restorePending() // read first, so that "false" is never sent with the pre-restore log
 	var timeline *wire.Timeline
-	if i := s.state.Timelines().Present(); i.Epoch > 0 {
-		timeline = &wire.Timeline{Epoch: i.Epoch, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
+	if i := s.state.Timelines().Current(); i.Number > 0 {
+		timeline = &wire.Timeline{Epoch: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
 	}
 
 	var witnesses string
@@ -54,8 +54,8 @@ func (s statusHandlers) registry(c *echo.Context) error {
 
 	published := cmp.Or(s.state.Log().Published(), new(state.Publication))
 	return lookup.WriteJSON(c, http.StatusOK, wire.Registry{
-		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().Former(),
-		Timeline: timeline, Federated: s.state.Federated(), RestorePending: restorePending, NextCheckpointKey: nextKey,
+		LogOrigin: published.Origin, CheckpointKey: published.Key, FormerCheckpoints: s.state.Log().FormerCheckpoints(),
+		Timeline: timeline, Federated: s.state.IsFederated(), RestorePending: restorePending, NextCheckpointKey: nextKey,
 		Country: p.Country, Version: s.config.Version, Contact: s.config.Contact,
 		AccreditationKeys: texts(p.Accreditation), ServiceKeys: texts(p.Service),
 		Policy: *p, Withheld: withheld, Witnesses: witnesses,

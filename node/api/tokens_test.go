@@ -39,7 +39,7 @@ func takeAllTokens(tokens chan struct{}) (free func()) {
 // succeed meanwhile.
 func TestHeavyWorkWaitsForToken(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		events := wire.EventsPath(wire.Cursor{}, 0, false)
@@ -131,7 +131,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
 		go func() {
-			items, err := s.submitLines(c, &limit.Reservation{Of: s.Limits.Memory, From: limit.Source{Exempt: true}})
+			items, err := s.submitLines(c, &limit.Reservation{Budget: s.Limits.Memory, From: limit.Source{Exempt: true}})
 			if err != nil {
 				t.Error(err)
 			}
@@ -152,7 +152,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 // TestEventStreamSendsHeartbeatsWhileWaitingForToken also checks that the waiting stream ends when the server closes.
 func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
 		takeAllTokens(f.Server.events.renderTokens)
 		w := f.followEvents(wire.PathEvents)
@@ -162,11 +162,11 @@ func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	})
 }
 
-// TestWaitingPagesAreLimitedPerAddress checks that one address can queue at most wire.MaxPagesPerAddress page requests, and that
+// TestQueuedPageRequestsAreLimitedPerAddress checks that one address can queue at most wire.MaxPagesPerAddress page requests, and that
 // another address can still queue its own.
-func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
+func TestQueuedPageRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
 		free := takeAllTokens(f.PageTokens)
 		const (
@@ -199,7 +199,7 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 // TestLongWorkIsThrottled checks that organisation pages, events and batch lookups each consult the throttle.
 func TestLongWorkIsThrottled(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 
 		// The throttle calls InFlight whenever it is consulted, so the test counts these calls.

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestWithholdAffectsOnlySearchesForSuspendedOrRevoked(t *testing.T) {
+func TestWithholdHidesOnlySuspendedOrRevokedOrgsFromSearch(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{signer: testkit.Key()})
 		named := f.organisation("Firm A", "https://a.example/")
 		other := f.organisation("Firm B", "https://b.example/")

@@ -23,9 +23,9 @@ import (
 )
 
 // A new operation gets 201. Resubmitting it gets 200 with the same result, and adds no second entry to the history.
-func TestSubmit(t *testing.T) {
+func TestSubmitOperationIsIdempotent(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		op := p.sign(nil) // an update that changes nothing
@@ -53,9 +53,9 @@ func TestSubmit(t *testing.T) {
 
 // This test triggers every rejection in registry/FORMAT.md and checks its HTTP status. If two rejections apply, the server must
 // report the first.
-func TestWriteRefusals(t *testing.T) {
+func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.PerHour, p.PerDay = 3, 3 }})
 		p, _ := f.passport()
 		stranger := testkit.Key()
@@ -128,9 +128,9 @@ func TestWriteRefusals(t *testing.T) {
 
 // A status must be signed with the accreditation key and name the organisation's current head. An acceptance must be
 // signed by the provider.
-func TestStatements(t *testing.T) {
+func TestSubmitStatusAndAcceptanceStatements(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		org := f.organisation("A & Söhne", "https://v.example/")
 		head := org.head
@@ -211,7 +211,7 @@ type faultyCluster struct {
 	delay                      time.Duration // delays Submit, unless its context ends earlier
 }
 
-func (c *faultyCluster) Bounded() error {
+func (c *faultyCluster) CheckBoundedRead() error {
 	if c.cutOff.Load() {
 		return registry.Errorf(registry.Unavailable, "cut off")
 	}
@@ -268,7 +268,7 @@ func (c *faultyCluster) Submit(ctx context.Context, o registry.Signed) (state.Re
 // the client.
 func TestConsistencyLevels(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		noLeader := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
@@ -350,7 +350,7 @@ func TestConsistencyLevels(t *testing.T) {
 // ID.
 func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -388,9 +388,9 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 
 // A panic in one line of a batch must fail only that line. Each line has its own goroutine, in which an unhandled panic would end
 // the process.
-func TestPanicInABatch(t *testing.T) {
+func TestPanicInBatchFailsOnlyItsLine(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -446,7 +446,7 @@ func (f *fixture) breakState() {
 // the cause.
 func TestResolutionFailureIsLogged(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
@@ -476,9 +476,9 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 }
 
 // An unknown path gets 404, and a wrong method gets 405 with Allow, both as problem documents.
-func TestUnknownRoutes(t *testing.T) {
+func TestUnknownPathGets404AndWrongMethod405(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		for _, c := range []struct {
 			method, path, allow string
@@ -515,7 +515,7 @@ func TestUnknownRoutes(t *testing.T) {
 	})
 }
 
-func TestSubmittedIsRenderedAsEncoded(t *testing.T) {
+func TestAppendSubmittedMatchesJSONEncoder(t *testing.T) {
 	t.Parallel()
 	op := registry.OpIDOf([32]byte{1})
 	id := registry.NewID(country, op)

@@ -21,10 +21,10 @@ func (s statusHandlers) zoneFile(c *echo.Context) error {
 
 	from := s.Limits.Source(r)
 	// Each response holds an open file, so it counts towards the client's limit on concurrent expensive responses (pages).
-	if err := s.Limits.Pages.Take(from, 1); err != nil {
+	if err := s.Limits.Pages.Acquire(from, 1); err != nil {
 		return err
 	}
-	defer s.Limits.Pages.Give(from, 1)
+	defer s.Limits.Pages.Release(from, 1)
 
 	f, err := s.config.ZoneFile(r.Context(), c.Param("file"))
 	if errors.Is(err, fs.ErrNotExist) {

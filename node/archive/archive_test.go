@@ -140,7 +140,7 @@ func TestRoundTrip(t *testing.T) {
 }
 
 // Readers of one Source are independent: each returns the whole archive.
-func TestReader(t *testing.T) {
+func TestSourceReadersAreIndependent(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())
@@ -161,7 +161,7 @@ func TestReader(t *testing.T) {
 }
 
 // A Pebble checkpoint on the real disk is archived and received. Pebble can open the result.
-func TestPebbleCheckpoint(t *testing.T) {
+func TestReceivedPebbleCheckpointCanBeOpened(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	db, err := pebble.Open(filepath.Join(dir, "db"), &pebble.Options{Logger: quietLogger{}})
@@ -195,7 +195,7 @@ func (quietLogger) Errorf(string, ...any)        {}
 func (quietLogger) Fatalf(f string, args ...any) { panic(fmt.Sprintf(f, args...)) }
 
 // The example in doc.go must show exactly the bytes of a real archive.
-func TestPackageCommentExample(t *testing.T) {
+func TestPackageCommentExampleMatchesRealArchive(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", map[string]string{"a": "hi\n"})
@@ -230,7 +230,7 @@ func TestPackageCommentExample(t *testing.T) {
 }
 
 // New refuses a directory or a header that the archive format cannot hold.
-func TestNewRefuses(t *testing.T) {
+func TestNewRejectsInvalidDirectoryOrHeader(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		files  map[string]string
@@ -240,9 +240,9 @@ func TestNewRefuses(t *testing.T) {
 	}{
 		"subdirectory": {sub: true, want: "not a regular file"},
 		"odd name":     {files: map[string]string{"a b": ""}, want: "file name"},
-		"long name":    {files: map[string]string{strings.Repeat("a", MaxName+1): ""}, want: "file name"},
-		"long kind":    {header: func(h *Header) { h.Kind = strings.Repeat("k", MaxKind+1) }, want: "kind"},
-		"long header":  {header: func(h *Header) { h.Configuration = make([]byte, MaxHeader) }, want: "header"},
+		"long name":    {files: map[string]string{strings.Repeat("a", MaxNameLen+1): ""}, want: "file name"},
+		"long kind":    {header: func(h *Header) { h.Kind = strings.Repeat("k", MaxKindLen+1) }, want: "kind"},
+		"long header":  {header: func(h *Header) { h.Configuration = make([]byte, MaxHeaderBytes) }, want: "header"},
 		"no UTF-8":     {header: func(h *Header) { h.Node = "\xff" }, want: "UTF-8"},
 	} {
 		t.Run(name, func(t *testing.T) {

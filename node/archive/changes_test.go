@@ -53,7 +53,7 @@ func TestChangesRoundTrip(t *testing.T) {
 	}
 }
 
-func TestDamagedChangesAreRefused(t *testing.T) {
+func TestReadChangesRejectsDamagedFile(t *testing.T) {
 	whole := encodeChanges(t, sampleEntries...)
 	bad := [][]byte{
 		append(slices.Clone(whole), 0),                                         // a trailing byte
@@ -77,7 +77,7 @@ func TestDamagedChangesAreRefused(t *testing.T) {
 }
 
 // The first line names the format version. This release supports only version 1.
-func TestChangesOfANewerReleaseAreNotCalledDamaged(t *testing.T) {
+func TestNewerChangeFileFormatAdvisesUpgrade(t *testing.T) {
 	_, err := ReadChanges(strings.NewReader("dcann changes 2\n"), nil)
 	if err == nil || !strings.Contains(err.Error(), "upgrade") || strings.HasPrefix(err.Error(), "damaged") {
 		t.Errorf("got %v, want the advice to upgrade", err)

@@ -23,13 +23,13 @@ import (
 const (
 	// MaxHeaderBytes is the maximum size of the header's JSON. It has room for some 200,000 files: six terabytes of 32 MiB Pebble
 	// tables.
-	MaxHeader = 8 << 20
+	MaxHeaderBytes = 8 << 20
 
 	// MaxKindLen is the maximum length of Header.Kind in bytes.
-	MaxKind = 32
+	MaxKindLen = 32
 
 	// MaxNameLen is the maximum length of a file name in bytes.
-	MaxName = 128
+	MaxNameLen = 128
 )
 
 const (
@@ -40,7 +40,7 @@ const (
 
 // Header describes what the archive holds.
 type Header struct {
-	// Kind is free text of at most MaxKind bytes. The registry writes "backup", or "checkpoint" for a Raft snapshot.
+	// Kind is free text of at most MaxKindLen bytes. The registry writes "backup", or "checkpoint" for a Raft snapshot.
 	Kind               string    `json:"kind"`
 	Country            string    `json:"country"`
 	Node               string    `json:"node"`          // name of the node that made it
@@ -90,15 +90,15 @@ func (h *Header) framingSize(encoded int) int64 {
 
 // check returns an error if the header breaks a rule of the format. Writers and readers call it.
 func (h *Header) check() error {
-	if len(h.Kind) > MaxKind {
-		return fmt.Errorf("the field 'kind' in the archive's header has %d bytes: expected at most %d", len(h.Kind), MaxKind)
+	if len(h.Kind) > MaxKindLen {
+		return fmt.Errorf("the field 'kind' in the archive's header has %d bytes: expected at most %d", len(h.Kind), MaxKindLen)
 	}
 
 	sum := int64(0)
 	for i, f := range h.Files {
 		switch {
 		case !validName(f.Name):
-			return fmt.Errorf("file name %.200q: it must not be . or .., and must have 1 to %d of A-Z a-z 0-9 . _ -", f.Name, MaxName)
+			return fmt.Errorf("file name %.200q: it must not be . or .., and must have 1 to %d of A-Z a-z 0-9 . _ -", f.Name, MaxNameLen)
 		case i > 0 && f.Name == h.Files[i-1].Name:
 			return fmt.Errorf("the archive has two files named %s", f.Name)
 		case i > 0 && f.Name < h.Files[i-1].Name:
@@ -123,7 +123,7 @@ func validName(s string) bool {
 	if s == "." || s == ".." {
 		return false
 	}
-	if len(s) < 1 || len(s) > MaxName {
+	if len(s) < 1 || len(s) > MaxNameLen {
 		return false
 	}
 	return !strings.ContainsFunc(s, func(c rune) bool { return !strings.ContainsRune(nameCharacters, c) })
@@ -140,9 +140,9 @@ func (h *Header) encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(text) > MaxHeader {
+	if len(text) > MaxHeaderBytes {
 		return nil, fmt.Errorf("the archive's header of %d files has %d bytes: expected at most %d",
-			len(h.Files), len(text), MaxHeader)
+			len(h.Files), len(text), MaxHeaderBytes)
 	}
 
 	b := make([]byte, 0, prefixLen+len(text)+sumLen)
@@ -186,8 +186,8 @@ func decodePrefix(b []byte) (headerLen int, err error) {
 	}
 
 	n := binary.BigEndian.Uint32(b[len(magic):])
-	if n < 2 || n > MaxHeader {
-		detail := fmt.Sprintf("the header has %d bytes: expected 2 to %d", n, MaxHeader)
+	if n < 2 || n > MaxHeaderBytes {
+		detail := fmt.Sprintf("the header has %d bytes: expected 2 to %d", n, MaxHeaderBytes)
 		return 0, &DamagedError{Offset: int64(len(magic)), Detail: detail}
 	}
 	return int(n), nil

@@ -57,7 +57,7 @@ func TestReceiveRefusesTrailingBytes(t *testing.T) {
 }
 
 // The error for a damaged archive names the file, and the offset in the archive.
-func TestDamageIsNamed(t *testing.T) {
+func TestDamagedErrorNamesFileAndOffset(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 
@@ -96,7 +96,7 @@ func headerJSON(files string) string {
 
 // Even with correct checksums, a header is refused if it has an unsafe file name, an impossible size, or JSON in any
 // form other than the one that this package writes.
-func TestHostileHeaders(t *testing.T) {
+func TestReceiveRejectsUnsafeOrNonCanonicalHeaders(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	valid := headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`)
@@ -154,7 +154,7 @@ func TestReceiveDoesNotTrustDeclaredSizes(t *testing.T) {
 	b := binary.BigEndian.AppendUint32([]byte(magic), math.MaxUint32)
 	mustRefuse(t, b, int64(len(magic)), "4294967295 bytes")
 	mustRefuse(t, rawArchive(headerJSON(fmt.Sprintf(`{"name":"a","size":%d}`, int64(math.MaxInt64/2))), "x"), -1, "it ends after")
-	b = binary.BigEndian.AppendUint32([]byte(magic), MaxHeader)
+	b = binary.BigEndian.AppendUint32([]byte(magic), MaxHeaderBytes)
 	r := NewReceiver(vfs.NewMem(), "to", Limits{}, nil)
 	_, err := r.Write(b)
 	must(t, err)
@@ -194,7 +194,7 @@ func TestReceiveChecksFreeSpace(t *testing.T) {
 }
 
 // The destination must not exist, and its parent must. Leftovers of an earlier attempt in DIR.partial are discarded.
-func TestDestination(t *testing.T) {
+func TestReceiveRequiresNewDestinationWithExistingParent(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()
@@ -218,7 +218,7 @@ func TestDestination(t *testing.T) {
 }
 
 // A Receiver that was aborted or has failed leaves no files, and refuses all further calls.
-func TestReceiver(t *testing.T) {
+func TestAbortedOrFailedReceiverLeavesNoFiles(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()
@@ -251,7 +251,7 @@ func TestReceiver(t *testing.T) {
 }
 
 // If the reader fails, Receive returns its error and leaves no files.
-func TestReadFails(t *testing.T) {
+func TestReceiveLeavesNoFilesAfterReadError(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 	broken := errors.New("connection reset")
@@ -268,7 +268,7 @@ type failingReader struct{ err error }
 func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
 // Whichever disk write fails, Receive returns the error and leaves no files.
-func TestDiskFails(t *testing.T) {
+func TestReceiveLeavesNoFilesAfterDiskError(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 

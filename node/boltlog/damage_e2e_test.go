@@ -7,13 +7,13 @@ import (
 )
 
 // This is TestTornTransactionLeavesLogReadable with 200 transactions.
-func TestManyPowerFailures(t *testing.T) {
+func TestLogSurvivesManyTornTransactions(t *testing.T) {
 	t.Parallel()
 	failPower(t, 200)
 }
 
 // This is TestBitFlipIsDetectedOrHarmless with every byte of the page headers, instead of every fifth.
-func TestBitFlipInEveryPageHeaderByte(t *testing.T) {
+func TestBitFlipInAnyPageHeaderByteIsDetectedOrHarmless(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 1)
 }

@@ -129,7 +129,7 @@ func (f *File) StoreLogs(logs []*raft.Log) error {
 		if len(l.Extensions) == 0 {
 			l.Extensions = entryChecksum(l)
 		} else if err := verifyEntry(l, l.Index); err != nil {
-			return fmt.Errorf("%w: entry %d: %w", ErrAltered, l.Index, err)
+			return fmt.Errorf("%w: entry %d: %w", ErrBadChecksum, l.Index, err)
 		}
 	}
 	return f.write(func() error { return f.store.StoreLogs(logs) })
@@ -139,7 +139,7 @@ func (f *File) StoreLogs(logs []*raft.Log) error {
 func (f *File) StoreLog(l *raft.Log) error { return f.StoreLogs([]*raft.Log{l}) }
 
 // ErrBadChecksum is the error for an entry that arrives with a wrong checksum.
-var ErrAltered = errors.New("entries for the Raft log were corrupted in transit, and were not stored")
+var ErrBadChecksum = errors.New("entries for the Raft log were corrupted in transit, and were not stored")
 
 // DeleteRange deletes the entries from first to last, both included.
 func (f *File) DeleteRange(first, last uint64) error {

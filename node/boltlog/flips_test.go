@@ -186,7 +186,7 @@ func flipBits(t *testing.T, oneIn int) {
 }
 
 // The vote is stored in the metadata record. A flipped bit in the record or its key must never change the vote unnoticed.
-func TestBitFlipChangesNoVote(t *testing.T) {
+func TestBitFlipCannotSilentlyChangeVote(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 4))
 	rng := rand.New(rand.NewPCG(1, 2))

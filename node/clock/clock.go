@@ -21,7 +21,7 @@ var started = time.Now()
 
 // SinceStart returns the monotonic time since this process started, excluding time spent suspended. Use it for deadlines that are
 // stored as numbers, because the wall clock may be set back by years.
-func Steady() time.Duration { return time.Since(started) }
+func SinceStart() time.Duration { return time.Since(started) }
 
 // Machine implements Clocks with the real clocks of this machine.
 type Machine struct{}

@@ -52,7 +52,7 @@ type Watch struct {
 
 	// AutoConfirm is called by Check when a warning begins. If it returns true, Watch drops the warning and trusts the clock, as
 	// after Confirm. A development node always returns true, and a production node false. It must be set before Check is called.
-	Right func(warning string) bool
+	AutoConfirm func(warning string) bool
 
 	// Event receives a message for the operator when a warning begins, unless AutoConfirm returns true, and when a warning ends.
 	// It must be set before Check is called.
@@ -121,7 +121,7 @@ func (w *Watch) Check(leads bool) error {
 	case warning == noWarning:
 		what := fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now))
 		w.Event(event.ClockTrusted, what, "member", w.node)
-	case w.Right(why):
+	case w.AutoConfirm(why):
 		w.Confirm()
 		return nil
 	default:
@@ -221,7 +221,7 @@ func direction(step time.Duration) string {
 
 // NoteAgreesWithMajority records that the clock agrees with a majority of the nodes, or that there are no other nodes. It does
 // not clear a warning.
-func (w *Watch) NoteRight() {
+func (w *Watch) NoteAgreesWithMajority() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 

@@ -30,7 +30,7 @@ func (m *machine) start() {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	watch.Right = func(string) bool { return false }
+	watch.AutoConfirm = func(string) bool { return false }
 	watch.Event = func(event.Kind, string, ...any) {}
 	m.watch = watch
 }
@@ -66,7 +66,7 @@ func (m *machine) do(event string) {
 	case "confirm":
 		m.watch.Confirm()
 	case "majority-agrees":
-		m.watch.NoteRight()
+		m.watch.NoteAgreesWithMajority()
 	case "leader-agrees":
 		m.watch.NoteAgreesWithLeader()
 	case "leader-differs":
@@ -77,7 +77,7 @@ func (m *machine) do(event string) {
 }
 
 // Each case starts with a clock that is known to be correct, and that shows the time of the last entry.
-func TestSuspectClock(t *testing.T) {
+func TestWatchDetectsSuspectClock(t *testing.T) {
 	const behind = "before the registry's last entry"
 	const gap = "30 days after"
 
@@ -116,7 +116,7 @@ func TestSuspectClock(t *testing.T) {
 			now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 			m := &machine{t: t, dir: t.TempDir(), boot: "first", now: now, lastEntry: now}
 			m.start()
-			m.watch.NoteRight()
+			m.watch.NoteAgreesWithMajority()
 			for event := range strings.SplitSeq(test.events, ", ") {
 				m.do(event)
 			}
@@ -129,9 +129,9 @@ func TestSuspectClock(t *testing.T) {
 	}
 }
 
-func TestSystemErrorAdvisesNoDeletion(t *testing.T) {
+func TestOSErrorDoesNotAdviseDeletingClockFile(t *testing.T) {
 	dir := t.TempDir()
-	testkit.ExpectHarmlessAdvice(t, func() error {
+	testkit.ExpectNoDataLossAdvice(t, func() error {
 		_, err := NewWatch(dir, "n1", new(machine), nil)
 		return err
 	})

@@ -25,7 +25,7 @@ func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 	defer cancel()
 	answer := make(chan error, 1)
-	go func() { answer <- n.Alive(ctx) }()
+	go func() { answer <- n.CheckAlive(ctx) }()
 	select {
 	case err := <-answer:
 		free()
@@ -105,7 +105,7 @@ func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 
 		last, unchangedPolls := uint64(0), 0
 		testkit.Eventually(t, "Apply waits for the disk", func() bool {
-			if now := n.AppliedIndex(); now != last || !n.machine.Applying() {
+			if now := n.AppliedIndex(); now != last || !n.machine.IsApplying() {
 				last, unchangedPolls = now, 0
 			}
 			unchangedPolls++
@@ -121,7 +121,7 @@ func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 }
 
 // Nodes that have lost their majority are alive, the former leader too, because a restart would not help.
-func TestNodesWithoutAMajorityAreAlive(t *testing.T) {
+func TestLivenessCheckPassesWithoutQuorum(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()
@@ -138,7 +138,7 @@ func (f *fleet) mustBeAlive() {
 	ctx, cancel := context.WithTimeout(f.t.Context(), 90*time.Second)
 	defer cancel()
 	for _, s := range f.servers {
-		if err := s.node().Alive(ctx); err != nil {
+		if err := s.node().CheckAlive(ctx); err != nil {
 			f.t.Errorf("Alive on %s: got %v, want nil", s.name, err)
 		}
 	}
@@ -146,7 +146,7 @@ func (f *fleet) mustBeAlive() {
 
 // A node is alive even if its clock differs from the majority's or is suspect, because a restart would not fix the clock. A
 // replica is alive although it never votes or leads.
-func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
+func TestLivenessCheckPassesWithWrongClockAndOnReplica(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock), "r1": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
@@ -166,7 +166,7 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 			machine.ahead.Store(int64(day))
 		}
 		testkit.Eventually(t, "the clocks of all voters are distrusted", func() bool {
-			return !slices.ContainsFunc(f.servers, func(s *server) bool { return !s.replica && s.node().Clock().Doubt == "" })
+			return !slices.ContainsFunc(f.servers, func(s *server) bool { return !s.replica && s.node().ClockReport().Doubt == "" })
 		})
 		f.mustBeAlive()
 	})

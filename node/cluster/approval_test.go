@@ -59,7 +59,7 @@ func (r renaming) renamed(t *testing.T, n *node) bool {
 
 // Approvals are submitted to the leader and to a follower, among other writes. An approval is one Raft entry, so its entries in
 // the registry's log are consecutive.
-func TestApprovalIsOneEntryAmongOtherWrites(t *testing.T) {
+func TestApprovalIsNotInterleavedWithConcurrentWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()
@@ -82,11 +82,11 @@ func TestApprovalIsOneEntryAmongOtherWrites(t *testing.T) {
 		}
 
 		again := rogue.Must(follower.Submit(timeoutContext(t), approval))
-		if !again.Known || !r.renamed(t, leader) {
+		if !again.Duplicate || !r.renamed(t, leader) {
 			t.Fatalf("the same approval again: got %+v, want the first result", again)
 		}
 
-		entries, err := leader.st.Journal(again.Position-2, 3)
+		entries, err := leader.st.LogEntries(again.Position-2, 3)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +175,7 @@ func TestApprovalWaitsForWritesInFlight(t *testing.T) {
 
 // Each message takes 4 ms, so the successive rounds crash the leader before the approval arrives, before and after the followers
 // have its entry, and after the commit.
-func TestApprovalIsWholeOrAbsentAfterLeaderCrash(t *testing.T) {
+func TestApprovalIsAtomicAcrossLeaderCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		f := startClusterOn(t, 3, network, inMemory, nil)
@@ -202,7 +202,7 @@ func TestApprovalIsWholeOrAbsentAfterLeaderCrash(t *testing.T) {
 			}
 			outcomes[renamed]++
 
-			if result, err := next.Submit(timeoutContext(t), approval); err != nil || result.Known != renamed || !r.renamed(t, next) {
+			if result, err := next.Submit(timeoutContext(t), approval); err != nil || result.Duplicate != renamed || !r.renamed(t, next) {
 				t.Errorf("crash after %v: the retry got %+v, %v, want the new name", after, result, err)
 			}
 			network.reconnect(leader.cfg.Name, "*")
@@ -248,7 +248,7 @@ func TestApprovalIsInFlightUntilItIsCommitted(t *testing.T) {
 
 // A node may stall between its last validation of an approval and Raft's append. It must not become leader again until that
 // approval has an outcome.
-func TestNodeWithApprovalInFlightWinsNoElection(t *testing.T) {
+func TestNodeWithApprovalInFlightCannotWinElection(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()

@@ -99,7 +99,7 @@ func (c *Cluster) verifyBackup(ctx context.Context, snapshot *state.Store) error
 	if ctx.Err() != nil {
 		return fmt.Errorf("no backup was made: %w", ctx.Err())
 	}
-	if cause.MayPass(err) {
+	if cause.IsLocalOSError(err) {
 		return fmt.Errorf("no backup was made, since the state of node %s could not be read: %w", c.cfg.Name, err)
 	}
 	if err != nil {

@@ -82,10 +82,10 @@ func WasBehindBackups(dir, timeline string) bool {
 // CheckNotBehindBackups returns an error if a stopped node would be put on hold at its next start, because its backups are newer
 // than its data. It does not open the Raft log or the state, so it is only a prediction. dir is Config.Dir, and names are the
 // backup files that the node has no record of.
-func ForecastHold(dir, node string, names []string, runs *lastbackup.Runs) error {
+func CheckNotBehindBackups(dir, node string, names []string, runs *lastbackup.Runs) error {
 	last := runs.Last()
 	isLater := func(f backups.IndexedFile) bool { return f.Node == node && f.Last > last.Position }
-	if WasBehindBackups(dir, last.Timeline) || slices.ContainsFunc(backups.IndexedFiles(names, runs), isLater) {
+	if WasBehindBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(names, runs), isLater) {
 		return errWillBeBehind
 	}
 	return nil
@@ -139,7 +139,7 @@ func (b *backupCheck) allowBackup() error {
 func (c *Cluster) startBackupCheck(logEnd uint64, takesPart bool) {
 	b := &c.backupCheck
 	b.logEnd = logEnd
-	b.wasSole = logEnd > publish.FoundingIndex && startup.SoleVoter(c.raft.Members(), c.cfg.Name)
+	b.wasSole = logEnd > publish.FoundingIndex && startup.IsSoleVoter(c.raft.Members(), c.cfg.Name)
 	b.later = readLaterBackups(c.cfg.Dir)
 
 	switch {
@@ -164,13 +164,13 @@ func (c *Cluster) compareAtStart() {
 			return
 		}
 	}
-	timeline, err := c.BackupHistory()
+	timeline, err := c.BackupTimeline()
 	if err != nil {
 		return // a new timeline is about to begin
 	}
 
-	c.cfg.Runs.Note(timeline.ID, b.logEnd)
-	files := backups.IndexedFiles(c.listBackups(), c.cfg.Runs)
+	c.cfg.Runs.Update(timeline.ID, b.logEnd)
+	files := backups.FilesForRollbackCheck(c.listBackups(), c.cfg.Runs)
 	if b.wasSole {
 		c.compare(timeline, files, errSoleVoterBehind)
 		return
@@ -188,14 +188,14 @@ func (c *Cluster) CompareWithBackups(names []string) {
 		return
 	}
 
-	timeline, err := c.BackupHistory()
+	timeline, err := c.BackupTimeline()
 	if err != nil || c.cfg.Replica {
-		c.cfg.Runs.Note("", c.raft.LastIndex())
+		c.cfg.Runs.Update("", c.raft.LastIndex())
 		return
 	}
-	c.cfg.Runs.Note(timeline.ID, c.raft.LastIndex())
-	if startup.SoleVoter(c.raft.Members(), c.cfg.Name) {
-		c.compare(timeline, backups.IndexedFiles(names, c.cfg.Runs), errSoleVoterBehind)
+	c.cfg.Runs.Update(timeline.ID, c.raft.LastIndex())
+	if startup.IsSoleVoter(c.raft.Members(), c.cfg.Name) {
+		c.compare(timeline, backups.FilesForRollbackCheck(names, c.cfg.Runs), errSoleVoterBehind)
 	}
 }
 
@@ -247,7 +247,7 @@ func (c *Cluster) listBackups() []string {
 	defer cancel()
 	names, err := c.cfg.ListBackups(ctx, series, since)
 	if err != nil && c.life.Context().Err() == nil {
-		c.cfg.event(event.BackupsUnlisted, "this node cannot list its backups, so it may not notice a rollback of its disk", "error", err)
+		c.cfg.event(event.BackupListingFailed, "this node cannot list its backups, so it may not notice a rollback of its disk", "error", err)
 	}
 	return names
 }
@@ -261,7 +261,7 @@ func (c *Cluster) saveLaterBackups(later laterBackups) error {
 }
 
 // CheckBackupHold returns an error while this node is on hold because its backups are newer than its data.
-func (c *Cluster) BehindBackups() error { return c.backupCheck.behind.Get() }
+func (c *Cluster) CheckBackupHold() error { return c.backupCheck.behind.Get() }
 
 // overruleBackups lifts the hold. Later starts ignore the files that caused it.
 func (c *Cluster) overruleBackups() error {

@@ -59,7 +59,7 @@ func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	f.t.Helper()
 	time.Sleep(2 * time.Second) // file names have a resolution of one second
 	n := f.server(name).node()
-	timeline, err := n.BackupHistory()
+	timeline, err := n.BackupTimeline()
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func (f *backedUpFleet) rollBackUnseen() *passport {
 	return lost
 }
 
-func TestVoterBehindItsBackupsWaitsForLeader(t *testing.T) {
+func TestVoterOlderThanItsBackupsCannotVoteUntilReadmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		lost := f.rollBackUnseen()
@@ -142,7 +142,7 @@ func TestVoterBehindItsBackupsWaitsForLeader(t *testing.T) {
 }
 
 // Recover must not count a voter that is on hold towards a surviving majority, or the operator could not recover the registry.
-func TestHeldVoterDoesNotPreventRecovery(t *testing.T) {
+func TestVoterOlderThanItsBackupsDoesNotBlockRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		f.rollBackUnseen()
@@ -163,7 +163,7 @@ func (f *backedUpFleet) recoverNode(name string) {
 	}
 }
 
-func TestDrillThatHoldsAllVotersIsOverruledWithoutLeader(t *testing.T) {
+func TestBackupCheckCanBeOverruledWithoutLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		for _, s := range f.servers {
@@ -189,7 +189,7 @@ func TestDrillThatHoldsAllVotersIsOverruledWithoutLeader(t *testing.T) {
 
 // The leader has lost its majority, and has not noticed yet. It must not start demoting the voter that is on hold, or overruling
 // the hold would not restore the quorum.
-func TestVoterStaysOverrulableUntilItIsAdmitted(t *testing.T) {
+func TestBackupCheckCanBeOverruledAfterLeaderLosesQuorum(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		f.makeLeader("n1")
@@ -207,7 +207,7 @@ func TestVoterStaysOverrulableUntilItIsAdmitted(t *testing.T) {
 
 // In each case, n2 has not lost data, although a backup file is ahead of it or the backups cannot be listed. n2 and n3 must still
 // elect a leader without n1.
-func TestHonestVoterIsNotHeld(t *testing.T) {
+func TestBackupCheckPassesVoterThatLostNoData(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(f *backedUpFleet){
 		"a shared bucket": func(f *backedUpFleet) {

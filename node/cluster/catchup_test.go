@@ -51,11 +51,11 @@ func (f *fleet) writeFor(d time.Duration, between func()) {
 }
 
 func (n *node) statusOf(name string) wire.NodeStatus {
-	members := n.Known().Nodes
+	members := n.LocalOverview().Nodes
 	return members[slices.IndexFunc(members, func(m wire.NodeStatus) bool { return m.Name == name })]
 }
 
-func TestLaggingNodeIsUnhealthyUntilItServes(t *testing.T) {
+func TestLaggingNodeIsUnhealthyUntilItCatchesUp(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, slow := startWithSlowNode(t, 3, "n3")
 		leader, lagging := f.makeLeader("n1"), f.server("n3").node()
@@ -76,7 +76,7 @@ func TestLaggingNodeIsUnhealthyUntilItServes(t *testing.T) {
 	})
 }
 
-func TestJoinWaitsUntilNodeServes(t *testing.T) {
+func TestJoinWaitsUntilNewNodeIsReady(t *testing.T) {
 	for name, replica := range map[string]bool{"voter": false, "replica": true} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {

@@ -76,7 +76,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 
 	for {
 		index, term := st.Applied()
-		timeline := st.Timelines().Present()
+		timeline := st.Timelines().Current()
 		hashed, hash := st.StateHash()
 		if hashed != index { // an entry was applied between the calls
 			continue

@@ -60,7 +60,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 
 // A backup plus successive change files reproduces the registry's state, even if the files come from different
 // nodes, and the leader and the members change in between.
-func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
+func TestChangeFilesReplayAcrossLeaderAndMembershipChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()
@@ -95,7 +95,7 @@ func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 }
 
 // WriteChanges writes nothing unless the Raft log continues from the given index and term. Term 0 means unknown.
-func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
+func TestWriteChangesRejectsStartNotInRaftLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()
@@ -126,7 +126,7 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 }
 
 // Writes and Raft log compaction continue while the consumer of WriteChanges stalls after one byte.
-func TestStalledReaderOfChangesHoldsUpNoWrite(t *testing.T) {
+func TestStalledChangeFileReaderDoesNotBlockWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()

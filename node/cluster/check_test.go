@@ -32,13 +32,13 @@ func (f *fleet) checkUntilAllAnswer(full bool) (report wire.CheckReport) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes answer a check", func() bool {
 		var err error
-		report, err = f.waitSettled().Check(timeoutContext(f.t), full)
+		report, err = f.waitSettled().CompareStates(timeoutContext(f.t), full)
 		return err == nil && !slices.ContainsFunc(report.Nodes, func(n wire.NodeCheck) bool { return n.Hash == "" })
 	})
 	return report
 }
 
-func TestCheckFindsDivergedNode(t *testing.T) {
+func TestCompareStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
@@ -91,7 +91,7 @@ func (s *server) applyForeignEntry(leader *node) {
 }
 
 // CompareStates must wait for the next leader right after a leadership transfer, instead of failing while there is none.
-func TestCheckWaitsForTheNextLeader(t *testing.T) {
+func TestCompareStatesWaitsForNextLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Minute
@@ -107,7 +107,7 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 				return f.leader().TransferLeadership(timeoutContext(t), "") == nil
 			})
 			for _, n := range []*node{leader, asked} {
-				report, err := n.Check(timeoutContext(t), false)
+				report, err := n.CompareStates(timeoutContext(t), false)
 				if err != nil || !report.Equal {
 					t.Errorf("check on %s after a transfer: got %+v, %v, want equal states", n.cfg.Name, report, err)
 				}
@@ -117,7 +117,7 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 }
 
 // A damaged row does not change the state's stored hash, so only a full check, which reads the rows, detects it.
-func TestFullCheckFindsCorruptRow(t *testing.T) {
+func TestFullStateCheckFindsCorruptRow(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, _, s := startWithStoppedFollower(t, nil)
 		s.corruptRecord()

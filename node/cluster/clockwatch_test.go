@@ -114,7 +114,7 @@ func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 		for i := range 3 { // small NTP steps
 			machine.ahead.Add(int64(-3 * time.Second))
 			machine.asleep.Add(int64(2 * time.Minute))
-			n.clocks.Watch.NoteRight()
+			n.clocks.Watch.NoteAgreesWithMajority()
 			if !n.canWrite(t, 40*day+time.Duration(i+1)*2*time.Minute) {
 				t.Errorf("a write was refused after small step %d", i)
 			}
@@ -133,7 +133,7 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 		for i := range 60 {
 			machine.ahead.Add(int64(time.Second / 5))
 			machine.asleep.Add(int64(every))
-			n.clocks.Watch.NoteRight()
+			n.clocks.Watch.NoteAgreesWithMajority()
 			if !n.canWrite(t, time.Duration(i+1)*every) {
 				t.Fatalf("a write was refused after %v of small steps", time.Duration(i+1)*every)
 			}
@@ -222,7 +222,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 }
 
 // With --dev, Config.ClockRight always returns true, so a clock step never stops writes.
-func TestClockRightHookOverridesClockWarning(t *testing.T) {
+func TestConfigHookCanOverrideClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
 		var operator operatorMessages
@@ -325,7 +325,7 @@ func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 
 // A virtual machine was paused, which stopped all its clocks. The step that later corrects its wall clock must not raise a
 // warning.
-func TestClockCorrectionAfterPauseIsAccepted(t *testing.T) {
+func TestClockCorrectionAfterVMPauseIsAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
@@ -359,7 +359,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		confirm()
 		testkit.Eventually(t, "the node writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
 		machine.ahead.Store(0)
-		if r := n.Clock(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
+		if r := n.ClockReport(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
 			t.Errorf("got %+v, want a doubt, and registry time an hour ahead", r)
 		}
 
@@ -413,7 +413,7 @@ func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 
 // Registry time stays close to the clock, however fast entries are written. Each entry adds at least a millisecond, so
 // over a thousand entries a second would push it ahead until the node distrusted its clock.
-func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
+func TestWriteBurstDoesNotPushRegistryTimeAheadOfClock(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) {
 			c.OpenLog = func(path string) (raftlog.File, error) { // its appends take no time

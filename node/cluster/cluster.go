@@ -32,7 +32,7 @@ type Cluster struct {
 	raft          *lifecycle.Raft
 	transport     *transport.Base
 	data          *startup.Data
-	others        *startup.Others
+	others        *startup.Peers
 	machine       *fsm.Machine
 
 	// These parts serve writes and reads.
@@ -54,7 +54,7 @@ type Cluster struct {
 	candidacy     *handover.Candidacy
 	earlyElection *handover.EarlyElection
 	self          *membership.Self
-	duplicates    *membership.Duplicates
+	duplicates    *membership.DuplicateDetector
 	eligibility   *membership.Eligibility
 	changer       *membership.Changer
 	quarantine    *maintenance.Quarantine
@@ -134,7 +134,7 @@ func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
 // CheckBoundedRead checks whether this node may serve a read with bounded staleness. It returns nil if the state includes
 // everything that was acknowledged at least MaxContactAge ago, and otherwise an error of kind Unavailable. A sole voter that has
 // been leader once passes even when it cannot write, so a full disk does not stop reads.
-func (c *Cluster) Bounded() error { return c.withNetworkCause(c.freshness.checkBounded()) }
+func (c *Cluster) CheckBoundedRead() error { return c.withNetworkCause(c.freshness.checkBounded()) }
 
 // Staleness returns an upper bound on the age of this node's state: the state includes every write that was acknowledged longer
 // ago. known is false until the node has been leader or has heard from one. The call takes about a hundred nanoseconds.
@@ -156,7 +156,7 @@ func (c *Cluster) Remove(ctx context.Context, name string) error {
 }
 
 // RemovalMessage returns a message that tells an operator that the named node was removed, and what to do about it.
-func Removal(name string) string { return membership.RemovalMessage(name) }
+func RemovalMessage(name string) string { return membership.RemovalMessage(name) }
 
 // TransferLeadership transfers leadership to the voter named to or, if to is empty, to the healthiest voter. The error's kind
 // is Unavailable if that voter does not answer, is behind, or is less healthy than the leader.
@@ -167,15 +167,15 @@ func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 // IsKnown reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains known,
 // so that it can learn of its removal, but its Raft messages and all its calls except hello are rejected. The same holds for a
 // node that a recovery dropped, so that both sides can detect a split brain.
-func (c *Cluster) Knows(name string) bool {
-	return c.others.Knows(name) || c.others.RecoveryWithout(name) != nil
+func (c *Cluster) IsKnown(name string) bool {
+	return c.others.IsKnown(name) || c.others.RecoveryThatDropped(name) != nil
 }
 
 // CompareStates compares the state hashes of all members at one index. Equal hashes mean that the members have written the same
 // bytes since the registry began. With full, every member also reads its Raft log and all rows of a snapshot of its state, and
 // compares the rows with the hash. That takes minutes on a large state, but reads and writes continue. It may be called on any
 // node. The error's kind is Unavailable.
-func (c *Cluster) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
+func (c *Cluster) CompareStates(ctx context.Context, full bool) (wire.CheckReport, error) {
 	return c.comparer.Check(ctx, full)
 }
 
@@ -192,7 +192,7 @@ func (c *Cluster) Scrub(ctx context.Context) error { return c.scrubber.ScrubNow(
 
 // CheckDiskSpace returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Most writes are
 // rejected then.
-func (c *Cluster) Space() error { return c.writes.CheckSpace() }
+func (c *Cluster) CheckDiskSpace() error { return c.writes.CheckSpace() }
 
 // CheckAlive is the liveness check. It returns nil when Raft's main loop, the loop that applies entries, and the Raft log's disk
 // have responded. A busy loop need not respond: it is enough that it makes progress, or waits for disk space. If ctx is done
@@ -200,29 +200,29 @@ func (c *Cluster) Space() error { return c.writes.CheckSpace() }
 //
 // So a node is alive without a quorum, with a full or failing disk, with a wrong clock, as a replica, and while it receives a
 // snapshot or applies many entries. A restart would not help in these cases.
-func (c *Cluster) Alive(ctx context.Context) error { return c.watchdog.Alive(ctx) }
+func (c *Cluster) CheckAlive(ctx context.Context) error { return c.watchdog.CheckAlive(ctx) }
 
 // ClockReport returns this node's time, and the warning if its clock is suspect.
-func (c *Cluster) Clock() wire.ClockReport {
+func (c *Cluster) ClockReport() wire.ClockReport {
 	return wire.ClockReport{
 		Node:  c.cfg.Name,
 		Time:  c.cfg.Clock.Now().UTC().Truncate(time.Millisecond),
 		Doubt: c.clocks.WarningText(),
-		Ahead: c.clocks.TimeAhead().Milliseconds(),
+		Ahead: c.clocks.RegistryTimeAhead().Milliseconds(),
 	}
 }
 
 // TimeAhead is how far registry time, which is the time of the last applied entry, is ahead of this node's clock. Clocks may
 // differ by MaxClockOffset, so up to that much the result is 0. A positive result means that this clock is wrong, or that an
 // entry was written with a wrong clock.
-func (c *Cluster) TimeAhead() time.Duration { return c.clocks.TimeAhead() }
+func (c *Cluster) TimeAhead() time.Duration { return c.clocks.RegistryTimeAhead() }
 
 // ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
 // example because it was stepped, writes nothing until then. The confirmation survives a restart. ConfirmClock returns the clock
 // report from before the call, which includes the cleared warning. If the clock disagrees with the majority's, this node still
 // writes nothing.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
-	before := c.Clock()
+	before := c.ClockReport()
 	c.clocks.Watch.Confirm()
 	c.leadership.retryNow()
 	return before, c.clocks.Watch.Save()

@@ -47,7 +47,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		}
 
 		divergedNodes := func() (names []string) {
-			for _, n := range f.leader(s.name).Known().Nodes {
+			for _, n := range f.leader(s.name).LocalOverview().Nodes {
 				if n.Differs {
 					names = append(names, n.Name)
 				}
@@ -159,16 +159,16 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 }
 
 // An old Raft entry that no node needs is corrupted. A full check must still read it and report the damage.
-func TestFullCheckFindsCorruptLogEntry(t *testing.T) {
+func TestFullStateCheckFindsCorruptRaftEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		_, op := newPassport()
 		n.corruptEntry(t, n.mustSubmit(t, op).Index)
-		report, err := n.Check(timeoutContext(t), true)
+		report, err := n.CompareStates(timeoutContext(t), true)
 		if err != nil || report.Equal || !strings.Contains(report.Nodes[0].Problem, "the Raft log") || n.Err() != nil {
 			t.Errorf("got %+v, %v, want a damaged log, and a node that continues", report, err)
 		}
-		if report, err := n.Check(timeoutContext(t), true); err != nil || !report.Equal {
+		if report, err := n.CompareStates(timeoutContext(t), true); err != nil || !report.Equal {
 			t.Errorf("second check: got %+v, %v, want no problem, since the damaged entry was truncated", report, err)
 		}
 	})
@@ -281,7 +281,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
 		testkit.Eventually(t, "all is sealed", func() bool {
-			due, _ := n.st.SealDue()
+			due, _ := n.st.NextSealTime()
 			return time.Until(due) > 10*time.Second
 		})
 
@@ -299,7 +299,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 		// The node must not commit a seal that needs the damaged file. It could not apply that seal, and would exit now and
 		// at every later start.
 		testkit.Eventually(t, "a seal is due", func() bool {
-			due, ok := n.st.SealDue()
+			due, ok := n.st.NextSealTime()
 			return ok && !due.After(time.Now())
 		})
 

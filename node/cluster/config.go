@@ -166,7 +166,7 @@ type Config struct {
 	NetFault func() error
 
 	// Profile describes this node for Cluster.Profiles. It may be nil.
-	Profile func() peerrpc.Profile
+	Profile func() peerrpc.NodeProfile
 
 	// Address is where the other nodes reach this node, host:port. It is needed with Net.
 	Address string
@@ -276,7 +276,7 @@ func (c Config) withDefaults() Config {
 }
 
 // startupConfig returns the configuration for package startup, which runs before Raft.
-func (c Config) beginConfig() startup.Config {
+func (c Config) startupConfig() startup.Config {
 	return startup.Config{
 		Dir: c.Dir, Name: c.Name, Address: c.Address, Version: c.Version, Nodes: c.Nodes, Replica: c.Replica, Net: c.Net,
 		HeartbeatTimeout: c.ElectionTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
@@ -292,7 +292,7 @@ func (c Config) Validate() error {
 	switch {
 	case c.Dir == "":
 		return fmt.Errorf("cluster: Dir is empty: expected the directory of the Raft log")
-	case !peerrpc.IsName(c.Name):
+	case !peerrpc.IsValidName(c.Name):
 		return fmt.Errorf("cluster: Name %q: expected 1 to 63 of a-z, 0-9, . and -", c.Name)
 	case c.LeaseTimeout > c.ElectionTimeout:
 		return fmt.Errorf("cluster: LeaseTimeout %s is longer than ElectionTimeout %s", c.LeaseTimeout, c.ElectionTimeout)

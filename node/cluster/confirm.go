@@ -1,6 +1,6 @@
 package cluster
 
-// This file has both sides of peerrpc.MethodConfirm, with which a leader confirms that it has not been deposed.
+// This file has both sides of peerrpc.MethodConfirmLeadership, with which a leader confirms that it has not been deposed.
 
 import (
 	"context"
@@ -64,7 +64,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 
 // otherVoters returns all voters but this node, and how many of them are needed for a majority.
 func (r *reads) otherVoters() (others []string, needed int) {
-	voters := startup.VotersAmong(r.raft.Members())
+	voters := startup.VoterNames(r.raft.Members())
 	needed = len(voters)/2 + 1
 	if self := slices.Index(voters, r.cfg.Name); self >= 0 {
 		return slices.Delete(voters, self, self+1), needed - 1
@@ -84,7 +84,7 @@ func (r *reads) queryTerm(name string) uint64 {
 	defer cancel()
 
 	var reply confirmReply
-	if err := r.others.Call(ctx, name, peerrpc.MethodConfirm, peerrpc.None{}, &reply); err != nil {
+	if err := r.others.Call(ctx, name, peerrpc.MethodConfirmLeadership, peerrpc.None{}, &reply); err != nil {
 		return 0
 	}
 	return reply.Term

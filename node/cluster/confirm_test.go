@@ -23,10 +23,10 @@ type watchedNet struct {
 	cancelled int // calls that the sender cancelled
 }
 
-func (w *watchedNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (w *watchedNet) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	links, err := w.Network.Connect(address, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 		reply, err := answer(ctx, from, method, request)
-		if method == peerrpc.MethodConfirm {
+		if method == peerrpc.MethodConfirmLeadership {
 			w.update(func() { w.answered++ })
 		}
 		return reply, err
@@ -53,7 +53,7 @@ type watchedLinks struct {
 }
 
 func (l *watchedLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
-	if method != peerrpc.MethodConfirm {
+	if method != peerrpc.MethodConfirmLeadership {
 		return l.Links.Call(ctx, name, method, request)
 	}
 	w := l.net
@@ -145,7 +145,7 @@ func TestReadIndexIgnoresReplyToEarlierConfirmCall(t *testing.T) {
 			reader.Store(n1)
 			answer := make(chan error, 1)
 			go func() { answer <- n1.ReadIndex(ctx) }()
-			testkit.Eventually(t, "the read waits for n3", func() bool { return n1.openQuestions()["n3"] > 0 })
+			testkit.Eventually(t, "the read waits for n3", func() bool { return n1.pendingTermQueries()["n3"] > 0 })
 			f.net.reconnect("n3", "n1")
 			return <-answer
 		})

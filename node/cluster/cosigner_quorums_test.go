@@ -33,7 +33,7 @@ func newTwoQuorums(t *testing.T) *witnessGroup {
 
 // delay makes a witness take this long for each request.
 func (ws *witnessGroup) delay(witness int, d time.Duration) {
-	ws.servers[witness].Answer(func(w http.ResponseWriter, r *http.Request) {
+	ws.servers[witness].SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if timeutil.Sleep(r.Context(), d) {
 			ws.honest[witness].ServeHTTP(w, r)
 		}
@@ -45,12 +45,12 @@ func (ws *witnessGroup) hasAllQuorums(n *node) bool {
 	return p != nil && ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, p.Checkpoint))
 }
 
-func TestZoneOutageDoesNotDelayOwnQuorum(t *testing.T) {
+func TestZoneAuditorOutageDelaysOnlyFirstCheckpoint(t *testing.T) {
 	for name, c := range map[string]struct {
 		auditor    http.HandlerFunc
 		firstDelay time.Duration
 	}{
-		"the auditor fails": {func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }, time.Second},
+		"the auditor fails": {func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.Unavailable) }, time.Second},
 		"the auditor hangs": {neverAnswers, 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,20 +73,20 @@ func TestZoneOutageDoesNotDelayOwnQuorum(t *testing.T) {
 				const usual = 1500 * time.Millisecond // the wait for the next seal
 				mustPublishWithin(2 * usual)
 
-				ws.servers[zoneAuditor].Answer(c.auditor)
+				ws.servers[zoneAuditor].SetHandlerFunc(c.auditor)
 				mustPublishWithin(c.firstDelay + usual)
 				mustPublishWithin(usual)
 
 				f.server(f.leader().cfg.Name).halt()
 				mustPublishWithin(2 * usual) // a new leader first gives all witnesses a second to object
 				mustPublishWithin(usual)
-				if f.leader().Status().Unwitnessed == 0 {
+				if f.leader().Status().UnwitnessedCheckpoints == 0 {
 					t.Error("checkpoints without the zone's quorum are not counted")
 				}
 
 				// Once the auditor is back, the checkpoint gets its cosignature without a new write, long before the next idle
 				// seal.
-				ws.servers[zoneAuditor].Show(ws.honest[zoneAuditor])
+				ws.servers[zoneAuditor].SetHandler(ws.honest[zoneAuditor])
 				ws.servers[zoneAuditor].dropRequests()
 				time.Sleep(8 * time.Second)
 				if !ws.hasAllQuorums(f.leader()) {
@@ -109,7 +109,7 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 			case 4: // the leader waits up to twice the auditor's last response time
 				ws.delay(zoneAuditor, 9*time.Second)
 			}
-			if !ws.publishesWithQuorum(t, f.leader()) || f.leader().Status().Unwitnessed > 0 {
+			if !ws.publishesWithQuorum(t, f.leader()) || f.leader().Status().UnwitnessedCheckpoints > 0 {
 				t.Errorf("write %d: a checkpoint lacks a quorum", i)
 			}
 		}
@@ -118,7 +118,7 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 
 // If either quorum sufficed, a cloned registry could fork the log by signing with one quorum while the original signs with the
 // other.
-func TestZoneQuorumAloneDoesNotLetNewLeaderSign(t *testing.T) {
+func TestNewLeaderNeedsOwnWitnessQuorumBeforeSigning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		ws.servers[ownWitness].Fail(registry.Unavailable)
@@ -128,7 +128,7 @@ func TestZoneQuorumAloneDoesNotLetNewLeaderSign(t *testing.T) {
 			t.Errorf("%d checkpoints were signed without the own witness, want 0", ws.signatures())
 		}
 
-		ws.servers[ownWitness].Show(ws.honest[ownWitness])
+		ws.servers[ownWitness].SetHandler(ws.honest[ownWitness])
 		ws.publishesWithQuorum(t, n)
 
 		ws.servers[zoneAuditor].Fail(registry.Unavailable)
@@ -149,7 +149,7 @@ func TestSlowAuditorObjectsBeforeForkIsSigned(t *testing.T) {
 		ws := newTwoQuorums(t)
 		ws.publishesWithQuorum(t, start(t, t.TempDir(), ws.configure))
 
-		ws.servers[ownWitness].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "0", http.StatusConflict) })
+		ws.servers[ownWitness].SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "0", http.StatusConflict) })
 		ws.delay(zoneAuditor, 3*time.Second)
 		second := &witnessGroup{keyModule: keyModule{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
 		n := start(t, t.TempDir(), func(c *Config) {
@@ -172,7 +172,7 @@ func TestNewLeaderWaitsOnceForHungAuditor(t *testing.T) {
 		})
 		ws.publishesWithQuorum(t, f.leader())
 
-		ws.servers[zoneAuditor].Answer(neverAnswers)
+		ws.servers[zoneAuditor].SetHandlerFunc(neverAnswers)
 		f.server(f.leader().cfg.Name).halt()
 		n := f.leader()
 		began := time.Now()
@@ -183,7 +183,7 @@ func TestNewLeaderWaitsOnceForHungAuditor(t *testing.T) {
 	})
 }
 
-func TestLeaderCutOffFromZoneAuditorHandsOver(t *testing.T) {
+func TestLeaderStepsDownIfOnlyItCannotReachAuditor(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		var cutOff atomic.Value

@@ -41,7 +41,7 @@ func newWitnessGroup(t *testing.T, n, quorum int) *witnessGroup {
 		server := new(witnessServer)
 		w := rogue.Must(realwitness.Open(realwitness.Config{Data: t.TempDir(), Trust: logs, Cosigner: c, Now: time.Now,
 			Log: slog.New(slog.DiscardHandler)}))
-		server.Show(w.Handler())
+		server.SetHandler(w.Handler())
 		ws.servers = append(ws.servers, server)
 		ws.honest = append(ws.honest, w.Handler())
 		text = text + fmt.Sprintf("witness w%d %s https://w%d.example\n", i, c.Key(), i)
@@ -75,17 +75,17 @@ type witnessServer struct {
 }
 
 // SetHandler makes h serve all further requests.
-func (s *witnessServer) Show(h http.Handler) {
+func (s *witnessServer) SetHandler(h http.Handler) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.handler = h
 }
 
-func (s *witnessServer) Answer(f http.HandlerFunc) { s.Show(f) }
+func (s *witnessServer) SetHandlerFunc(f http.HandlerFunc) { s.SetHandler(f) }
 
 // Fail makes the server refuse all further requests with an error of this kind.
 func (s *witnessServer) Fail(kind registry.Kind) {
-	s.Answer(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, kind) })
+	s.SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, kind) })
 }
 
 func (s *witnessServer) accept(drop func()) http.Handler {
@@ -134,9 +134,9 @@ func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 5, 2)
-		ws.servers[0].Answer(neverAnswers)
-		ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
-		ws.servers[2].Show(ws.honest[3]) // returns another witness's cosignature as its own
+		ws.servers[0].SetHandlerFunc(neverAnswers)
+		ws.servers[1].SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
+		ws.servers[2].SetHandler(ws.honest[3]) // returns another witness's cosignature as its own
 		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		for range 2 {
 			f.createPassports(f.leader().cfg.Name, 3)
@@ -160,7 +160,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 		})
 
 		ws.publishesWithQuorum(t, n)
-		ws.servers[0].Answer(neverAnswers)
+		ws.servers[0].SetHandlerFunc(neverAnswers)
 		published := n.st.Log().Published().Size
 		signed := ws.signed.count()
 		testkit.Eventually(t, "seals take the place of those that wait", func() bool {
@@ -173,7 +173,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 			t.Errorf("a checkpoint was published while the witness was silent:\n%s", p.Note)
 		}
 
-		ws.servers[0].Show(ws.honest[0])
+		ws.servers[0].SetHandler(ws.honest[0])
 		ws.servers[0].dropRequests()
 		if !ws.publishesWithQuorum(t, n) {
 			t.Error("no quorum, although the witness is back")
@@ -190,10 +190,10 @@ func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 			c.QuorumWait = 300 * time.Millisecond
 		})
 		ws.publishesWithQuorum(t, n)
-		ws.servers[0].Answer(neverAnswers)
-		if ws.publishesWithQuorum(t, n) || n.Status().Unwitnessed == 0 || ws.messages.count("published without") == 0 {
+		ws.servers[0].SetHandlerFunc(neverAnswers)
+		if ws.publishesWithQuorum(t, n) || n.Status().UnwitnessedCheckpoints == 0 || ws.messages.count("published without") == 0 {
 			t.Errorf("want a checkpoint without quorum that is counted and reported, got the count %d and:\n%s",
-				n.Status().Unwitnessed, n.st.Log().Published().Note)
+				n.Status().UnwitnessedCheckpoints, n.st.Log().Published().Note)
 		}
 	})
 }
@@ -222,7 +222,7 @@ func TestChangedQuorumEndsWaitForCosignatures(t *testing.T) {
 
 // A new leader signs no checkpoint until the witnesses have reported their latest checkpoints. If a witness has a checkpoint that
 // the leader's log lacks, the leader signs nothing at all, because that would fork the log.
-func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
+func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
 		ws.servers[0].Fail(registry.Unavailable)
@@ -236,7 +236,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 			t.Errorf("%d checkpoints were signed before the witness answered, want 0", ws.signatures())
 		}
 
-		ws.servers[0].Show(ws.honest[0])
+		ws.servers[0].SetHandler(ws.honest[0])
 		if !ws.publishesWithQuorum(t, n) {
 			t.Fatal("the checkpoint has no quorum, although the witness is back")
 		}

@@ -190,7 +190,7 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 	switch {
 	// After a power failure, or if the write may have reached a leader, the client cannot know the outcome.
 	case errors.Is(target.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, peerrpc.ErrNoLeader):
-		e.Outcome, e.Return = history.Unknown, history.Open
+		e.Outcome, e.Return = history.Unknown, history.NeverReturned
 		sim.counts.unknown.Add(1)
 	case err == nil:
 		e.Outcome = history.OK
@@ -233,7 +233,7 @@ func (sim *simulation) read(ctx context.Context, target *node, s *subject, rng *
 			e.MinIndex = indexes[rng.IntN(len(indexes))]
 			err = target.WaitIndex(ctx, e.MinIndex)
 		}
-		err = errors.Join(err, target.Bounded())
+		err = errors.Join(err, target.CheckBoundedRead())
 		e.Staleness, _ = target.Staleness()
 	}
 	if err != nil {

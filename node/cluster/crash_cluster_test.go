@@ -125,7 +125,7 @@ func (sim *simulation) onNodeExit(s *server, why error) bool {
 func (sim *simulation) now() time.Duration { return time.Since(sim.begun) }
 
 // violated records a violation.
-func (sim *simulation) violated(kind history.Fault, format string, args ...any) {
+func (sim *simulation) violated(kind history.ViolationKind, format string, args ...any) {
 	sim.mu.Lock()
 	defer sim.mu.Unlock()
 	sim.detected = append(sim.detected, history.Violation{Kind: kind, Detail: fmt.Sprintf(format, args...)})
@@ -160,7 +160,7 @@ func (sim *simulation) run(rounds int) {
 	for _, srv := range sim.servers {
 		if l := srv.node(); l != nil {
 			if err := l.st.VerifyContent(context.Background()); err != nil {
-				sim.violated(history.Differ, "%s: %v", srv.name, err)
+				sim.violated(history.StatesDiffer, "%s: %v", srv.name, err)
 			}
 		}
 	}
@@ -277,14 +277,14 @@ func (sim *simulation) waitForEqualStates(asked *server) {
 
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
-		report, err := l.Check(ctx, false)
+		report, err := l.CompareStates(ctx, false)
 		if err != nil {
 			return err
 		}
 
 		for _, n := range report.Nodes {
 			if strings.Contains(n.Problem, "differs") {
-				sim.violated(history.Differ, "at index %d: %+v", report.Index, report.Nodes)
+				sim.violated(history.StatesDiffer, "at index %d: %+v", report.Index, report.Nodes)
 			}
 		}
 
@@ -309,11 +309,11 @@ func (sim *simulation) checkHistories() {
 			continue
 		}
 		sim.counts.subjects.Add(1)
-		verdict := history.Judge(&s.trace, 10*time.Second)
+		verdict := history.Check(&s.trace, 10*time.Second)
 		if verdict.Undecided {
 			sim.counts.undecided.Add(1)
 		}
-		for _, v := range append(verdict.Violations, sim.ledger.Enter(&s.trace)...) {
+		for _, v := range append(verdict.Violations, sim.ledger.Add(&s.trace)...) {
 			sim.violated(v.Kind, "%s: %s%s", v.ID, v.Detail, formatEvents(&s.trace))
 		}
 	}
@@ -359,7 +359,7 @@ func (sim *simulation) inspect(all []*subject) {
 
 			for op, ack := range s.trace.Acked() {
 				if !standing[op] {
-					sim.violated(history.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", srv.name, op, s.trace.ID, ack.Node, err, formatEvents(&s.trace))
+					sim.violated(history.AckedWriteLost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", srv.name, op, s.trace.ID, ack.Node, err, formatEvents(&s.trace))
 				}
 			}
 

@@ -12,7 +12,7 @@ import (
 
 // A deposed leader may apply entries of a newer term, and then still send a snapshot under its old term. A node that installed
 // this snapshot would have a state with a newer term than it has stored, and would refuse to restart.
-func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
+func TestSnapshotFromFutureTermIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		stateDir, err := fsm.OpenDir(vfs.NewCrashableMem(), "data")

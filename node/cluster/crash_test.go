@@ -35,7 +35,7 @@ func TestPowerFailureLosesNoAcknowledgedWrite(t *testing.T) {
 			n.mustHavePassports(t, p)
 		}
 		n.mustHaveNoLogGap(t)
-		t.Logf("%d records, log %d..%d", len(all), n.logFirst(), n.Status().LogLast)
+		t.Logf("%d records, log %d..%d", len(all), n.logFirst(), n.Status().LastLogIndex)
 	})
 }
 

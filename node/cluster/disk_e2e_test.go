@@ -135,7 +135,7 @@ func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 			for range 3 {
 				freeSpace := fillDisk(t, disk, 256<<10)
 				acknowledged := n.writeUntilRefused(t)
-				if err := n.Bounded(); err != nil {
+				if err := n.CheckBoundedRead(); err != nil {
 					t.Errorf("a full disk stopped reads: %v", err)
 				}
 				if err := n.Err(); err != nil {
@@ -166,7 +166,7 @@ func TestWritesStopAtDiskReserve(t *testing.T) {
 		if e, ok := err.(*registry.Error); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 {
 			t.Errorf("got %v, want unavailable, with a time to come again", err)
 		}
-		if s := n.Status(); n.data.Log.Full() || s.Free >= 128<<20 || n.Ready() != nil {
+		if s := n.Status(); n.data.Log.IsDiskFull() || s.FreeDiskBytes >= 128<<20 || n.Ready() != nil {
 			t.Errorf("status %+v, ready %v, want a node short of space that never found the disk full, and answers reads", s, n.Ready())
 		}
 		freeSpace()
@@ -188,13 +188,13 @@ func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 		// The log's own Set fails on a full disk.
 		freeSpace := fillDisk(t, disk, 0)
 		large := make([]byte, 512<<10)
-		if err := log.Set([]byte("k"), large); err == nil || !log.Full() {
+		if err := log.Set([]byte("k"), large); err == nil || !log.IsDiskFull() {
 			t.Fatalf("Set on a full disk: got %v, want an error and a log that reports Full", err)
 		}
 
 		// The store that Raft uses waits instead, and succeeds once there is space.
 		quit := make(chan struct{})
-		stable := log.Stable(quit)
+		stable := log.StableStore(quit)
 		saved := make(chan error, 1)
 		ended := make(chan struct{})
 		go func() { saved <- stable.Set([]byte("k"), large) }()

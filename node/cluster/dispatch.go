@@ -20,7 +20,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	// Only members may call most methods. The error's kind is Unavailable and not Forbidden: a removed node may pass it on to
 	// a client whose write it forwarded, and that client should retry at another node.
 	if !c.mayCall(from, method) {
-		return peerrpc.Reply(peerrpc.None{}, peerrpc.ErrCallerNotMember)
+		return peerrpc.EncodeReply(peerrpc.None{}, peerrpc.ErrCallerNotMember)
 	}
 
 	switch method {
@@ -29,11 +29,11 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		return peerrpc.Respond(ctx, request, c.writes.handleSubmit)
 	case peerrpc.MethodReadIndex:
 		return peerrpc.Respond(ctx, request, c.reads.handleReadIndex)
-	case peerrpc.MethodConfirm:
+	case peerrpc.MethodConfirmLeadership:
 		return peerrpc.Respond(ctx, request, c.reads.handleConfirm)
 
 	// Status and health.
-	case peerrpc.MethodFollow:
+	case peerrpc.MethodFollowerReport:
 		return peerrpc.Respond(ctx, request, func(_ context.Context, r report.Report) (reportReply, error) {
 			reply, err := c.follower.handleReport(from, r)
 			reply.SplitWarning = c.others.SplitWarning()
@@ -55,7 +55,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		})
 	case peerrpc.MethodAdmit:
 		return peerrpc.Respond(ctx, request, func(ctx context.Context, r startup.AdmitRequest) (startup.AdmitReply, error) {
-			return c.changer.Admit(ctx, from, r.Process)
+			return c.changer.Admit(ctx, from, r.ProcessID)
 		})
 	case peerrpc.MethodMembership:
 		return peerrpc.Respond(ctx, request, func(ctx context.Context, r membership.Request) (peerrpc.None, error) {
@@ -63,23 +63,23 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		})
 
 	// Snapshots.
-	case peerrpc.MethodOffer:
+	case peerrpc.MethodOfferSnapshot:
 		return peerrpc.Respond(ctx, request, c.handleOffer)
 
 	// Comparing states and logs.
 	case peerrpc.MethodCheck:
 		return peerrpc.Respond(ctx, request, c.comparer.HandleCheck)
-	case peerrpc.MethodHash:
+	case peerrpc.MethodStateHash:
 		return peerrpc.Respond(ctx, request, c.hasher.HandleHash)
-	case peerrpc.MethodDiffers:
-		return peerrpc.Respond(ctx, request, func(_ context.Context, r maintenance.DiffersRequest) (peerrpc.None, error) {
-			c.comparer.HandleDiffers(from, r)
+	case peerrpc.MethodStateDiffers:
+		return peerrpc.Respond(ctx, request, func(_ context.Context, r maintenance.StateMismatchRequest) (peerrpc.None, error) {
+			c.comparer.HandleStateMismatch(from, r)
 			return peerrpc.None{}, nil
 		})
-	case peerrpc.MethodRoot:
+	case peerrpc.MethodLogRoot:
 		return peerrpc.Respond(ctx, request, c.publisher.HandleRoot)
 	}
-	return nil, peerrpc.UnknownMethod(method)
+	return nil, peerrpc.UnknownMethodError(method)
 }
 
 // handleHello handles the hello RPC, with which nodes discover each other. An unlisted former member learns only that a recovery
@@ -95,13 +95,13 @@ func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startu
 
 	reply, err := c.duplicates.HandleHello(from, request)
 	reply.LeftBehind = leftBehind
-	reply.Forgot = c.BehindBackups() != nil && !c.participation.HasStarted()
+	reply.RolledBack = c.CheckBackupHold() != nil && !c.participation.HasStarted()
 	return reply, err
 }
 
 // isUnlistedFormerMember reports whether a recovery dropped the named node, and this node does not otherwise know it.
 func (c *Cluster) isUnlistedFormerMember(name string) bool {
-	return !c.others.Knows(name) && c.others.RecoveryWithout(name) != nil
+	return !c.others.IsKnown(name) && c.others.RecoveryThatDropped(name) != nil
 }
 
 // mayCall reports whether the named node may call the method.
@@ -111,7 +111,7 @@ func (c *Cluster) mayCall(from, method string) bool {
 		return true // any node needs hello to discover the cluster
 	case peerrpc.MethodAdmit:
 		return !c.isUnlistedFormerMember(from) // the reply tells a new node that an operator must add it
-	case peerrpc.MethodConfirm, peerrpc.MethodOffer:
+	case peerrpc.MethodConfirmLeadership, peerrpc.MethodOfferSnapshot:
 		return c.others.Trusts(from) // the caller may be a leader that is not yet in this node's configuration
 	}
 	return startup.IsMember(c.raft.Members(), from)

@@ -134,7 +134,7 @@ func (f *failover) lastContacts() map[string]time.Time {
 
 // When the leader's process dies, a single election right after its lease expires yields a successor, whichever follower has the
 // longer Raft log.
-func TestEarlyElectionFollowsLease(t *testing.T) {
+func TestElectionStartsAtLeaseExpiryAfterLeaderCrash(t *testing.T) {
 	forSeeds(t, 32, 3, nil, func(t *testing.T, f *failover) {
 		switch f.random.IntN(3) {
 		case 0:
@@ -162,7 +162,7 @@ func TestEarlyElectionFollowsLease(t *testing.T) {
 }
 
 // Four followers can split the vote, but then need only one more election timeout.
-func TestEarlyElectionAmongFiveVoters(t *testing.T) {
+func TestFiveVotersElectLeaderPromptlyAfterLeaderCrash(t *testing.T) {
 	forSeeds(t, 8, 5, nil, func(t *testing.T, f *failover) {
 		f.leaveBehind(f.others[0])
 		winner, took := f.kill()
@@ -177,7 +177,7 @@ func TestEarlyElectionAmongFiveVoters(t *testing.T) {
 	})
 }
 
-func TestEarlyElectionSparesSilentLeader(t *testing.T) {
+func TestPartitionedLeaderDoesNotTriggerEarlyElection(t *testing.T) {
 	forSeeds(t, 8, 3, nil, func(t *testing.T, f *failover) {
 		f.net.isolate(f.old.cfg.Name)
 		contacts := f.lastContacts()
@@ -208,7 +208,7 @@ func TestEarlyElectionNeedsMajority(t *testing.T) {
 
 // A firewall resets and refuses the connections of a running leader, for outages of various lengths. Each outage may cause at
 // most one leader change.
-func TestEarlyElectionReplacesLiveLeaderOnce(t *testing.T) {
+func TestFirewalledLeaderCausesAtMostOneLeaderChange(t *testing.T) {
 	forSeeds(t, 8, 3, nil, func(t *testing.T, f *failover) {
 		for _, least := range []time.Duration{0, 300 * time.Millisecond, time.Second} {
 			outage := least + time.Duration(f.random.Int64N(int64(300*time.Millisecond)))
@@ -271,7 +271,7 @@ func TestEarlyElectionAllowsNoStaleRead(t *testing.T) {
 
 // An unhealthy follower votes in an early election. It becomes a candidate only after its usual delay, even if no other node can
 // win.
-func TestEarlyElectionHoldsBackUnhealthyNode(t *testing.T) {
+func TestUnhealthyNodeDoesNotCampaignInEarlyElection(t *testing.T) {
 	var hosts sync.Map // *host, by the node's directory
 	onHost := func(_ string, c *Config) {
 		h := new(host)
@@ -283,7 +283,7 @@ func TestEarlyElectionHoldsBackUnhealthyNode(t *testing.T) {
 		unhealthy, healthy := f.server(f.others[0]).node(), f.server(f.others[1]).node()
 		h, _ := hosts.Load(unhealthy.cfg.Dir)
 		h.(*host).fault.Store(diskLow)
-		testkit.Eventually(t, "the fault is known", func() bool { return unhealthy.health.Assess().All().Grade() == wire.Unable })
+		testkit.Eventually(t, "the fault is known", func() bool { return unhealthy.health.Assess().AllFaults().Grade() == wire.Unable })
 
 		aloneCanWin := f.random.IntN(3) == 0
 		if aloneCanWin {
@@ -302,7 +302,7 @@ func TestEarlyElectionHoldsBackUnhealthyNode(t *testing.T) {
 
 // A node of release 0.21.0 ignores refused connections, and grants no pre-vote before Raft's own timeout. With such a follower,
 // no leader can be elected before that timeout, but the election must end within one round after it.
-func TestEarlyElectionBesideOlderRelease(t *testing.T) {
+func TestEarlyElectionWorksInMixedVersionCluster(t *testing.T) {
 	forSeeds(t, 24, 3, nil, func(t *testing.T, f *failover) {
 		older := f.others[0]
 		f.net.mu.Lock()

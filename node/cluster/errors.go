@@ -15,7 +15,7 @@ import (
 // ErrRolledBack is the error of a Cluster that stopped because its data directory was replaced by an older copy, so that the node
 // has lost entries that it acknowledged. The caller closes the Cluster and its Store, and reopens both at once. The leader then
 // readmits the node, and sends it the missing entries.
-var ErrForgot = membership.ErrRolledBack
+var ErrRolledBack = membership.ErrRolledBack
 
 // errOutcomeUnknown is the error of a write that may or may not be applied.
 var errOutcomeUnknown = &registry.Error{

@@ -82,7 +82,7 @@ func (l *leadership) establish() {
 // wrong clock, this node proposes nothing, and handover.StepDown looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
-		if l.clocks.Warning(health.AsLeader) != nil { // a local sign of a wrong clock, such as a step
+		if l.clocks.Warning(health.CheckAsLeader) != nil { // a local sign of a wrong clock, such as a step
 			return false
 		}
 

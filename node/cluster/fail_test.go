@@ -33,7 +33,7 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 		if _, err := n.Submit(t.Context(), op); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("Submit on the stopped node: got %v, want Unavailable", err)
 		}
-		if err := n.Bounded(); registry.KindOf(err) != registry.Unavailable {
+		if err := n.CheckBoundedRead(); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("Bounded on the stopped node: got %v, want Unavailable", err)
 		}
 		if n.Ready() == nil {
@@ -61,7 +61,7 @@ func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
 				// The new configuration takes effect at once. It is never committed, because node b does not exist.
 				n.raft.AddVoter("b", "b", 0, 0)
 				testkit.Eventually(t, "there is another voter", func() bool {
-					return !startup.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
+					return !startup.IsSoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
 				})
 			}
 

@@ -68,7 +68,9 @@ func newFleet(t testing.TB, n int, network *memNet, change func(name string, c *
 	t.Helper()
 	f := &fleet{t: t, net: network, change: change}
 	network.log = &f.log
-	f.reopens = func(_ *server, why error) bool { return errors.Is(why, fsm.ErrReplaced) || errors.Is(why, ErrForgot) }
+	f.reopens = func(_ *server, why error) bool {
+		return errors.Is(why, fsm.ErrReplaced) || errors.Is(why, ErrRolledBack)
+	}
 	for i := range n {
 		name := fmt.Sprintf("n%d", i+1)
 		f.founders = append(f.founders, peerrpc.Peer{Name: name, Address: addressOf(name)})
@@ -153,7 +155,7 @@ func (f *fleet) waitSettled() *node {
 				return false
 			}
 
-			stale := n.Bounded() != nil && n.cfg.LeaseTimeout <= MaxLeaseTimeout
+			stale := n.CheckBoundedRead() != nil && n.cfg.LeaseTimeout <= MaxLeaseTimeout
 			if stale || n.leader() != leader.cfg.Name {
 				return false
 			}
@@ -260,7 +262,7 @@ func (f *fleet) mustAgree() {
 		}
 	}()
 	testkit.Eventually(f.t, "all states are equal", func() bool {
-		report, err = f.waitSettled().Check(f.t.Context(), true)
+		report, err = f.waitSettled().CompareStates(f.t.Context(), true)
 		return err == nil && report.Equal
 	})
 }

@@ -32,7 +32,7 @@ type follower struct {
 	life         *lifecycle.Lifetime
 	raft         *lifecycle.Raft
 	data         *startup.Data
-	others       *startup.Others
+	others       *startup.Peers
 	machine      *fsm.Machine
 	leadership   *leadership
 	reads        *reads
@@ -44,7 +44,7 @@ type follower struct {
 	candidacy    *handover.Candidacy
 	election     *handover.EarlyElection
 	self         *membership.Self
-	duplicates   *membership.Duplicates
+	duplicates   *membership.DuplicateDetector
 	retention    *maintenance.Retention
 	recent       *transport.RecentMembers
 
@@ -74,7 +74,7 @@ func (f *follower) tick() {
 
 	f.self.UpdateSoleVoter(f.leadership.hasLed.Load())
 	f.self.UpdateRemoved()
-	f.recent.Note(f.raft.Members())
+	f.recent.Record(f.raft.Members())
 	f.freshness.recordApplied(f.machine.Applied())
 
 	leader := f.raft.LeaderName()

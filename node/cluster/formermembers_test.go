@@ -102,7 +102,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 
 // If two of the other four voters respond, they form a majority with this node, so the recovery is rejected. If only one
 // responds, the recovery is allowed.
-func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
+func TestRecoverIsAllowedOnlyWhenQuorumIsLost(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 5, nil)
 		f.createPassports("n1", 3)
@@ -324,14 +324,14 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 	})
 }
 
-// answersProbe is a fake peerrpc.Links that replies to every probe with hello.
-type answersProbe struct {
+// fakeProbeLinks is a fake peerrpc.Links that replies to every probe with hello.
+type fakeProbeLinks struct {
 	peerrpc.Links
 	hello startup.HelloReply
 }
 
-func (p answersProbe) Probe(context.Context, string, string, string, []byte) ([]byte, error) {
-	return peerrpc.Reply(p.hello, nil)
+func (p fakeProbeLinks) Probe(context.Context, string, string, string, []byte) ([]byte, error) {
+	return peerrpc.EncodeReply(p.hello, nil)
 }
 
 // A former member that still has its data from before a recovery cannot join. If it could, its Raft messages would be accepted
@@ -343,7 +343,7 @@ func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 		// HasRun says that the probed node has data. n2 is a former member, and n4 is not.
 		for _, hasRun := range []bool{true, false} {
 			m := *n.changer.Prober
-			m.Links = answersProbe{hello: startup.HelloReply{HasRun: hasRun}}
+			m.Links = fakeProbeLinks{hello: startup.HelloReply{HasRun: hasRun}}
 			record, err := peerrpc.Encode(startup.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
 			if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
 				t.Fatal(err)

@@ -47,7 +47,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		} {
 			forwarded() // discards what was recorded so far
 			first, err := follower.Submit(timeoutContext(t), tt.object)
-			if err != nil || first.Known {
+			if err != nil || first.Duplicate {
 				t.Fatalf("%s: got %+v, %v, want a new write", tt.what, first, err)
 			}
 
@@ -59,7 +59,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			// The leader must recognise the repeated write, and return the same result.
 			again, err := leader.Submit(timeoutContext(t), tt.object)
 			indexOK := again.Index >= first.Index // a seal may have been applied since
-			first.Known, first.Index = true, again.Index
+			first.Duplicate, first.Index = true, again.Index
 			if err != nil || again != first || !indexOK {
 				t.Errorf("%s, repeated on the leader: got %+v, %v, want %+v", tt.what, again, err, first)
 			}

@@ -65,12 +65,12 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 
 		forwarded() // discards what was recorded so far
 		first, err := follower.Submit(ctx, op)
-		if err != nil || first.ID != p.id || first.Known {
+		if err != nil || first.ID != p.id || first.Duplicate {
 			t.Fatalf("first submit: got %+v, %v, want a new record %s", first, err, p.id)
 		}
 
 		again, err := follower.Submit(ctx, op)
-		if err != nil || !again.Known || again.Position != first.Position || again.Index < first.Index {
+		if err != nil || !again.Duplicate || again.Position != first.Position || again.Index < first.Index {
 			t.Errorf("the same again: got %+v, %v, want the first result, %+v", again, err, first)
 		}
 
@@ -119,7 +119,7 @@ func TestForgedCreateIsNotForwarded(t *testing.T) {
 }
 
 // The ForwardErrors counter includes both writes that were lost in transit and writes that were never sent.
-func TestFailedForwardIsCounted(t *testing.T) {
+func TestFailedForwardIncrementsErrorCounter(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		faults := make(chan error, 1)
@@ -151,7 +151,7 @@ func TestFailedForwardIsCounted(t *testing.T) {
 
 // A forward whose connection was closed, as happens when the leader shuts down, must be distinguishable from one that timed out.
 // In both cases the outcome is unknown, because the leader may have applied the write.
-func TestFailedForwardNamesClosedConnection(t *testing.T) {
+func TestForwardErrorDistinguishesDisconnectFromTimeout(t *testing.T) {
 	for fault, wantHangUp := range map[error]bool{
 		io.EOF:                   true,
 		syscall.ECONNRESET:       true,
@@ -172,7 +172,7 @@ func TestFailedForwardNamesClosedConnection(t *testing.T) {
 
 				_, op := newPassport()
 				_, err := follower.Submit(timeoutContext(t), op)
-				if cause.Of(err) != cause.OutcomeUnknown || peerrpc.IsPlanned(err) != wantHangUp {
+				if cause.Of(err) != cause.OutcomeUnknown || peerrpc.IsPlannedStop(err) != wantHangUp {
 					t.Errorf("got %v, want an unknown outcome that names a closed connection: %t", err, wantHangUp)
 				}
 			})
@@ -213,7 +213,7 @@ func TestEveryNodeReadsAcknowledgedWrites(t *testing.T) {
 		r := f.add("r1", true)
 		r.start()
 		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
-		testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().Bounded() == nil })
+		testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().CheckBoundedRead() == nil })
 
 		f.net.delay("*", "*", 3*time.Millisecond)
 		for range 2 {
@@ -272,7 +272,7 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 
 // A client that retries succeeds even while messages are lost and nodes restart. None of its operations may be rejected, because
 // each one extends an acknowledged operation.
-func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
+func TestRetriedUpdatesSurviveMessageLossAndRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()
@@ -294,7 +294,7 @@ func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
 		for _, s := range f.servers {
 			s.crash(vfs.CrashCloneCfg{})
 			s.start()
-			testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().Bounded() == nil })
+			testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().CheckBoundedRead() == nil })
 		}
 		writers.Wait()
 		f.net.clearFaults()

@@ -17,13 +17,13 @@ import (
 var defaults = Config{}.withDefaults()
 
 // When free disk space is below MinFree, a node rejects writes but still serves reads.
-func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
+func TestWritesAreRejectedBelowMinFreeDiskSpace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		n.restart(t, func(c *Config) { c.MinFree = math.MaxUint64 })
 		_, op := newPassport()
 		_, err := n.Submit(t.Context(), op)
-		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 || n.Space() == nil {
+		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 || n.CheckDiskSpace() == nil {
 			t.Errorf("got %v, want unavailable, with a time to come again", err)
 		}
 		if err := n.Ready(); err != nil {
@@ -67,7 +67,7 @@ func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 
 // As free space falls further below the reserve (MinFree), the leader rejects creates first, then status statements, and stops
 // sealing last.
-func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
+func TestLowDiskSpaceRejectsCreatesButStillAllowsProofs(t *testing.T) {
 	t.Parallel()
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
@@ -79,7 +79,7 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			setFree := func(percent uint64) {
 				free := defaults.MinFree * percent / 100
 				disk.free.Store(free)
-				testkit.Eventually(t, "the leader measures the disk", func() bool { return f.leader().Status().Free == free })
+				testkit.Eventually(t, "the leader measures the disk", func() bool { return f.leader().Status().FreeDiskBytes == free })
 			}
 
 			expect := func(what string, object registry.Signed, want error) {

@@ -15,17 +15,17 @@ import (
 // A leader is cut off with entries that no other node has. The new leader is slow to write its first entry, and meanwhile
 // prepares an AppendEntries request for the deposed leader that does not include that entry. The request is sent later, with a
 // commit index that does include it. The deposed leader must not conclude from that index that its own entries are committed.
-func TestDeposedLeaderDoesNotCommitItsOwnTail(t *testing.T) {
+func TestDeposedLeaderDoesNotCommitUnreplicatedEntries(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
-		if overrulesTail(t, guardOff) != guardOff {
+		if overwriteUncommittedTail(t, guardOff) != guardOff {
 			t.Error("without the guard n1 did not commit its own tail, so this test cannot detect the bug")
 		}
 	})
 }
 
-// overrulesTail makes a new leader overwrite entries that only n1 has. It reports whether n1 treated those entries as committed,
+// overwriteUncommittedTail makes a new leader overwrite entries that only n1 has. It reports whether n1 treated those entries as committed,
 // which may happen only with the guard off.
-func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
+func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) {
 	t.Helper()
 	network := newNet()
 	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {

@@ -68,7 +68,7 @@ func TestLeaderWithHungDiskExits(t *testing.T) {
 		leader.blockAppends(t)
 		_, op := newPassport()
 		go func() { _, _ = leader.Submit(t.Context(), op) }()
-		testkit.Eventually(t, "the log hangs", func() bool { return leader.data.Log.Stalled() > 0 })
+		testkit.Eventually(t, "the log hangs", func() bool { return leader.data.Log.StallDuration() > 0 })
 		if guardOff {
 			f.mustMakeNoProgress(name)
 			return
@@ -78,7 +78,7 @@ func TestLeaderWithHungDiskExits(t *testing.T) {
 }
 
 // A leader must detect an erasure scrub that hangs while holding the Raft log's lock, just as it detects a hung append.
-func TestLeaderWithHungScrubExits(t *testing.T) {
+func TestLeaderWithHungErasureScrubExits(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.LogStall = 2 * time.Second

@@ -54,7 +54,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	if err := n1.ReadIndex(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Eventually(t, "n1 has no open question", func() bool { return len(n1.openQuestions()) == 0 })
+	testkit.Eventually(t, "n1 has no open question", func() bool { return len(n1.pendingTermQueries()) == 0 })
 
 	f.net.holdRaft("n2", "n1")
 	f.net.holdRaft("n3", "n1")
@@ -77,9 +77,9 @@ func (n *node) pauseFollow(t *testing.T) (resume func()) {
 	return resume
 }
 
-// openQuestions returns the voters to which the node has a term query in flight, to confirm its leadership. Each value is the
+// pendingTermQueries returns the voters to which the node has a term query in flight, to confirm its leadership. Each value is the
 // number of callers waiting for the next query to that voter.
-func (n *node) openQuestions() map[string]int {
+func (n *node) pendingTermQueries() map[string]int {
 	q := &n.reads.termQueries
 	q.mu.Lock()
 	defer q.mu.Unlock()

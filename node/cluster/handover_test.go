@@ -41,7 +41,7 @@ func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 
 // A transfer to a stopped node is rejected up front. Raft blocks writes while it waits for the successor to catch up, and a
 // stopped node never would.
-func TestLeadershipIsNotOfferedToANodeThatIsDown(t *testing.T) {
+func TestLeadershipTransferToStoppedNodeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, _, s := startWithStoppedFollower(t, nil)
 		testkit.Eventually(t, "the leader refuses", func() bool {
@@ -104,7 +104,7 @@ func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
 
 // The successor never responds, and the transport's timeout is longer than TransferStall. The transfer must fail early enough for
 // the leader to keep running and accept writes.
-func TestTransferToSilentNodeDoesNotStopLeader(t *testing.T) {
+func TestTransferToUnresponsiveNodeDoesNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.onRPC = func(_, _, rpc string) error {

@@ -61,7 +61,7 @@ func TestRaftLogsEachDeadPeerOnceAMinute(t *testing.T) {
 	})
 }
 
-func TestRaftErrorsAreRoutineOnlyIfExpected(t *testing.T) {
+func TestOnlyExpectedRaftErrorsAreLoggedAtInfoLevel(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		msg  string
@@ -85,7 +85,7 @@ func TestRaftErrorsAreRoutineOnlyIfExpected(t *testing.T) {
 	}
 }
 
-func TestRaftFieldsFitJSONLog(t *testing.T) {
+func TestRaftLogFieldsConformToJSONLogFormat(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	l := RaftLogger(slog.New(slog.NewJSONHandler(&out, nil)))

@@ -13,7 +13,7 @@ import (
 )
 
 // injectFaultUntilDetected injects a fault into the named host, and waits until its node has detected the fault.
-func (f *faultyFleet) injectFaultUntilDetected(name string, fault *lastingFault) *node {
+func (f *faultyFleet) injectFaultUntilDetected(name string, fault *persistentFault) *node {
 	f.injectFault(name, fault)
 	n := f.server(name).node()
 	testkit.Eventually(f.t, name+" knows that it is unhealthy", func() bool { return n.health.Assess().Active.Has(fault.ability) })
@@ -49,7 +49,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 		// A node stays impaired for a while after its fault has cleared.
 		f.heal()
 		time.Sleep(2 * health.ProbeInterval)
-		if grade := n2.follower.ownReport().Grade; grade != wire.Impaired {
+		if grade := n2.follower.ownReport().Health; grade != wire.Impaired {
 			t.Errorf("right after its recovery n2 is %s, want impaired", grade)
 		}
 	})

@@ -49,7 +49,7 @@ func (s *server) mustRefuseToStart(why ...string) {
 
 // A node refuses to start on another node's data. If it voted based on that data, it could elect a leader that lacks acknowledged
 // entries.
-func TestDataOfAnotherNodeAreRefused(t *testing.T) {
+func TestStartupRejectsAnotherNodesDataDir(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()
@@ -100,7 +100,7 @@ func TestRolledBackNodeIsReadmitted(t *testing.T) {
 		f.mustHavePassports("n1", all...)
 		f.mustKnowProgressOf("n2", "n1")
 
-		since := n1.node().data.OwnReach().Since // the term in which n1 was admitted
+		since := n1.node().data.OwnHighWaterMark().Generation // the term in which n1 was admitted
 		n1.halt()
 
 		n1.moveTo(older)
@@ -110,7 +110,7 @@ func TestRolledBackNodeIsReadmitted(t *testing.T) {
 			return !f.leader().data.IsNonvoter("n1") && f.server("n1").node() != nil
 		})
 		f.mustAgree()
-		if now := f.server("n1").node().data.OwnReach().Since; now <= since {
+		if now := f.server("n1").node().data.OwnHighWaterMark().Generation; now <= since {
 			t.Errorf("n1 was admitted in term %d, want a new admission after term %d", now, since)
 		}
 	})
@@ -179,12 +179,12 @@ func (f *fleet) mustKnowProgressOf(name, other string) {
 	testkit.Eventually(f.t, name+" knows how far "+other+" is", func() bool {
 		n := f.server(name).node()
 		o := f.server(other).node()
-		return n != nil && o != nil && !n.data.Reaches.Known(other).Before(o.data.OwnReach())
+		return n != nil && o != nil && !n.data.HighWaterMarks.Get(other).Before(o.data.OwnHighWaterMark())
 	})
 }
 
 // A node refuses to start on the data of a node with the same name in another registry.
-func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
+func TestStartupRejectsAnotherRegistrysDataDir(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		g := startClusterOn(t, 3, newNet(), nil, nil)
@@ -207,7 +207,7 @@ func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
 
 // A data directory from an earlier release has no identity stamp. The first start stamps it with this node's name, after which no
 // other node can use it.
-func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
+func TestLegacyDataDirIsBoundToFirstNodeThatOpensIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {
@@ -232,7 +232,7 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if since := n.data.OwnReach().Since; since != 5 {
+		if since := n.data.OwnHighWaterMark().Generation; since != 5 {
 			t.Errorf("the stamp has the term %d, want 5", since)
 		}
 		if err := n.close(); err != nil {
@@ -245,7 +245,7 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 }
 
 // After all nodes were shut down, two of them restart without waiting to hear from the third.
-func TestTwoOfThreeStartWithoutTheThird(t *testing.T) {
+func TestMajorityRestartsWithoutWaitingForLastNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		all := f.createPassports("n2", 3)

@@ -142,7 +142,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			f.mustAgree()
 
 			n3 := f.server("n3").node()
-			installed, _, ok := n3.data.StateDir.Received()
+			installed, _, ok := n3.data.StateDir.InstalledAt()
 			if !ok {
 				t.Error("precondition not met: nothing was installed")
 			}
@@ -245,7 +245,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		}
 		f.mustHavePassports("n1", all...)
 		f.mustAgree()
-		if _, _, ok := f.server("n1").node().data.StateDir.Received(); !ok {
+		if _, _, ok := f.server("n1").node().data.StateDir.InstalledAt(); !ok {
 			t.Error("precondition not met: nothing was installed")
 		}
 
@@ -314,7 +314,7 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 				if n == nil {
 					return false
 				}
-				_, _, sent := n.data.StateDir.Received()
+				_, _, sent := n.data.StateDir.InstalledAt()
 				return sent
 			})
 			return
@@ -330,7 +330,7 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 // receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. So the filter compares it with the
 // state instead, and on a match sets PrevLogEntry to 0, which disables Raft's own check. The filter also lowers the commit index
 // to that entry.
-func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
+func TestAppendEntriesIsMatchedAgainstLastAppliedEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })

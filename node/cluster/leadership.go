@@ -29,7 +29,7 @@ type leadership struct {
 	life          *lifecycle.Lifetime
 	raft          *lifecycle.Raft
 	data          *startup.Data
-	others        *startup.Others
+	others        *startup.Peers
 	clocks        *health.Clocks
 	reports       *report.Table
 	self          *membership.Self
@@ -95,10 +95,10 @@ func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uin
 // applyFailed handles an error of Raft's Apply, and returns the error for the submitter.
 func (l *leadership) applyFailed(err error) error {
 	if errors.Is(err, raft.ErrLeadershipTransferInProgress) {
-		l.transferWatch.Suspect()
+		l.transferWatch.SuspectHang()
 	}
 
-	if lifecycle.NotAppended(err) {
+	if lifecycle.IsNotAppended(err) {
 		return l.Explain(peerrpc.ErrNoLeader)
 	}
 	return l.Explain(errOutcomeUnknown)
@@ -112,8 +112,8 @@ func (l *leadership) checkedTime() (registry.Millis, error) {
 	// Read the clock first, and check it afterwards. In the opposite order, a step between the check and the read would go
 	// unnoticed, and misdate the entry.
 	now := l.clocks.Instant()
-	warning := l.clocks.Warning(health.AsLeader)
-	if warning == nil && !l.clocks.Jumped(now) {
+	warning := l.clocks.Warning(health.CheckAsLeader)
+	if warning == nil && !l.clocks.HasJumped(now) {
 		return registry.MillisOf(now.Wall), nil
 	}
 
@@ -126,7 +126,7 @@ func (l *leadership) checkedTime() (registry.Millis, error) {
 func (l *leadership) watchClock() {
 	timeAhead := false
 	l.life.Repeat(clockCheckInterval, func() {
-		timeAhead = l.clocks.LogTimeAhead(timeAhead)
+		timeAhead = l.clocks.LogRegistryTimeAhead(timeAhead)
 
 		isLeader := l.raft.IsLeader()
 		if !isLeader {
@@ -138,7 +138,7 @@ func (l *leadership) watchClock() {
 		}
 
 		_, wrong := l.clocks.CompareWithMajority()
-		if wrong || warning != nil || l.clocks.Jumped(l.clocks.Instant()) {
+		if wrong || warning != nil || l.clocks.HasJumped(l.clocks.Instant()) {
 			l.stopProposing()
 		}
 	})
@@ -168,8 +168,8 @@ func (l *leadership) Explain(err error) error {
 	if fault := l.clockFault.Get(); fault != nil {
 		return cause.ClockSuspect.Attach(fault)
 	}
-	if startup.SoleVoter(l.raft.Members(), l.cfg.Name) { // no other node can take over, so the caller need not wait
-		if warning := l.clocks.Warning(health.AsLeader); warning != nil {
+	if startup.IsSoleVoter(l.raft.Members(), l.cfg.Name) { // no other node can take over, so the caller need not wait
+		if warning := l.clocks.Warning(health.CheckAsLeader); warning != nil {
 			return warning
 		}
 	}
@@ -183,7 +183,7 @@ func (l *leadership) ownFault() error {
 		return lifecycle.ErrStopped
 	case diskErr != nil:
 		return diskError(diskErr)
-	case l.data.Log.Full():
+	case l.data.Log.IsDiskFull():
 		return diskError(cause.DiskFull)
 	}
 	return nil

@@ -62,7 +62,7 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 
 // While a snapshot is being sent, and until the receiver fetches the entries that follow it, the Raft log keeps those entries
 // even if it exceeds LogBytes. A larger limit, SnapshotLogFactor times LogBytes, still applies.
-func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
+func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10
 		f := startCluster(t, 1, func(_ string, c *Config) { c.LogBytes, c.FlushInterval = limit, time.Millisecond })

@@ -24,7 +24,7 @@ import (
 
 // A new voter is promoted once it has caught up, while a replica never is. Both receive all data. Any member accepts the join
 // request.
-func TestNodesJoin(t *testing.T) {
+func TestJoinAddsVotersAndReplicas(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()
@@ -165,7 +165,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 }
 
 // Leadership can be transferred to each named voter. With an empty name, it goes to any other voter.
-func TestLeadershipIsHandedOver(t *testing.T) {
+func TestLeadershipCanBeTransferredToAnyVoter(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		for _, s := range f.servers {
@@ -183,7 +183,7 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 }
 
 // A node, including the leader, can be removed as long as a majority of the remaining voters is alive.
-func TestNodesAreRemoved(t *testing.T) {
+func TestRemoveMemberRequiresLiveMajority(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()
@@ -269,7 +269,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 }
 
 // Every node serves the leader's overview of all members.
-func TestEveryNodeServesLeadersOverview(t *testing.T) {
+func TestEveryNodeServesClusterOverviewFromLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.Version = "v9" })
 		leader := f.waitSettled()
@@ -305,18 +305,18 @@ func TestOverviewOmitsReportsOfEarlierTerms(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		first := f.makeLeader("n1")
-		testkit.Eventually(t, "a report of n2", func() bool { return first.Known().Nodes[1].Heard != nil })
+		testkit.Eventually(t, "a report of n2", func() bool { return first.LocalOverview().Nodes[1].Heard != nil })
 
 		f.makeLeader("n3")
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		again := f.makeLeader("n1")
-		if n2 := again.Known().Nodes[1]; n2.Heard != nil {
+		if n2 := again.LocalOverview().Nodes[1]; n2.Heard != nil {
 			t.Errorf("got a report of n2 that is %d ms old, want none", *n2.Heard)
 		}
 	})
 }
 
-func TestLostVotersAndLeaderless(t *testing.T) {
+func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")

@@ -19,12 +19,12 @@ import (
 type faultyNet struct {
 	peerrpc.Network
 	// call replaces Links.Call. own is the node's own handler for calls.
-	call func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer, name, method string, request []byte) ([]byte, error)
+	call func(ctx context.Context, links peerrpc.Links, own peerrpc.Handler, name, method string, request []byte) ([]byte, error)
 	// request rewrites incoming requests. It may be nil.
 	request func(method string, request []byte) []byte
 }
 
-func (n faultyNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (n faultyNet) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 		if n.request != nil {
 			request = n.request(method, request)
@@ -37,7 +37,7 @@ func (n faultyNet) Connect(address func(string) (string, bool), answer peerrpc.A
 type faultyLinks struct {
 	peerrpc.Links
 	net faultyNet
-	own peerrpc.Answer
+	own peerrpc.Handler
 }
 
 func (l faultyLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
@@ -50,9 +50,9 @@ func (l faultyLinks) Call(ctx context.Context, name, method string, request []by
 // skipLeaderConfirmation makes a node answer its own leadership confirmation requests, instead of sending them to the other
 // voters.
 func skipLeaderConfirmation(c *Config) {
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer,
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Handler,
 		name, method string, request []byte) ([]byte, error) {
-		if method == peerrpc.MethodConfirm {
+		if method == peerrpc.MethodConfirmLeadership {
 			return own(ctx, name, method, request)
 		}
 		return links.Call(ctx, name, method, request)
@@ -70,9 +70,9 @@ func confirmedByRaft(c *Config) {
 		return r, err
 	}
 
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Answer,
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, own peerrpc.Handler,
 		name, method string, request []byte) ([]byte, error) {
-		if method != peerrpc.MethodConfirm {
+		if method != peerrpc.MethodConfirmLeadership {
 			return links.Call(ctx, name, method, request)
 		}
 		verified := make(chan error, 1)
@@ -93,16 +93,16 @@ func confirmedByRaft(c *Config) {
 // takes effect once the test stores the querying node in reader.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	var early sync.Map // voter name → response to reuse for the next query
-	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer,
+	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Handler,
 		name, method string, request []byte) ([]byte, error) {
-		if method != peerrpc.MethodConfirm {
+		if method != peerrpc.MethodConfirmLeadership {
 			return links.Call(ctx, name, method, request)
 		}
 		if reply, ok := early.LoadAndDelete(name); ok {
 			return reply.([]byte), nil
 		}
 		reply, err := links.Call(ctx, name, method, request)
-		if n := reader.Load(); err == nil && n != nil && n.openQuestions()[name] > 0 {
+		if n := reader.Load(); err == nil && n != nil && n.pendingTermQueries()[name] > 0 {
 			early.Store(name, reply)
 		}
 		return reply, err
@@ -113,16 +113,16 @@ func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 // skipAdmission lets a node without data start as a voter as soon as any other node has data, without being admitted by the
 // leader.
 func skipAdmission(c *Config) {
-	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer,
+	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links peerrpc.Links, _ peerrpc.Handler,
 		name, method string, request []byte) ([]byte, error) {
 		if method == peerrpc.MethodAdmit {
-			return peerrpc.Reply(startup.AdmitReply{Term: 1}, nil)
+			return peerrpc.EncodeReply(startup.AdmitReply{Term: 1}, nil)
 		}
 		answer, err := links.Call(ctx, name, method, request)
 		var hello startup.HelloReply
-		if method == peerrpc.MethodHello && err == nil && peerrpc.Open(answer, &hello) == nil {
-			hello.Founded = true // makes a node without data count toward the majority at startup
-			return peerrpc.Reply(hello, nil)
+		if method == peerrpc.MethodHello && err == nil && peerrpc.DecodeReply(answer, &hello) == nil {
+			hello.HasData = true // makes a node without data count toward the majority at startup
+			return peerrpc.EncodeReply(hello, nil)
 		}
 		return answer, err
 	}}
@@ -139,7 +139,7 @@ func clockTrusted(c *Config) {
 	c.ClockRight = func(string) bool { return true }
 	c.Net = faultyNet{Network: c.Net, request: func(method string, request []byte) []byte {
 		var q report.Report
-		if method != peerrpc.MethodFollow || peerrpc.Decode(request, &q) != nil {
+		if method != peerrpc.MethodFollowerReport || peerrpc.Decode(request, &q) != nil {
 			return request
 		}
 		q.Clock = registry.MillisOf(own.Now())

@@ -220,7 +220,7 @@ type memPort struct {
 	name, address string
 }
 
-func (p *memPort) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (p *memPort) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	n := p.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -252,7 +252,7 @@ func (n *memNet) crash(name string) {
 type memLinks struct {
 	memPort
 	addressOf func(string) (string, bool)
-	answer    peerrpc.Answer
+	answer    peerrpc.Handler
 	accept    chan net.Conn
 	down      chan struct{} // closed when the node is off the network
 	answering sync.WaitGroup

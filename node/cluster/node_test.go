@@ -56,8 +56,8 @@ func (n *node) members() raft.Configuration { return n.raft.Members() }
 
 // cutLog flushes the state, and truncates the Raft log to its last keep entries.
 func (n *node) cutLog(keep uint64) error {
-	_ = n.compactor.Compacting.Acquire(context.Background(), 1)
-	defer n.compactor.Compacting.Release(1)
+	_ = n.compactor.CompactionLock.Acquire(context.Background(), 1)
+	defer n.compactor.CompactionLock.Release(1)
 	return n.compactor.Truncate(keep)
 }
 

@@ -84,7 +84,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 				}
 			}
 
-			ws.servers[0].Answer(witness)
+			ws.servers[0].SetHandlerFunc(witness)
 			if name == "away at first" {
 				ws.servers[0].Fail(registry.Unavailable)
 			}
@@ -93,7 +93,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 			signed := ws.signatures()
 			n = start(t, old, ws.configure)
 			n.growLogPast(t, lostSize)
-			ws.servers[0].Answer(witness)
+			ws.servers[0].SetHandlerFunc(witness)
 			n = n.restart(t, ws.configure)
 			n.growLogPast(t, lostSize)
 			testkit.Eventually(t, "the objection is known", func() bool { return len(n.Objections()) == 1 })
@@ -113,12 +113,12 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 }
 
 // A witness that rejects the log's consistency proof (status 422) raises an objection, which stops publishing.
-func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
+func TestPublishingStopsWhenWitnessRejectsConsistencyProof(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
 		n := start(t, t.TempDir(), ws.configure)
 		ws.publishesWithQuorum(t, n)
-		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ws.servers[0].SetHandlerFunc(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			honest := httptest.NewRecorder()
 			ws.honest[0].ServeHTTP(honest, r)
 			if honest.Code != http.StatusConflict {
@@ -139,11 +139,11 @@ func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 
 // A witness that has seen a checkpoint which the log lacks raises an objection. No leader may then sign checkpoints until the
 // operator overrules the objection.
-func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
+func TestWitnessObjectionBlocksSigningUntilOperatorOverrules(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1) // the witnesses w0 and w1, and a quorum of one
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
-		ws.servers[0].Answer(claimsLongerLog)
+		ws.servers[0].SetHandlerFunc(claimsLongerLog)
 		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		first := f.leader()
 		f.createPassports(first.cfg.Name, 1)
@@ -164,7 +164,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 		}
 
 		// The leader signs again after the operator overrules w0's objection at a follower.
-		ws.servers[0].Answer(claimsLongerLog)
+		ws.servers[0].SetHandlerFunc(claimsLongerLog)
 		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
 			t.Errorf("overruling a witness without an objection: got %v, want NotFound", err)
 		}
@@ -185,7 +185,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 
 // An operator's overrule lasts only until the witness cosigns again. A later objection from the same witness, here in the second
 // iteration, stops publishing again.
-func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
+func TestOperatorOverruleExpiresWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
@@ -197,20 +197,20 @@ func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 				f.createPassports("n1", 1)
 				time.Sleep(200 * time.Millisecond)
 				return !slices.ContainsFunc(f.servers, func(s *server) bool {
-					return !slices.ContainsFunc(s.node().objections.Store.Of(origin), matches)
+					return !slices.ContainsFunc(s.node().objections.Store.ForOrigin(origin), matches)
 				})
 			})
 		}
 
 		for _, leader := range []string{"n1", "n2"} {
 			f.makeLeader(leader)
-			ws.servers[0].Answer(claimsLongerLog)
+			ws.servers[0].SetHandlerFunc(claimsLongerLog)
 			waitOnAllNodes("the objection stands", func(o logsigner.Objection) bool { return !o.Overruled })
 			if err := f.server("n3").node().Overrule("w0"); err != nil {
 				t.Fatal(err)
 			}
 			f.mustPublish()
-			ws.servers[0].Show(ws.honest[0])
+			ws.servers[0].SetHandler(ws.honest[0])
 			waitOnAllNodes("the overruling has ended", func(o logsigner.Objection) bool { return o.Ended })
 			f.mustPublish()
 		}
@@ -276,7 +276,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 			f.mustSeal()
 		}
 
-		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		ws.servers[0].SetHandlerFunc(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, fmt.Sprint(size), http.StatusConflict)
 		})))
 		testkit.Eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
@@ -301,7 +301,7 @@ func (f *fleet) waitForVote(name string) {
 
 // The witness cosigns a checkpoint, but its response is lost, so n1, which signed it, is the only node that knows of it. Later
 // leaders must not mistake that checkpoint for evidence of a rollback, whatever happens to n1.
-func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
+func TestUnpublishedCheckpointIsNotMistakenForRollback(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {
 		runInBubble(t, "its signer "+fate, func(t *testing.T) {
@@ -311,7 +311,7 @@ func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 			f.mustPublish()
 
 			var cosigned atomic.Bool
-			ws.servers[0].Answer(func(w http.ResponseWriter, r *http.Request) {
+			ws.servers[0].SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()
 				ws.honest[0].ServeHTTP(answer, r)
 				if r.Method == http.MethodPost && answer.Code == http.StatusOK {
@@ -346,7 +346,7 @@ func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 
 			f.makeLeader("n2")
 			f.makeLeader("n3")
-			ws.servers[0].Answer(withoutPage(ws.honest[0]))
+			ws.servers[0].SetHandlerFunc(withoutPage(ws.honest[0]))
 			f.createPassports("n3", 1)
 			f.mustPublish()
 		})

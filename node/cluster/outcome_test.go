@@ -12,7 +12,7 @@ import (
 
 // If a node fails while a write is in flight, the error must still say that the outcome is unknown, because the write may have
 // been stored. Only later writes are rejected with the node's fault as their cause.
-func TestFaultOfNodeKeepsOutcomeUnknown(t *testing.T) {
+func TestNodeFailureDuringWriteReportsUnknownOutcome(t *testing.T) {
 	for name, tc := range map[string]struct {
 		strike  func(*testing.T, *node)
 		refusal cause.Cause // expected cause for a write submitted after the fault
@@ -20,7 +20,7 @@ func TestFaultOfNodeKeepsOutcomeUnknown(t *testing.T) {
 		"full disk": {refusal: cause.DiskFull, strike: func(t *testing.T, n *node) {
 			n.disk.full.Store(true)
 			n.raft.Barrier(0)
-			testkit.Eventually(t, "the log is full", n.data.Log.Full)
+			testkit.Eventually(t, "the log is full", n.data.Log.IsDiskFull)
 		}},
 		"fatal error": {refusal: cause.Stopping, strike: func(_ *testing.T, n *node) { n.Fail(errors.New("a fault")) }},
 		"shutdown":    {refusal: cause.Stopping, strike: func(_ *testing.T, n *node) { _ = n.Close() }},
@@ -34,8 +34,8 @@ func TestFaultOfNodeKeepsOutcomeUnknown(t *testing.T) {
 				<-w.proposer.queue
 				tc.strike(t, n)
 
-				// Followers of every release resend a write only if the leader's error has NotWritten set.
-				if p := peerrpc.ProblemOf(<-failed); p.Cause != string(cause.OutcomeUnknown) || p.NotWritten {
+				// Followers of every release resend a write only if the leader's error has NoLeader set.
+				if p := peerrpc.ProblemOf(<-failed); p.Cause != string(cause.OutcomeUnknown) || p.NoLeader {
 					t.Errorf("the proposed write: got %+v, want an unknown outcome", p)
 				}
 
@@ -48,10 +48,10 @@ func TestFaultOfNodeKeepsOutcomeUnknown(t *testing.T) {
 	}
 }
 
-func TestUnreadableReplyOfLeaderLeavesOutcomeUnknown(t *testing.T) {
+func TestMalformedLeaderReplyReportsUnknownWriteOutcome(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		if err := n.writes.forwardFailed(peerrpc.Open([]byte{0xff}, new(submitReply))); cause.Of(err) != cause.OutcomeUnknown {
+		if err := n.writes.forwardFailed(peerrpc.DecodeReply([]byte{0xff}, new(submitReply))); cause.Of(err) != cause.OutcomeUnknown {
 			t.Errorf("got %v with the cause %q, want an unknown outcome", err, cause.Of(err))
 		}
 	})

@@ -30,7 +30,7 @@ func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
 
 // LocalOverview is like Overview, but does not contact another node. On a leader it includes every member's report. On any other
 // node it includes only that node's own status.
-func (c *Cluster) Known() wire.Overview {
+func (c *Cluster) LocalOverview() wire.Overview {
 	release, err := c.life.AcquireState()
 	if err != nil {
 		return wire.Overview{Node: c.cfg.Name}
@@ -66,7 +66,7 @@ func (c *Cluster) localOverview() wire.Overview {
 		Removed:        c.self.IsRemoved(),
 	}
 
-	behind := c.BehindBackups()
+	behind := c.CheckBackupHold()
 	if behind != nil {
 		overview.Warnings = append(overview.Warnings, behind.Error())
 	}
@@ -117,7 +117,7 @@ func (c *Cluster) describeMember(member raft.Server, leader string) wire.NodeSta
 		Address: address,
 		Voter:   member.Suffrage == raft.Voter,
 		Leader:  name == leader,
-		Differs: c.comparer.Differs(name),
+		Differs: c.comparer.HasStateMismatch(name),
 	}
 }
 
@@ -130,15 +130,15 @@ func addReport(node *wire.NodeStatus, r report.Received, overview wire.Overview)
 	node.Replica = r.Replica && !node.Voter
 
 	node.Applied = r.Applied
-	node.Durable = r.Durable
-	node.Last = r.Last
+	node.Durable = r.DurableIndex
+	node.Last = r.LastIndex
 	node.LastTerm = r.LastTerm
 	node.Lag = overview.Commit - min(r.Applied, overview.Commit)
 	node.Stale = r.Stale
 
 	node.ClockOffset = r.ClockAhead.Milliseconds()
 	node.ClockDoubt = r.ClockWarning
-	node.Fitness = r.Grade
+	node.Fitness = r.Health
 
 	keepsUp := age <= membership.MaxSilence && node.Lag <= membership.MaxLag
 	node.Healthy = overview.Leader != "" && keepsUp && len(r.Faults) == 0

@@ -50,7 +50,7 @@ func (c *Cluster) networkCause() string {
 	if leader != "" {
 		return c.describeOutages([]string{leader}, 0)
 	}
-	return c.describeOutages(startup.VotersAmong(c.raft.Members()), 0)
+	return c.describeOutages(startup.VoterNames(c.raft.Members()), 0)
 }
 
 // PeerWarning names the members that have been unreachable for Config.ReportWait, and why. The text contains no host names or
@@ -75,7 +75,7 @@ func (c *Cluster) LostVoters() (total int, lost []string) {
 		minimum = 0
 	}
 
-	voters := startup.VotersAmong(c.raft.Members())
+	voters := startup.VoterNames(c.raft.Members())
 	for _, name := range voters {
 		if lasted, err := c.others.Outage(name); err != nil && lasted >= minimum {
 			lost = append(lost, name)
@@ -134,7 +134,7 @@ func (c *Cluster) addOutages(overview *wire.Overview) {
 
 // Profiles returns the Config.Profile of this node and of the other members in an overview, by name. It leaves out members that
 // do not answer.
-func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[string]peerrpc.Profile {
+func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[string]peerrpc.NodeProfile {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.LeaderWait)
 	defer cancel()
 
@@ -147,7 +147,7 @@ func (c *Cluster) Profiles(ctx context.Context, overview wire.Overview) map[stri
 	}
 	asking.Wait()
 
-	profiles := make(map[string]peerrpc.Profile)
+	profiles := make(map[string]peerrpc.NodeProfile)
 	for i, reply := range replies {
 		if reply.Profile != nil {
 			profiles[overview.Nodes[i].Name] = *reply.Profile

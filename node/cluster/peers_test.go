@@ -17,12 +17,12 @@ import (
 )
 
 // A node that cannot reach its peers tells clients the cause. Only the operator sees the peers' host names.
-func TestCutOffNodeNamesTheCause(t *testing.T) {
+func TestIsolatedNodeReportsCauseWithoutLeakingHostNames(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const host = "private.example"
 		var cutOff atomic.Bool
 		var local lifecycle.LastError
-		call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Answer, name, method string, request []byte) ([]byte, error) {
+		call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Handler, name, method string, request []byte) ([]byte, error) {
 			if cutOff.Load() {
 				return nil, fmt.Errorf("%w: %w", peerrpc.ErrNotSent, &net.DNSError{Name: host, Err: "no such host", IsNotFound: true})
 			}
@@ -44,7 +44,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)
-			for _, err := range []error{n3.Ready(), n3.Bounded(), n3.ReadIndex(timeoutContext(t))} {
+			for _, err := range []error{n3.Ready(), n3.CheckBoundedRead(), n3.ReadIndex(timeoutContext(t))} {
 				text := fmt.Sprint(err)
 				if !errors.Is(err, registry.Unavailable) || !strings.Contains(text, want) || strings.Contains(text, unwanted) {
 					t.Errorf("got %q, want %q without %q", text, want, unwanted)

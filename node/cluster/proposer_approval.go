@@ -64,7 +64,7 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 	if known != nil || err != nil {
 		// The state has changed since the submitter validated the approval. Moved makes the submitter validate it again, and
 		// confirm this node's leadership before it reports a rejection.
-		return nil, outcome{result: state.Result{Moved: true}}
+		return nil, outcome{result: state.Result{PinChanged: true}}
 	}
 
 	// The submitter gets the status command's result, because that command succeeds only if the update does.

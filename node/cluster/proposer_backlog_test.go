@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-func TestWriteWaitsOnlyForLongBacklog(t *testing.T) {
+func TestWriteIsDelayedForBatchingOnlyUnderLargeBacklog(t *testing.T) {
 	tests := []struct {
 		name      string
 		expected  int
@@ -43,7 +43,7 @@ func TestWriteWaitsOnlyForLongBacklog(t *testing.T) {
 
 // Writes finish their signature checks one at a time, more slowly than Raft commits them. The proposer must still collect them
 // into one batch.
-func TestBatchFillsFromBacklog(t *testing.T) {
+func TestBackloggedWritesAreProposedInOneBatch(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := startIdle(t)
 		var checks []func()
@@ -76,7 +76,7 @@ func TestBatchFillsFromBacklog(t *testing.T) {
 	})
 }
 
-func TestInvalidForwardedWriteLeavesBacklog(t *testing.T) {
+func TestInvalidForwardedWriteIsRemovedFromBacklog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := startIdle(t)
 		request := submitRequest{Kind: state.OperationCommand, Bytes: []byte("no operation"), Left: time.Second}

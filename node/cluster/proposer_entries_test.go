@@ -14,7 +14,7 @@ import (
 
 // When splitBatch divides a batch into several Raft entries, Bolt must allocate at most 1.25 times the commands' size in pages to
 // store them.
-func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
+func TestSplitBatchHasLowWriteAmplification(t *testing.T) {
 	const (
 		batches      = 20
 		commands     = 100
@@ -46,18 +46,18 @@ func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
 	}
 }
 
-// endedApply is a raft.ApplyFuture that has already completed.
-type endedApply struct {
+// completedApply is a raft.ApplyFuture that has already completed.
+type completedApply struct {
 	raft.ApplyFuture
 	results []state.Result
 	err     error
 }
 
-func (f endedApply) Error() error  { return f.err }
-func (f endedApply) Response() any { return f.results }
+func (f completedApply) Error() error  { return f.err }
+func (f completedApply) Response() any { return f.results }
 
 // If leadership is lost between the entries of one batch, each proposal gets the outcome of its own entry.
-func TestLeadershipLostWithinASplitBatch(t *testing.T) {
+func TestSplitBatchReportsOutcomePerEntryOnLeadershipLoss(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		cases := []struct{ fromRaft, want error }{
 			{nil, nil}, // committed
@@ -71,7 +71,7 @@ func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 			outcomes[i] = make(chan outcome, 1)
 			entries[i] = &proposedEntry{
 				proposals: []proposal{{outcome: outcomes[i]}},
-				future:    endedApply{results: make([]state.Result, 1), err: c.fromRaft},
+				future:    completedApply{results: make([]state.Result, 1), err: c.fromRaft},
 			}
 		}
 

@@ -37,7 +37,7 @@ func (m *keyModule) Sign(text []byte) ([]byte, error) {
 
 // configure makes a node use m as its checkpoint key.
 func (m *keyModule) configure(_ string, c *Config) {
-	c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
+	c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: m, GuardPath: filepath.Join(c.Dir, "signed")}
 }
 
 // mustPublish waits until all running nodes have published the same checkpoint, and it covers the registry's whole log.
@@ -167,7 +167,7 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 			n1 := f.server("n1")
 			testkit.Eventually(t, "n1 exits", func() bool { return n1.err() != nil })
 
-			root := regexp.MustCompile(`has the root hash (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
+			root := regexp.MustCompile(`has the root hash (\S+) at size .*` + state.RootMismatchAdvice).FindStringSubmatch(n1.err().Error())
 			if root == nil || m.signed.count(root[1]) > 0 {
 				t.Errorf("n1 exited with %q, want a root that was never signed, and what to do", n1.err())
 			}

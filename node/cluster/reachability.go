@@ -81,8 +81,8 @@ func (c *Cluster) probe(name string) error {
 	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.ReportWait/2)
 	defer cancel()
 
-	err := peerrpc.Call(ctx, c.others.Links, name, peerrpc.MethodConfirm, peerrpc.None{}, nil)
-	if unreached, ok := errors.AsType[*peerrpc.Unreached](err); ok {
+	err := peerrpc.Call(ctx, c.others.Links, name, peerrpc.MethodConfirmLeadership, peerrpc.None{}, nil)
+	if unreached, ok := errors.AsType[*peerrpc.UnreachableError](err); ok {
 		return unreached.Cause
 	}
 	return nil // an error reply still proves that the member is reachable

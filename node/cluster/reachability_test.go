@@ -24,7 +24,7 @@ func (f *fleet) expectLines(wait time.Duration, want map[string]int) {
 	}
 }
 
-func TestLogNamesLeadersAndLostMembers(t *testing.T) {
+func TestLeaderChangesAndUnreachableMembersAreLogged(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitAllUp()
@@ -82,7 +82,7 @@ func TestRemovedNodeLogsNoNetworkFault(t *testing.T) {
 
 // The members' settings still list a removed founder, so they accept its connections and reject only its Raft messages. They log
 // this at INFO, and warn only if the messages continue.
-func TestRemovedFounderCausesWarningOnlyIfItKeepsCalling(t *testing.T) {
+func TestRemovedFounderCausesWarningOnlyIfItKeepsSendingRPCs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitAllUp()

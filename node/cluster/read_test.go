@@ -37,7 +37,7 @@ func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 
 // Linearizable reads share a round in which the leader confirms its leadership. A read must not join a round that has begun,
 // because that confirmation may be older than the read.
-func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
+func TestReadCannotJoinLeaderConfirmationInProgress(t *testing.T) {
 	t.Parallel()
 	r := newReadRounds()
 	first, second := r.join(), r.join()
@@ -94,7 +94,7 @@ func (c watchedContext) Done() <-chan struct{} {
 
 // Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old one have
 // finished, so a blocked reader could keep a follower offline until it needed yet another snapshot.
-func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
+func TestCloseUnblocksWaitIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		done := make(chan error, 1)
@@ -113,7 +113,7 @@ func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 
 // The test makes the node's record of its leadership one term older than Raft's term. Linearizable reads and writes must
 // then fail. Reads with bounded staleness still work, because the node is the only voter.
-func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
+func TestStaleLeaderTermRejectsWritesAndLinearizableReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error
@@ -132,7 +132,7 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 		if registry.KindOf(write) != registry.Unavailable {
 			t.Errorf("Submit in a term without an entry of its own: got %v, want Unavailable", write)
 		}
-		if err := n.Bounded(); err != nil {
+		if err := n.CheckBoundedRead(); err != nil {
 			t.Errorf("Bounded on the sole voter: got %v, want nil", err)
 		}
 	})

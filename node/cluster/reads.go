@@ -21,7 +21,7 @@ type reads struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
 	raft       *lifecycle.Raft
-	others     *startup.Others
+	others     *startup.Peers
 	machine    *fsm.Machine
 	leadership *leadership
 
@@ -143,7 +143,7 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	// Return ErrNoLeader whatever the cause, because a retry may find another leader. Include the leader's reason, if it gave
 	// one.
 	var retry error = peerrpc.ErrNoLeader
-	answered := !errors.As(err, new(*peerrpc.Unreached))
+	answered := !errors.As(err, new(*peerrpc.UnreachableError))
 	if answered && errors.Is(err, registry.Unavailable) && !errors.Is(err, peerrpc.ErrNoLeader) {
 		retry = fmt.Errorf("%w; the leader, node %s, has answered: %v", retry, leader, err)
 	}

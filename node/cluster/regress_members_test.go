@@ -32,11 +32,11 @@ func (n *node) callAs(ctx context.Context, name, method string, request any) err
 	if err != nil {
 		return err
 	}
-	return peerrpc.Open(answer, nil)
+	return peerrpc.DecodeReply(answer, nil)
 }
 
-// admits sends n the admission request that the named node would send if it started without data. It waits at most d.
-func (n *node) admits(t testing.TB, name string, d time.Duration) error {
+// requestAdmission sends n the admission request that the named node would send if it started without data. It waits at most d.
+func (n *node) requestAdmission(t testing.TB, name string, d time.Duration) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
@@ -77,7 +77,7 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 		release := other.blockAppends(t)
 		demoted := false
 		testkit.Eventually(t, "the leader alone knows that the node does not vote", func() bool {
-			if err := leader.admits(t, wiped, 500*time.Millisecond); err == nil {
+			if err := leader.requestAdmission(t, wiped, 500*time.Millisecond); err == nil {
 				t.Fatal("a member without data was admitted before its demotion was committed")
 			}
 			known := demoted
@@ -86,7 +86,7 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 		})
 
 		release()
-		testkit.Eventually(t, "the node is admitted", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+		testkit.Eventually(t, "the node is admitted", func() bool { return leader.requestAdmission(t, wiped, time.Second) == nil })
 		data, _ := leader.st.Configuration()
 		for _, s := range raft.DecodeConfiguration(data).Servers {
 			if s.ID == raft.ServerID(wiped) && s.Suffrage == raft.Voter {
@@ -103,11 +103,11 @@ func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitAllUp()
 		wiped := f.followers(leader)[0]
-		testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.All()[wiped].Last > 0 })
+		testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.All()[wiped].LastIndex > 0 })
 
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
 		gone := time.Now()
-		testkit.Eventually(t, "the node is admitted", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+		testkit.Eventually(t, "the node is admitted", func() bool { return leader.requestAdmission(t, wiped, time.Second) == nil })
 		testkit.Eventually(t, "its last report is too old to count", func() bool {
 			if leader.votes(wiped) {
 				t.Fatal("a member that has lost its data votes, and nothing was heard from it since")
@@ -211,7 +211,7 @@ func promoterOf(n *node) membership.SafePromoter {
 
 // Every RPC from a removed node is rejected, except hello. Otherwise the node could use a connection that is still open to write,
 // or to add itself back as a member.
-func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
+func TestRPCsFromRemovedNodeAreRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitAllUp()
@@ -224,16 +224,16 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			method  string
 			request any
 		}{
-			{peerrpc.MethodFollow, report.Report{Term: leader.raft.CurrentTerm(), Last: leader.AppliedIndex(), Clock: leader.clocks.Now()}},
+			{peerrpc.MethodFollowerReport, report.Report{Term: leader.raft.CurrentTerm(), LastIndex: leader.AppliedIndex(), Clock: leader.clocks.Now()}},
 			{peerrpc.MethodReadIndex, peerrpc.None{}},
 			{peerrpc.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
 			{peerrpc.MethodOverview, peerrpc.None{}},
 			{peerrpc.MethodCheck, maintenance.CheckRequest{}},
-			{peerrpc.MethodHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
-			{peerrpc.MethodConfirm, peerrpc.None{}},
-			{peerrpc.MethodOffer, offerRequest{}},
+			{peerrpc.MethodStateHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
+			{peerrpc.MethodConfirmLeadership, peerrpc.None{}},
+			{peerrpc.MethodOfferSnapshot, offerRequest{}},
 			{peerrpc.MethodAdmit, peerrpc.None{}},
 		} {
 			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil ||
@@ -311,7 +311,7 @@ func (a waitingContext) Done() <-chan struct{} {
 
 // Admit fails if the leader is deposed and re-elected while Admit waits for its lock. If Admit returned the earlier term, the
 // admitted node could follow the stale leaders of the terms in between.
-func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
+func TestNodeAdmissionFailsIfLeaderTermChangesMeanwhile(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")

@@ -61,7 +61,7 @@ type stallNet struct {
 	stall *stalledSender
 }
 
-func (n stallNet) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (n stallNet) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	l, err := n.Network.Connect(address, answer)
 	if err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 	if t.stall.ready != nil && !t.stall.begun.Load() {
 		t.muted.Store(followerInTerm{id, q.Term})
 		ready := testkit.Condition("the receiver", func() bool { return t.stall.ready(string(id)) })
-		if err := testkit.Poll(context.Background(), testkit.Patience, ready); err != nil {
+		if err := testkit.Poll(context.Background(), testkit.WaitTimeout, ready); err != nil {
 			return err
 		}
 	}
@@ -223,7 +223,7 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 			isolated := time.Now()
 			testkit.Eventually(t, "the receiver stops waiting", func() bool {
 				n := receiver.node()
-				return n == nil || !n.machine.AwaitsSender()
+				return n == nil || !n.machine.IsWaitingForSnapshotData()
 			})
 			if took, limit := time.Since(isolated), 8*defaults.ElectionTimeout; took > limit {
 				t.Errorf("the receiver could not vote for %v, want at most %v", took, limit)
@@ -256,7 +256,7 @@ func TestStalledSnapshotOfDeposedLeaderDoesNotBlockReceiver(t *testing.T) {
 }
 
 // A node can be shut down while it waits for the rest of a snapshot.
-func TestNodeStopsWhileReceivingSnapshot(t *testing.T) {
+func TestNodeCanShutDownWhileReceivingSnapshot(t *testing.T) {
 	t.Parallel()
 	for _, after := range []int64{0, partialSnapshotBytes} {
 		runInBubble(t, fmt.Sprint("after ", after, " bytes"), func(t *testing.T) {
@@ -270,7 +270,7 @@ func TestNodeStopsWhileReceivingSnapshot(t *testing.T) {
 }
 
 // A leader can be shut down while its snapshot is stuck in the network.
-func TestNodeStopsWhileSendingSnapshot(t *testing.T) {
+func TestNodeCanShutDownWhileSendingSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = 10 * time.Minute

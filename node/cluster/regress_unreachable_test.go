@@ -37,7 +37,7 @@ func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name str
 	n1 := f.server("n1").node()
 	cutOff.Store(true)
 	testkit.Eventually(t, "n1 knows nothing of the others", func() bool {
-		_, known := n1.clocks.Offset(n1.clocks.Instant())
+		_, known := n1.clocks.OffsetFromMajority(n1.clocks.Instant())
 		return !known
 	})
 	testkit.Eventually(t, "n1 leads", func() bool {
@@ -85,7 +85,7 @@ func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 }
 
 // A leader that the others cannot call, and that cannot hand over either, stops its heartbeats.
-func TestUnreachableLeaderMutesItselfIfTransferFails(t *testing.T) {
+func TestUnreachableLeaderStopsHeartbeatsIfTransferFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
 		f, n1 := startUnreachableLeader(t, false, func(_ string, c *Config) { c.onEvent = messages.add })
@@ -97,8 +97,8 @@ func TestUnreachableLeaderMutesItselfIfTransferFails(t *testing.T) {
 		if got := messages.count("n1 stops sending Raft messages", "n1:7500"); got != 1 {
 			t.Errorf("n1 reported %d times that it falls silent, want 1", got)
 		}
-		if got := n1.Status().FitnessHandovers; got != 1 {
-			t.Errorf("FitnessHandovers = %d, want 1", got)
+		if got := n1.Status().UnhealthyStepDowns; got != 1 {
+			t.Errorf("UnhealthyStepDowns = %d, want 1", got)
 		}
 	})
 }

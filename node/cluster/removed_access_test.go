@@ -16,7 +16,7 @@ import (
 )
 
 // replaceByStub stops a node, and connects a stub with the same name and address that handles RPCs with answer.
-func (f *fleet) replaceByStub(name string, answer peerrpc.Answer) peerrpc.Links {
+func (f *fleet) replaceByStub(name string, answer peerrpc.Handler) peerrpc.Links {
 	f.t.Helper()
 	f.server(name).halt()
 
@@ -63,19 +63,19 @@ func TestRemovedNodeCannotLead(t *testing.T) {
 
 // Members still send hello requests to a removed founder. Its replies must neither stop a member, nor make the founder a member
 // again.
-func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
-	for name, refusal := range map[string]error{"it names itself as a voter": nil, "it calls the member a duplicate": peerrpc.ErrTwin} {
+func TestHelloRepliesFromRemovedFounderAreIgnored(t *testing.T) {
+	for name, refusal := range map[string]error{"it names itself as a voter": nil, "it calls the member a duplicate": peerrpc.ErrDuplicateNode} {
 		runInBubble(t, name, func(t *testing.T) {
 			f := startCluster(t, 3, nil)
 			n1 := f.makeLeader("n1")
 			n1.mustRemove(t, "n3")
-			testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.Believes("n3") })
+			testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.TrustsHelloReply("n3") })
 
 			var hellos atomic.Int64
 			f.server("n2").halt() // without a leader, n1 polls its peers for the voter list
 			f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
 				hellos.Add(1)
-				return peerrpc.Reply(startup.HelloReply{HasRun: true, Voters: f.founders, Changed: math.MaxUint64}, refusal)
+				return peerrpc.EncodeReply(startup.HelloReply{HasRun: true, Voters: f.founders, ConfigurationIndex: math.MaxUint64}, refusal)
 			})
 			time.Sleep(15 * time.Second) // virtual time, for several rounds of FindLeader
 
@@ -90,7 +90,7 @@ func TestAnswersOfRemovedFounderAreIgnored(t *testing.T) {
 }
 
 // n4 misses the removal of n3, and still lists n3 as a voter. Its hello reply must not make n1 trust n3 again.
-func TestStaleMemberDoesNotBringRemovedNodeBack(t *testing.T) {
+func TestStaleVoterListDoesNotRestoreTrustInRemovedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, nil)
 		n1 := f.makeLeader("n1")
@@ -98,21 +98,21 @@ func TestStaleMemberDoesNotBringRemovedNodeBack(t *testing.T) {
 		f.net.holdRaft("n1", "n4")
 		n1.mustRemove(t, "n3")
 
-		n1.others.AskKnown(t.Context(), n1.duplicates.Hello)
+		n1.others.PollKnown(t.Context(), n1.duplicates.Hello)
 		if n1.others.Trusts("n3") {
 			t.Error("n1 trusts the removed n3")
 		}
 	})
 }
 
-func TestPartitionedNodeFollowsFounderThatRejoinedMeanwhile(t *testing.T) {
+func TestPartitionedNodeAcceptsLeaderWhoseRejoinItMissed(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, nil)
 		n1 := f.makeLeader("n1")
 		n1.mustRemove(t, "n3")
 		testkit.Eventually(t, "n4 knows of the removal", func() bool {
 			n4 := f.server("n4").node()
-			return n4 != nil && !n4.others.Believes("n3")
+			return n4 != nil && !n4.others.TrustsHelloReply("n3")
 		})
 
 		f.net.refuse("n4")
@@ -129,7 +129,7 @@ func TestPartitionedNodeFollowsFounderThatRejoinedMeanwhile(t *testing.T) {
 }
 
 // All voters were replaced while a replica was down. The replica can find the new leader only through its updated settings.
-func TestRestartedNodeFollowsLeaderThatOnlyItsSettingsName(t *testing.T) {
+func TestRestartedReplicaFindsNewLeaderFromItsSettings(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		replica := f.add("r1", true)
@@ -151,7 +151,7 @@ func TestRestartedNodeFollowsLeaderThatOnlyItsSettingsName(t *testing.T) {
 	})
 }
 
-func TestLeaderLogsWhichNodeAskedForChange(t *testing.T) {
+func TestLeaderLogsRequesterOfMembershipChange(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var log operatorMessages
 		f := startCluster(t, 3, func(_ string, c *Config) { c.onEvent = log.add })

@@ -55,7 +55,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 					"backup":   backupErr,
 					"transfer": n3.node().TransferLeadership(timeoutContext(t), ""),
 				} {
-					if err == nil || !strings.Contains(err.Error(), Removal("n3")) {
+					if err == nil || !strings.Contains(err.Error(), RemovalMessage("n3")) {
 						t.Errorf("%s: got %v, want it to say that n3 was removed", what, err)
 					}
 				}

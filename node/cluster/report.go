@@ -1,6 +1,6 @@
 package cluster
 
-// This file has both sides of peerrpc.MethodFollow. Every follower regularly sends a status report to the leader. The reply has
+// This file has both sides of peerrpc.MethodFollowerReport. Every follower regularly sends a status report to the leader. The reply has
 // the leader's commit index, from which the follower learns how fresh its own state is.
 //
 // The call also distributes each member's high-water mark, the last entry that the member has applied. All members store these
@@ -20,7 +20,7 @@ import (
 )
 
 // highWaterSaveInterval is how often the members' high-water marks are written to disk.
-const saveReachesInterval = time.Second
+const highWaterSaveInterval = time.Second
 
 // reportReply is the leader's reply to a report.Report.
 type reportReply struct {
@@ -28,7 +28,7 @@ type reportReply struct {
 	Commit uint64 `cbor:"2,keyasint"` // covers every acknowledged write
 
 	// HighWaterMarks holds each member's high-water mark. All members store them for membership.StartupCheck.
-	Reached map[string]startup.Reach `cbor:"3,keyasint,omitempty"`
+	HighWaterMarks map[string]startup.HighWaterMark `cbor:"3,keyasint,omitempty"`
 
 	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock
 
@@ -48,10 +48,10 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 
 	sent := f.clocks.Instant()
 	var reply reportReply
-	err := f.others.Call(ctx, leader, peerrpc.MethodFollow, f.ownReport(), &reply)
+	err := f.others.Call(ctx, leader, peerrpc.MethodFollowerReport, f.ownReport(), &reply)
 
 	// Any reply, even an error, shows whether the leader still counts this node as a member.
-	_, isUnreached := errors.AsType[*peerrpc.Unreached](err)
+	_, isUnreached := errors.AsType[*peerrpc.UnreachableError](err)
 	if answered := !isUnreached; answered {
 		f.self.RecordRemoval(errors.Is(err, peerrpc.ErrCallerNotMember))
 	}
@@ -60,9 +60,9 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 		return
 	}
 
-	f.data.Reaches.Note(reply.Reached)
+	f.data.HighWaterMarks.Merge(reply.HighWaterMarks)
 	f.others.AdoptSplitWarning(reply.SplitWarning)
-	f.retention.Hear(leader, reply.KeepFrom)
+	f.retention.RecordPeerIndex(leader, reply.KeepFrom)
 	if reply.Term < f.raft.CurrentTerm() {
 		return
 	}
@@ -76,34 +76,34 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 // ownReport returns this node's current status.
 func (f *follower) ownReport() report.Report {
 	durable, _ := f.data.State.DurableIndex()
-	last, lastTerm := f.data.LogEnd()
+	last, lastTerm := f.data.LastEntry()
 
 	// Read the applied index before assessing health. Some checks depend on the state, and the leader promotes a nonvoter on the
 	// assumption that the reported faults were found in a state with at least the reported index (membership.Eligibility).
 	applied := f.machine.Applied()
 	assessment := f.health.Assess()
-	faults := assessment.All()
+	faults := assessment.AllFaults()
 
 	return report.Report{
 		Term:              f.raft.CurrentTerm(),
 		Applied:           applied,
-		Durable:           durable,
-		Last:              last,
+		DurableIndex:      durable,
+		LastIndex:         last,
 		LastTerm:          lastTerm,
 		Clock:             f.clocks.Now(),
 		MaxClusterVersion: state.MaxClusterVersion,
 		Version:           f.cfg.Version,
 		Replica:           f.cfg.Replica,
-		Reach:             f.data.OwnReach(),
-		Process:           f.others.Process,
+		Reach:             f.data.OwnHighWaterMark(),
+		ProcessID:         f.others.ProcessID,
 		ClockWarning:      f.clocks.WarningText(),
-		Grade:             faults.Grade(),
+		Health:            faults.Grade(),
 		Faults:            faults,
 		Recovered:         assessment.Recovered(),
-		Suspected:         f.health.Suspected(),
-		Unlogged:          f.data.State.Unlogged(),
+		SlowAbilities:     f.health.SlowAbilities(),
+		UnloggedEntries:   f.data.State.PendingBackfill(),
 		Settings:          f.leaderSettings(),
-		KeepFrom:          f.retention.Own(),
+		KeepFrom:          f.retention.LocalRetainIndex(),
 
 		RefusesSnapshot: f.health.Storage.SnapshotRefusal() != nil,
 		Stale:           f.freshness.checkBounded() != nil,
@@ -136,14 +136,14 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	if !f.raft.IsLeader() {
 		return reportReply{}, peerrpc.ErrNoLeader
 	}
-	if f.duplicates.IsDuplicate(from, r.Process) {
-		return reportReply{}, peerrpc.ErrTwin
+	if f.duplicates.IsDuplicate(from, r.ProcessID) {
+		return reportReply{}, peerrpc.ErrDuplicateNode
 	}
 
 	// Store the report even if this leader may not propose yet. Before it may propose, it must compare its clock with a
 	// majority's, and it learns those clocks from the reports.
 	f.health.Contacts.RecordCall(from)
-	f.retention.Hear(from, r.KeepFrom)
+	f.retention.RecordPeerIndex(from, r.KeepFrom)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
 	f.reports.Put(from, report.Received{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
@@ -158,7 +158,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		return reportReply{}, err
 	}
 	reply := reportReply{
-		Term: term.Term, Commit: f.raft.CommitIndex(), Reached: f.updateReaches(), Clock: leaderClock, KeepFrom: f.retention.Needed(),
+		Term: term.Term, Commit: f.raft.CommitIndex(), HighWaterMarks: f.updateHighWaterMarks(), Clock: leaderClock, KeepFrom: f.retention.RetainIndex(),
 	}
 
 	// Without a recent confirmation, another leader may have committed more than this reply says.
@@ -172,7 +172,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 func (f *follower) handlePing(from string, request health.PingRequest) health.PingReply {
 	f.health.Contacts.RecordPing(from, request)
 
-	reply := health.PingReply{ReachesWitnesses: f.witnessProbe.Reached(), Padding: request.Padding}
+	reply := health.PingReply{ReachesWitnesses: f.witnessProbe.ReachedQuorum(), Padding: request.Padding}
 	if request.WantReport {
 		reply.Report = new(f.ownReport())
 	}
@@ -183,18 +183,18 @@ func (f *follower) handlePing(from string, request health.PingRequest) health.Pi
 }
 
 // updateHighWaterMarks raises each member's high-water mark to the value in its last report, and returns all marks.
-func (f *follower) updateReaches() map[string]startup.Reach {
-	reported := map[string]startup.Reach{f.cfg.Name: f.data.OwnReach()}
+func (f *follower) updateHighWaterMarks() map[string]startup.HighWaterMark {
+	reported := map[string]startup.HighWaterMark{f.cfg.Name: f.data.OwnHighWaterMark()}
 	for name, r := range f.reports.All() {
 		reported[name] = r.Reach
 	}
 
-	f.data.Reaches.Note(reported)
-	return f.data.Reaches.All(f.raft.Members())
+	f.data.HighWaterMarks.Merge(reported)
+	return f.data.HighWaterMarks.All(f.raft.Members())
 }
 
 // saveHighWaterMarks writes the members' high-water marks to disk periodically, and once more when the node closes.
-func (f *follower) saveReaches() {
-	f.life.Repeat(saveReachesInterval, f.data.Reaches.Save)
-	f.data.Reaches.Save()
+func (f *follower) saveHighWaterMarks() {
+	f.life.Repeat(highWaterSaveInterval, f.data.HighWaterMarks.Save)
+	f.data.HighWaterMarks.Save()
 }

@@ -72,7 +72,7 @@ func TestGracefulRestartReplaysNothing(t *testing.T) {
 
 // The snapshot that Raft sees has no data of its own. It only describes the live state's index, term and members. The only member
 // here is "a".
-func TestSyntheticSnapshotDescribesState(t *testing.T) {
+func TestSnapshotMetadataMatchesAppliedState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		n.waitIdle(t)
@@ -173,7 +173,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 }
 
 // When the Raft log exceeds LogBytes, its oldest entries are deleted, but the newest are kept.
-func TestLogIsTrimmedByBytes(t *testing.T) {
+func TestRaftLogIsTrimmedAtSizeLimit(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) { c.LogBytes = limit })
@@ -183,15 +183,15 @@ func TestLogIsTrimmedByBytes(t *testing.T) {
 		}
 		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
 		s := n.Status()
-		if n.logFirst() == 1 || s.LogLast-n.logFirst() < 50 {
-			t.Errorf("the log is %d..%d, want it cut to three quarters", n.logFirst(), s.LogLast)
+		if n.logFirst() == 1 || s.LastLogIndex-n.logFirst() < 50 {
+			t.Errorf("the log is %d..%d, want it cut to three quarters", n.logFirst(), s.LastLogIndex)
 		}
 		n.mustHaveNoLogGap(t)
 	})
 }
 
 // If the entries to be trimmed are already durable in the state, trimming does not flush the state again.
-func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
+func TestTrimmingDurableEntriesDoesNotFlushStateAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) {
@@ -248,7 +248,7 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 
 // The Raft log can grow far beyond its size limit while a snapshot is sent. After truncation its file is then mostly free pages,
 // and must be rewritten to reclaim the space.
-func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
+func TestRaftLogFileWithMostlyFreePagesIsCompacted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		p, op := newPassport()
@@ -279,7 +279,7 @@ func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 
 // A node refuses to start if its Raft log does not continue where its state ends. In each case, the arguments of store are the
 // first index, the last index and the term.
-func TestMismatchedLogAndStateAreRefused(t *testing.T) {
+func TestStartupRejectsRaftLogThatDoesNotMatchState(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name    string
@@ -367,7 +367,7 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 }
 
 // A data directory can be opened only under the name of the node that created it. open uses the name "a" by default.
-func TestRenamedNodeIsRefused(t *testing.T) {
+func TestStartupRejectsChangedNodeName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		n, err := open(t.Context(), dir, nil)

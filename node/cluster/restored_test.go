@@ -53,7 +53,7 @@ func (s *server) restore(ctx context.Context, r io.Reader) error {
 
 // A restore that omits a write shifts all later log positions. The old and new timelines therefore share only the entries before
 // the omitted write, and a cursor past that point would refer to a different entry.
-func TestTimelineSharesOnlyWhatPrecedesOmission(t *testing.T) {
+func TestRestoredTimelineDivergesAtFirstOmittedWrite(t *testing.T) {
 	t.Parallel()
 	runInBubble(t, "restore", func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -65,8 +65,8 @@ func TestTimelineSharesOnlyWhatPrecedesOmission(t *testing.T) {
 		var ended uint64
 		leaveOut := func(draft *fsm.Draft, h archive.Header) error {
 			shared = fsm.Prefix{Position: h.Position - 3, Index: h.Index - 3}
-			draft.Shared = &shared
-			ended = draft.Timelines().Present().Epoch
+			draft.SharedPrefix = &shared
+			ended = draft.Timelines().Current().Number
 			return nil
 		}
 
@@ -80,17 +80,17 @@ func TestTimelineSharesOnlyWhatPrecedesOmission(t *testing.T) {
 		s.start()
 
 		leader := restored.waitSettled()
-		if position, index, _ := leader.data.State.Timelines().Shared(ended); position != shared.Position || index != shared.Index {
+		if position, index, _ := leader.data.State.Timelines().SharedPrefix(ended); position != shared.Position || index != shared.Index {
 			t.Errorf("the timelines share the position %d and the index %d, want %+v", position, index, shared)
 		}
-		if leader.signer.EndedEpoch != ended {
-			t.Errorf("the signer takes the timeline %d for ended, want %d", leader.signer.EndedEpoch, ended)
+		if leader.signer.EndedTimeline != ended {
+			t.Errorf("the signer takes the timeline %d for ended, want %d", leader.signer.EndedTimeline, ended)
 		}
 	})
 }
 
 // An online backup can be restored to a cluster of one node or of three.
-func TestBackupIsRestored(t *testing.T) {
+func TestBackupRestoresToOneOrThreeNodes(t *testing.T) {
 	t.Parallel()
 	for _, count := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(count), func(t *testing.T) {
@@ -149,7 +149,7 @@ func TestBackupIsRestored(t *testing.T) {
 
 // Each restored voter picks a random term. The test makes the voter with the highest term the distant one, so its votes arrive
 // after each election is decided. Unless the others have adopted its term, it deposes every leader.
-func TestRestoredVotersAgreeOnLeaderAcrossDistance(t *testing.T) {
+func TestRestoredVotersElectStableLeaderDespiteLatency(t *testing.T) {
 	const restores, maxElections = 30, 4
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -225,7 +225,7 @@ func (s *server) storedTerm() uint64 {
 
 // One member of a running registry is restored from a backup. It has lost the entries that it acknowledged since that backup, so
 // it must refuse to start rather than vote. Once it is wiped, it is readmitted.
-func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
+func TestMemberRestoredIntoLiveClusterRefusesToStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		all := f.createPassports("n1", 20)
@@ -341,7 +341,7 @@ func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 
 // n5 is restored with the others, but starts late. Meanwhile n1 loses its data and is readmitted, so it has no record of the
 // restore. n5 must still be allowed to start, as long as another node expects it.
-func TestRestoredNodeMayStartLate(t *testing.T) {
+func TestRestoredNodeCanStartAfterOthersElectedLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		all := f.createPassports("n1", 5)
@@ -410,7 +410,7 @@ func TestRestoreOfOldBackupCausesNoClockWarning(t *testing.T) {
 			testkit.Eventually(t, "the node begins", func() bool { return s.node() != nil })
 			if !tt.trusted {
 				testkit.Eventually(t, "a clock that is behind the backup is distrusted", func() bool {
-					return s.node().Clock().Doubt != ""
+					return s.node().ClockReport().Doubt != ""
 				})
 				continue
 			}

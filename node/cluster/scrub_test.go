@@ -99,14 +99,14 @@ func scrub(t *testing.T, n *node) {
 	if err := n.Scrub(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := n.data.Scrubbed(), n.st.ErasureIndex(); got != want {
+	if got, want := n.data.ScrubbedIndex(), n.st.ErasureIndex(); got != want {
 		t.Errorf("scrubbed up to %d, want %d", got, want)
 	}
 }
 
 // An erasure scrub rewrites the Raft log's file, and must also copy the key-value pairs in it (Raft's stable store). A node that
 // lost its restore record, for example, would look to its peers as if it had never been restored.
-func TestScrubKeepsStableStoreValues(t *testing.T) {
+func TestErasureScrubPreservesRaftStableStore(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		notes := [][]byte{[]byte("dcann-restored"), []byte("dcann-recovered")}

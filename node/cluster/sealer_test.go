@@ -19,7 +19,7 @@ import (
 func (n *node) seals(t testing.TB) (count int) {
 	t.Helper()
 	for from := uint64(0); ; {
-		entries, err := n.st.Journal(from, 1000)
+		entries, err := n.st.LogEntries(from, 1000)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func (n *node) seals(t testing.TB) (count int) {
 
 // sealed reports whether the registry's log ends in a seal.
 func (n *node) sealed() bool {
-	last, _ := n.st.Journal(max(n.st.NextPosition(), 1)-1, 1)
+	last, _ := n.st.LogEntries(max(n.st.NextPosition(), 1)-1, 1)
 	return len(last) == 1 && last[0].Type == registry.EntrySeal
 }
 
@@ -62,7 +62,7 @@ func (f *fleet) mustSeal() {
 }
 
 // Any leader appends a seal soon after a write. Without new writes, the next seal is due only a minute later.
-func TestJournalIsSealedAfterWrites(t *testing.T) {
+func TestSealIsAppendedSoonAfterWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		for _, name := range []string{"n1", "n2"} {
@@ -78,7 +78,7 @@ func TestJournalIsSealedAfterWrites(t *testing.T) {
 		f.mustAgree()
 
 		n := f.waitSettled()
-		due, ok := n.st.SealDue()
+		due, ok := n.st.NextSealTime()
 		if wait := due.Sub(n.st.LastTime().Time()); !ok || wait != time.Minute {
 			t.Errorf("the next seal of a journal that does not grow is due after %s, %v, want a minute", wait, ok)
 		}
@@ -92,7 +92,7 @@ type earlierRelease struct {
 	known *atomic.Uint32
 }
 
-func (n earlierRelease) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (n earlierRelease) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	return &earlierReleaseLinks{links, n.known}, err
 }
@@ -103,7 +103,7 @@ type earlierReleaseLinks struct {
 }
 
 func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
-	if method == peerrpc.MethodFollow {
+	if method == peerrpc.MethodFollowerReport {
 		var sent report.Report
 		if err := peerrpc.Decode(request, &sent); err != nil {
 			return nil, err
@@ -117,9 +117,9 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 
 	answer, err := l.Links.Call(ctx, name, method, request)
 	var hello startup.HelloReply
-	if method == peerrpc.MethodHello && err == nil && peerrpc.Open(answer, &hello) == nil {
+	if method == peerrpc.MethodHello && err == nil && peerrpc.DecodeReply(answer, &hello) == nil {
 		hello.MaxClusterVersion = min(hello.MaxClusterVersion, l.known.Load())
-		return peerrpc.Reply(hello, nil)
+		return peerrpc.EncodeReply(hello, nil)
 	}
 	return answer, err
 }
@@ -151,7 +151,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 		}
 
 		for _, s := range f.servers {
-			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
+			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.PendingBackfill() == 0 })
 		}
 
 		// Keep writing while the nodes report the new release and the cluster version is raised.
@@ -183,7 +183,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 		f.mustAgree()
 
 		// The upgrade appends the current policy to the registry's log exactly once.
-		entries, err := f.waitSettled().st.Journal(0, 1000)
+		entries, err := f.waitSettled().st.LogEntries(0, 1000)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -39,7 +39,7 @@ func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 
 // Check compares the states of all nodes. It waits for a node that scans slowly, but gives up on a node that has not responded
 // for 20 s.
-func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
+func TestStateCheckWaitsForSlowNodeButNotUnresponsiveNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Hour
@@ -48,10 +48,10 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 		name := f.followers(leader)[0]
 
 		// Holding this lock delays the follower's scan.
-		scanning := f.server(name).node().hasher.Scanning
+		scanning := f.server(name).node().hasher.ScanLock
 		_ = scanning.Acquire(context.Background(), 1)
 		time.AfterFunc(time.Minute, func() { scanning.Release(1) })
-		if report, err := leader.Check(t.Context(), true); err != nil || !report.Equal {
+		if report, err := leader.CompareStates(t.Context(), true); err != nil || !report.Equal {
 			t.Errorf("check with a scan of one minute: got %+v, %v, want equal states", report, err)
 		}
 
@@ -59,7 +59,7 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 		_ = scanning.Acquire(context.Background(), 1)
 		defer time.AfterFunc(time.Minute, func() { scanning.Release(1) }).Stop()
 		time.AfterFunc(time.Second, func() { f.net.isolate(name) })
-		report, err := leader.Check(timeoutContext(t), true)
+		report, err := leader.CompareStates(timeoutContext(t), true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 
 // The new node receives no Raft messages, so Join keeps waiting for it to catch up. Once the node is isolated, Join must fail
 // with an error that explains why.
-func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
+func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), inMemory, nil)
 		leader, s := f.waitAllUp(), f.add("n2", false)
@@ -93,7 +93,7 @@ func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 
 // The joining node has the wrong checkpoint key, and the caller's deadline expires before Join would fail for that reason. The
 // error must still mention the key.
-func TestJoinWithShortTimeoutNamesWrongKey(t *testing.T) {
+func TestJoinTimeoutErrorMentionsWrongCheckpointKey(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 1, 1, false, nil)
 		leader := f.waitAllUp()

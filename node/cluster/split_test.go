@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
+func TestSplitBrainIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, _ := recoveredTooSoon(t)
 		for _, name := range []string{"n1", "n2", "n3"} {
@@ -49,7 +49,7 @@ func TestSplitIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 	})
 }
 
-func TestSplitRevealsNothingToUnlistedFormerMember(t *testing.T) {
+func TestHelloReplyToFormerMemberLeaksNoClusterDetails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		f.createPassports("n1", 1)
@@ -74,14 +74,14 @@ func TestSplitRevealsNothingToUnlistedFormerMember(t *testing.T) {
 	})
 }
 
-func TestSplitClaimOfRemovedNodeIsIgnored(t *testing.T) {
+func TestSplitBrainClaimFromRemovedNodeIsIgnored(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
 		n1.mustRemove(t, "n3")
-		testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.Believes("n3") })
+		testkit.Eventually(t, "n1 has caught up", func() bool { return !n1.others.TrustsHelloReply("n3") })
 		f.replaceByStub("n3", func(context.Context, string, string, []byte) ([]byte, error) {
-			return peerrpc.Reply(startup.HelloReply{LeftBehind: true}, nil)
+			return peerrpc.EncodeReply(startup.HelloReply{LeftBehind: true}, nil)
 		})
 
 		answer := n1.others.Hello(t.Context(), peerrpc.Peer{Name: "n3"}, true)

@@ -95,7 +95,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err := vfsutil.RemoveTemporary(cfg.Dir); err != nil {
 		return nil, err
 	}
-	if err := startup.CheckFit(cfg.Dir, stateDir); err != nil { // fails if an earlier run marked the state as invalid
+	if err := startup.CheckStateValid(cfg.Dir, stateDir); err != nil { // fails if an earlier run marked the state as invalid
 		return nil, err
 	}
 
@@ -103,29 +103,29 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err != nil {
 		return nil, err
 	}
-	watch.Right = cfg.ClockRight
+	watch.AutoConfirm = cfg.ClockRight
 	watch.Event = cfg.event
 
 	life := lifecycle.New()
-	data, err := startup.OpenData(cfg.beginConfig(), st, stateDir, life.Fail)
+	data, err := startup.OpenData(cfg.startupConfig(), st, stateDir, life.Fail)
 	if err != nil {
 		return nil, err
 	}
-	ready, err := startup.Prepare(ctx, life.Context(), cfg.beginConfig(), data)
+	ready, err := startup.Prepare(ctx, life.Context(), cfg.startupConfig(), data)
 	if err != nil {
 		return nil, errors.Join(err, data.Log.Close())
 	}
 
 	c, err := startNode(&cfg, life, ready, watch, log)
 	if err != nil {
-		return nil, errors.Join(err, ready.Others.Close(), data.Log.Close())
+		return nil, errors.Join(err, ready.Peers.Close(), data.Log.Close())
 	}
 	return c, nil
 }
 
 // newReporter returns a Reporter that logs each event, and passes its message to onEvent.
 func newReporter(log *slog.Logger, onEvent func(what string)) event.Reporter {
-	logEvent := event.Logger(log)
+	logEvent := event.NewReporter(log)
 	return func(kind event.Kind, what string, fields ...any) {
 		logEvent(kind, what, fields...)
 		onEvent(what)
@@ -140,7 +140,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 		return nil, err
 	}
 	if diverged {
-		c.signer.EndedEpoch = c.data.State.Timelines().Present().Epoch
+		c.signer.EndedTimeline = c.data.State.Timelines().Current().Number
 	}
 
 	logger := newRaftLogger(log, c.expectsFailure)
@@ -148,22 +148,22 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 	if err != nil {
 		return nil, err
 	}
-	c.transport, err = openTransport(cfg.Name, ready.Others, filter.AcceptsSender)
+	c.transport, err = openTransport(cfg.Name, ready.Peers, filter.AcceptsSender)
 	if err != nil {
 		return nil, err
 	}
 	filter.Transport = c.transport.Transport
 
-	logEnd, _ := c.data.LogEnd()
+	logEnd, _ := c.data.LastEntry()
 	logStore := c.data.Log.Guard(storageHooks{c})
-	stableStore := c.data.Log.Stable(life.Closing())
+	stableStore := c.data.Log.StableStore(life.Closing())
 	instance, err := cfg.StartRaft(raftConfig(*cfg, logger), c.machine, logStore, stableStore, c.machine.Snapshots(), filter)
 	if err != nil {
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
 	c.raft.Set(instance)
-	c.startBackupCheck(logEnd, ready.TakesPart)
-	c.others.Enter(c.raft.Members, c.dispatch) // from here on, dispatch serves RPCs from other nodes
+	c.startBackupCheck(logEnd, ready.MayParticipate)
+	c.others.SetPhase(c.raft.Members, c.dispatch) // from here on, dispatch serves RPCs from other nodes
 
 	c.startLocalLoops(filter)
 	if !c.others.Alone() {
@@ -172,7 +172,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 
 	// Raft is running, but the filter keeps it from voting and from receiving messages until participate is called. A node that
 	// restarts with data first checks with its peers that the data were not rolled back (membership.StartupCheck).
-	if ready.TakesPart {
+	if ready.MayParticipate {
 		c.participate()
 		return c, nil
 	}
@@ -184,11 +184,11 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 	return c, nil
 }
 
-func openTransport(name string, others *startup.Others, accepts func(from string) bool) (*transport.Base, error) {
+func openTransport(name string, others *startup.Peers, accepts func(from string) bool) (*transport.Base, error) {
 	if others.Alone() {
-		return transport.Loopback(name), nil
+		return transport.NewLoopback(name), nil
 	}
-	return transport.Network(others.Links, accepts)
+	return transport.NewNetwork(others.Links, accepts)
 }
 
 // startLocalLoops starts the goroutines that every node runs.
@@ -209,8 +209,8 @@ func (c *Cluster) startLocalLoops(filter *transport.Filter) {
 	c.life.Go(func() { c.reads.serveRounds(c.reads.followerRounds, c.reads.askLeader) })
 
 	if c.cfg.ScrubEvery > 0 {
-		c.life.Go(c.scrubber.RunTables)
-		c.life.Go(c.scrubber.RunLog)
+		c.life.Go(c.scrubber.RunTableScrub)
+		c.life.Go(c.scrubber.RunLogScrub)
 	}
 }
 
@@ -222,7 +222,7 @@ func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 	c.life.Go(c.newAutopilot(logger).Run)
 	c.life.Go(discovery.FindLeader)
 	c.life.Go(discovery.Announce)
-	c.life.Go(c.follower.saveReaches)
+	c.life.Go(c.follower.saveHighWaterMarks)
 	c.life.Go(c.comparer.Run)
 	c.life.Go(c.stepDown.Run)
 	c.life.Go(c.logReachability)
@@ -233,7 +233,7 @@ func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 // participate lets this node take part in Raft. A sole voter starts its election at once.
 func (c *Cluster) participate() {
 	c.participation.Start()
-	if startup.SoleVoter(c.raft.Members(), c.cfg.Name) {
+	if startup.IsSoleVoter(c.raft.Members(), c.cfg.Name) {
 		c.transport.StartElection(c.cfg.Name)
 	}
 }
@@ -294,6 +294,6 @@ func (c *Cluster) shutdown() error {
 	c.life.Wait()
 	c.reads.termQueries.close()
 	c.writes.proposer.inFlight.Wait()
-	c.data.Log.Refuse(errors.New("the Raft log is closed"))
+	c.data.Log.FailWrites(errors.New("the Raft log is closed"))
 	return errors.Join(raftErr, networkErr)
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// newSlowTimeoutNet returns a network whose timeout is longer than startup.AskTimeout. A call to an isolated node then hangs, as
+// newSlowTimeoutNet returns a network whose timeout is longer than startup.CallTimeout. A call to an isolated node then hangs, as
 // it would to a powered-off machine, for longer than a starting node waits.
 func newSlowTimeoutNet() *memNet {
 	n := newNet()
-	n.timeout = 2 * startup.AskTimeout
+	n.timeout = 2 * startup.CallTimeout
 	return n
 }
 
@@ -108,7 +108,7 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 		leader.mustJoin(t, peerrpc.Peer{Name: "n5", Address: addressOf("n5")}, false)
 		f.mustHavePassports("n5", all...)
 		testkit.Eventually(t, "n5 knows n4 from the Raft configuration", func() bool {
-			return len(n5.node().others.Told()) == 0 && n5.node().Knows("n4")
+			return len(n5.node().others.LearnedPeers()) == 0 && n5.node().IsKnown("n4")
 		})
 	})
 }
@@ -136,11 +136,11 @@ func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 	})
 }
 
-// admits reports whether node "at" accepts a connection from node "from". As in package node, Cluster.Knows decides. A starting
+// admits reports whether node "at" accepts a connection from node "from". As in package node, Cluster.IsKnown decides. A starting
 // node has no Cluster yet, and accepts only the founders, so that no other node can connect before Knows is able to reject it.
 func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
-		return n.Knows(from)
+		return n.IsKnown(from)
 	}
 	return slices.ContainsFunc(f.founders, func(p peerrpc.Peer) bool { return p.Name == from })
 }

@@ -16,7 +16,7 @@ import (
 
 // At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but must still count toward a
 // majority with n1. Otherwise no leader could be elected.
-func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
+func TestFounderWithEmptyRaftLogCountsTowardStartupQuorum(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		for _, other := range []string{"n1", "n2"} {
@@ -40,7 +40,7 @@ func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 
 // A node that was down while most voters were replaced must query the current voters at startup. If it waited for a majority of
 // the former voters, it would never start.
-func TestStartupCheckAsksCurrentVoters(t *testing.T) {
+func TestStartupCheckQueriesCurrentVotersNotRemovedOnes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()
@@ -74,7 +74,7 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 }
 
 // A node receives hello requests from its peers during Recover, when Raft is not running. They must not crash it.
-func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
+func TestPeerHelloDuringRecoverDoesNotPanic(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()
@@ -100,10 +100,10 @@ func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 		var logged []string
 		check := n.newStartupCheck()
 		check.Event = func(_ event.Kind, message string, _ ...any) { logged = append(logged, message) }
-		check.AskKnown = func(context.Context, startup.Greeting) []startup.Answer {
-			return []startup.Answer{
-				{Peer: peerrpc.Peer{Name: "r1"}, Hello: startup.HelloReply{Registry: []byte("another")}},
-				{Peer: peerrpc.Peer{Name: "r2"}, Hello: startup.HelloReply{Registry: n.data.Registry()}},
+		check.AskKnown = func(context.Context, startup.HelloFunc) []startup.PollResult {
+			return []startup.PollResult{
+				{Peer: peerrpc.Peer{Name: "r1"}, Hello: startup.HelloReply{RegistryID: []byte("another")}},
+				{Peer: peerrpc.Peer{Name: "r2"}, Hello: startup.HelloReply{RegistryID: n.data.RegistryID()}},
 			}
 		}
 

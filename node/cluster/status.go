@@ -39,19 +39,19 @@ type Status struct {
 	Applied uint64 // index of the last entry applied to the state
 	Durable uint64 // index up to which the state is flushed to disk
 
-	LogLast        uint64
+	LastLogIndex   uint64
 	LogBytes       int64         // size of the Raft log's entries; estimated for those from before the start
 	LogStalled     time.Duration // duration of the Raft log write in progress
 	ErasurePending time.Duration // age of the oldest erasure that is still in a file; 0 if there is none
-	Free           uint64        // free bytes of the file system, at most a second old
+	FreeDiskBytes  uint64        // free bytes of the file system, at most a second old
 
 	Batches, Commands uint64 // proposed since the start
 	Queued            int    // commands waiting for a batch
 
 	// Staleness bounds the age of this node's state: the state includes every write that was acknowledged at least that long ago.
 	// It is 0 while StalenessKnown is false.
-	Staleness time.Duration
-	Fresh     bool
+	Staleness      time.Duration
+	StalenessKnown bool
 
 	// ClockOffset is how far this node's clock is ahead of the median of the voters' clocks. ClockKnown is false if this node
 	// does not lead, or if no majority has reported its clocks recently.
@@ -66,16 +66,16 @@ type Status struct {
 	// LeaderChanges counts each new leader after the first, and each new term of the same leader.
 	LeaderChanges uint64
 	// UnhealthyStepDowns counts the terms in which this node stepped down, or tried to, because it was unhealthy.
-	FitnessHandovers uint64
+	UnhealthyStepDowns uint64
 	// UnwitnessedCheckpoints counts the checkpoints that were published without a quorum of witness cosignatures.
-	Unwitnessed uint64
+	UnwitnessedCheckpoints uint64
 	// Forwarded counts the writes sent to the leader. ForwardErrors counts the ones whose outcome is unknown, or that the leader
 	// could not accept.
 	Forwarded, ForwardErrors uint64
 	// Pauses counts how often this process was paused while it led, for so long that another node might have been elected.
 	Pauses uint64
 	// SnapshotsSent counts the snapshots made for nodes that need entries which the Raft log has already dropped.
-	StatesSent uint64
+	SnapshotsSent uint64
 	// LogWrites is a histogram of Raft log write latencies, fsync included.
 	LogWrites raftlog.Histogram
 }
@@ -101,31 +101,31 @@ func (c *Cluster) Status() Status {
 		Applied: c.machine.Applied(),
 		Durable: durable,
 
-		LogLast:    c.raft.LastIndex(),
-		LogBytes:   c.data.Log.Bytes(),
-		LogStalled: c.data.Log.Stalled(),
-		Free:       c.writes.space.Free(),
+		LastLogIndex:  c.raft.LastIndex(),
+		LogBytes:      c.data.Log.Bytes(),
+		LogStalled:    c.data.Log.StallDuration(),
+		FreeDiskBytes: c.writes.space.Free(),
 
-		ErasurePending: c.scrubber.Pending(),
+		ErasurePending: c.scrubber.PendingAge(),
 
 		Batches:  proposer.batches.Load(),
 		Commands: proposer.commands.Load(),
 		Queued:   len(proposer.queue),
 
-		HealthFaults:     c.health.Assess().All(),
-		LeaderChanges:    c.follower.leaderChanges.Load(),
-		FitnessHandovers: c.stepDown.Count(),
-		Unwitnessed:      c.publisher.Cosigner.Unwitnessed(),
-		Forwarded:        c.writes.forwarded.Load(),
-		ForwardErrors:    c.writes.forwardErrors.Load(),
-		Pauses:           c.follower.pauses.Load(),
-		StatesSent:       c.machine.Snapshots().Sent(),
-		LogWrites:        c.data.Log.Writes(),
+		HealthFaults:           c.health.Assess().AllFaults(),
+		LeaderChanges:          c.follower.leaderChanges.Load(),
+		UnhealthyStepDowns:     c.stepDown.Count(),
+		UnwitnessedCheckpoints: c.publisher.Cosigner.UnwitnessedCount(),
+		Forwarded:              c.writes.forwarded.Load(),
+		ForwardErrors:          c.writes.forwardErrors.Load(),
+		Pauses:                 c.follower.pauses.Load(),
+		SnapshotsSent:          c.machine.Snapshots().SentCount(),
+		LogWrites:              c.data.Log.WriteLatencies(),
 	}
 
-	s.Staleness, s.Fresh = c.Staleness()
+	s.Staleness, s.StalenessKnown = c.Staleness()
 	if s.Role == "leader" {
-		s.ClockOffset, s.ClockKnown = c.clocks.Offset(c.clocks.Instant())
+		s.ClockOffset, s.ClockKnown = c.clocks.OffsetFromMajority(c.clocks.Instant())
 	}
 	for _, m := range c.raft.Members().Servers {
 		s.Members = append(s.Members, Member{Name: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
@@ -146,8 +146,8 @@ func roleName(s raft.RaftState) string {
 // FaultWarnings returns an error for each health fault of this node. It never waits.
 func (c *Cluster) FaultWarnings() (all []error) {
 	assessment := c.health.Assess()
-	for _, fault := range assessment.All() {
-		all = append(all, assessment.Warning(fault))
+	for _, fault := range assessment.AllFaults() {
+		all = append(all, assessment.PublicWarning(fault))
 	}
 	return all
 }
@@ -158,7 +158,7 @@ func (c *Cluster) PublishWarning() error { return c.publisher.Warning() }
 // ScrubWarning says why erased data cannot be removed from the files, or returns "".
 func (c *Cluster) ScrubWarning() string {
 	if err := c.scrubber.Fault(); err != nil {
-		return fmt.Sprintf("erased data stays in this node's files: %v", health.WithoutPath(err))
+		return fmt.Sprintf("erased data stays in this node's files: %v", health.StripErrorPath(err))
 	}
 	return ""
 }
@@ -167,14 +167,14 @@ func (c *Cluster) ScrubWarning() string {
 func (c *Cluster) Role() string { return roleName(c.raft.State()) }
 
 // Ready joins the errors of NotReadyReasons into one. It returns nil if the node is ready.
-func (c *Cluster) Ready() error { return readiness.Join(c.Unready()) }
+func (c *Cluster) Ready() error { return readiness.Join(c.NotReadyReasons()) }
 
 // NotReadyReasons returns nil if this node is ready for requests: it can serve bounded reads, and no write to its Raft log hangs.
 // Otherwise it returns the main reason first, followed by the node's other faults. The messages are safe to show to anyone.
 //
 // A node is not ready when it has just started, is partitioned, applies too slowly, suspects its clock, has a damaged file or is
 // no longer a member. An unhealthy node that can serve reads stays ready, or its clients would lose the reads as well.
-func (c *Cluster) Unready() []error {
+func (c *Cluster) NotReadyReasons() []error {
 	if c.self.IsRemoved() {
 		return []error{c.self.RemovedError()}
 	}
@@ -183,12 +183,12 @@ func (c *Cluster) Unready() []error {
 	}
 
 	// named is the ability whose fault would only repeat err. The loop below skips that fault.
-	named, err := wire.AbilityClock, c.clocks.Warning(health.AnyRole)
+	named, err := wire.AbilityClock, c.clocks.Warning(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()
 	}
 	if err == nil {
-		named, err = wire.AbilityStore, c.health.Storage.CheckHang()
+		named, err = wire.AbilityStore, c.health.Storage.CheckStalledWrite()
 	}
 	if err == nil {
 		return nil
@@ -201,14 +201,14 @@ func (c *Cluster) Unready() []error {
 	reasons := []error{err}
 	for _, fault := range assessment.Active {
 		if fault.Ability != named {
-			reasons = append(reasons, assessment.Warning(fault))
+			reasons = append(reasons, assessment.PublicWarning(fault))
 		}
 	}
 	return reasons
 }
 
 func (c *Cluster) checkServesReads() error {
-	if err := c.data.State.Damage(); err != nil {
+	if err := c.data.State.CorruptionError(); err != nil {
 		return errtext.Private(cause.FileDamaged.Errorf("a file of the state is damaged: restore a backup"), err.Error())
 	}
 	if err := c.backupCheck.err(); err != nil {
@@ -224,7 +224,7 @@ func (c *Cluster) checkServesReads() error {
 // data were not rolled back (membership.StartupCheck).
 func (c *Cluster) startupCheckPendingError() error {
 	voters := "the voters"
-	if names := startup.VotersAmong(c.data.Members()); len(names) > 0 {
+	if names := startup.VoterNames(c.data.Members()); len(names) > 0 {
 		voters = strings.Join(names, ", ")
 	}
 	return peerrpc.Unavailable("node %s first asks the others how far its data reached: it waits for a majority of %s",

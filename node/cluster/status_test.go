@@ -18,7 +18,7 @@ import (
 
 // A node is ready when it has recently caught up with the leader's commit index, participates in Raft, and has no stalled write
 // to its Raft log.
-func TestReadyMeansCaughtUp(t *testing.T) {
+func TestNodeIsReadyOnlyWhenCaughtUpWithLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		began := time.Now().Add(-time.Hour)
 		st, err := state.Open("state", state.Options{FS: vfs.NewMem(), CacheBytes: 1 << 20})
@@ -30,9 +30,9 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		disk := new(logDisk)
 		log := newLog(t, disk)
 		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: steadyClock{}}
-		ready := startup.Ready{Data: &startup.Data{State: st, Log: log}, Others: new(startup.Others)}
+		ready := startup.Ready{Data: &startup.Data{State: st, Log: log}, Peers: new(startup.Peers)}
 		c := newCluster(cfg, lifecycle.New(), ready, nil)
-		c.clocks.Epoch = began
+		c.clocks.MonotonicBase = began
 		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +65,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		release := disk.hangs.shut(t)
 		written := make(chan error, 1)
 		go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
-		testkit.Eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
+		testkit.Eventually(t, "a write hangs", func() bool { return log.StallDuration() > 11*time.Millisecond })
 		expectReady(false, "while a log write has hung for more than half of LogStall")
 
 		release()
@@ -73,13 +73,13 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		expectReady(true, "when the write has ended")
-		c.clocks.Epoch = began.Add(-2 * MaxContactAge) // ages all earlier contact with the leader
+		c.clocks.MonotonicBase = began.Add(-2 * MaxContactAge) // ages all earlier contact with the leader
 		expectReady(false, "out of touch with the leader")
 	})
 }
 
 // A change of leader is counted when a leader is seen in a new term. An empty name means that no leader is known.
-func TestLeaderChanges(t *testing.T) {
+func TestLeaderChangeIsDetectedOncePerTerm(t *testing.T) {
 	t.Parallel()
 	var r knownLeader
 	for i, step := range []struct {
@@ -104,19 +104,19 @@ func TestLeaderChanges(t *testing.T) {
 }
 
 // Status and Known fill in the fields from which the metrics are computed.
-func TestStatusIsFilledIn(t *testing.T) {
+func TestStatusPopulatesMetricFields(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		_, op := newPassport()
 		n.mustSubmit(t, op)
 		s := n.Status()
-		if !s.Fresh || s.Staleness != 0 || !s.ClockKnown || s.ClockOffset != 0 {
-			t.Errorf("staleness %s (known: %t), clock %s off (known: %t), want 0 of both, known", s.Staleness, s.Fresh, s.ClockOffset, s.ClockKnown)
+		if !s.StalenessKnown || s.Staleness != 0 || !s.ClockKnown || s.ClockOffset != 0 {
+			t.Errorf("staleness %s (known: %t), clock %s off (known: %t), want 0 of both, known", s.Staleness, s.StalenessKnown, s.ClockOffset, s.ClockKnown)
 		}
 		if s.LogWrites.Count == 0 || s.LogWrites.Sum == 0 {
 			t.Errorf("%d log writes took %s, want some", s.LogWrites.Count, s.LogWrites.Sum)
 		}
-		if k := n.Known(); len(k.Nodes) != 1 || k.Nodes[0].Name != s.Name || !k.Nodes[0].Healthy || !k.Nodes[0].Leader {
+		if k := n.LocalOverview(); len(k.Nodes) != 1 || k.Nodes[0].Name != s.Name || !k.Nodes[0].Healthy || !k.Nodes[0].Leader {
 			t.Errorf("known nodes: got %+v, want one healthy leader", k.Nodes)
 		}
 	})

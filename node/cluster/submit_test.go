@@ -22,14 +22,14 @@ func TestSubmitIsIdempotent(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		p, op := newPassport()
 		first := n.mustSubmit(t, op)
-		if first.ID != p.id || first.Op != op.Name || first.Known {
+		if first.ID != p.id || first.Op != op.Name || first.Duplicate {
 			t.Fatalf("first submit: got %+v, want a new record %s with the operation %s", first, p.id, op.Name)
 		}
 
 		n.waitIdle(t)
 		applied := n.AppliedIndex()
 		again := n.mustSubmit(t, op)
-		if !again.Known || again.Position != first.Position || again.ID != first.ID {
+		if !again.Duplicate || again.Position != first.Position || again.ID != first.ID {
 			t.Errorf("the second result is %+v, want the first, known", again)
 		}
 		if n.AppliedIndex() != applied {
@@ -39,7 +39,7 @@ func TestSubmitIsIdempotent(t *testing.T) {
 }
 
 // An update is accepted immediately after the operation that it follows has been acknowledged.
-func TestChainedOperationsAreAccepted(t *testing.T) {
+func TestBackToBackUpdatesOfOnePassportAreAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var wg sync.WaitGroup
@@ -107,7 +107,7 @@ func TestExactlyOneOfConcurrentUpdatesWins(t *testing.T) {
 }
 
 // Concurrent writes are batched, at least four to a batch on average, and each caller gets its own result.
-func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
+func TestConcurrentWritesAreBatched(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		const submitters, each = 64, 2
@@ -221,24 +221,24 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 
 // A lagging state could reject a write that depends on one acknowledged elsewhere. So a rejection is returned only after a read
 // barrier and a second validation.
-func TestRefusalIsRevalidatedAfterReadBarrier(t *testing.T) {
+func TestRejectedWriteIsRevalidatedAfterReadBarrier(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		stale := errors.New("refused by a state of the past")
 		calls := 0
-		_, err := n.writes.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
+		_, err := n.writes.submitAsLeader(t.Context(), health.PriorityOrdinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			calls++
 			if calls == 1 {
 				return state.Proposal{}, nil, stale
 			}
-			return state.Proposal{}, &state.Result{Known: true}, nil
+			return state.Proposal{}, &state.Result{Duplicate: true}, nil
 		})
 		if err != nil || calls != 2 {
 			t.Errorf("%v after %d checks, want the second, confirmed check to count", err, calls)
 		}
 
 		n.leadership.current.Store(nil) // as if leadership were lost in between
-		if _, err := n.writes.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
+		if _, err := n.writes.submitAsLeader(t.Context(), health.PriorityOrdinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			return state.Proposal{}, nil, stale
 		}); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("submit after leadership was lost: got %v, want Unavailable", err)
@@ -291,7 +291,7 @@ func TestCloseUnblocksSubmitters(t *testing.T) {
 
 // A write that is still queued when the leader shuts down must fail with an error that identifies the shutdown as planned.
 // Otherwise the follower that forwarded the write would log a warning.
-func TestWriteThatIsQueuedAtCloseNamesShutdown(t *testing.T) {
+func TestWriteQueuedAtCloseFailsWithShutdownError(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		w := n.newWrites() // its proposer is not started, so the write stays queued
@@ -303,7 +303,7 @@ func TestWriteThatIsQueuedAtCloseNamesShutdown(t *testing.T) {
 		})
 
 		err := w.Propose(t.Context(), w.leadership.Leading(), state.TickProposal())
-		if cause.Of(err) != cause.OutcomeUnknown || !peerrpc.IsPlanned(err) {
+		if cause.Of(err) != cause.OutcomeUnknown || !peerrpc.IsPlannedStop(err) {
 			t.Errorf("got %v, want an unknown outcome because of the shutdown", err)
 		}
 	})
@@ -336,16 +336,16 @@ func TestWriteIsRevalidatedAfterPinnedRecordChanges(t *testing.T) {
 		go func() {
 			pr := <-w.proposer.queue
 			moved := &registry.Error{Kind: registry.Conflict}
-			pr.outcome <- outcome{result: state.Result{Moved: true, Err: moved}, err: moved}
+			pr.outcome <- outcome{result: state.Result{PinChanged: true, Err: moved}, err: moved}
 		}()
 
 		calls := 0
-		_, err := w.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
+		_, err := w.submitAsLeader(t.Context(), health.PriorityOrdinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			calls++
 			if calls == 1 {
 				return state.TickProposal(), nil, nil
 			}
-			return state.Proposal{}, &state.Result{Known: true}, nil
+			return state.Proposal{}, &state.Result{Duplicate: true}, nil
 		})
 		if err != nil || calls != 2 {
 			t.Errorf("%v after %d checks, want the second to count", err, calls)

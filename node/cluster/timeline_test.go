@@ -40,12 +40,12 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 
 			restoredFleet.createPassports("n1", 1)
 			restored := restoredFleet.waitSettled().st.Timelines()
-			last := restored.Present()
-			if len(restored) != 2 || restored[0] != original[0] || last.Position != position || last.Index >= last.Began {
+			last := restored.Current()
+			if len(restored) != 2 || restored[0] != original[0] || last.Position != position || last.Index >= last.StartIndex {
 				t.Fatalf("after a restore at position %d: got the timelines %+v, want %+v and a new one at that position",
 					position, restored, original)
 			}
-			if slices.ContainsFunc(seen, func(i state.Timeline) bool { return i.Epoch == last.Epoch || i.Name == last.Name }) {
+			if slices.ContainsFunc(seen, func(i state.Timeline) bool { return i.Number == last.Number || i.Name == last.Name }) {
 				t.Errorf("got the timeline %+v, want a number and name that are not in %+v", last, seen)
 			}
 
@@ -94,7 +94,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 		network.refuse("n1") // so that no node waits for n1
 		f.leader("n1")
 		f.createPassports("n2", 3)
-		majorityEntries, err := f.leader("n1").st.Journal(shared, 1)
+		majorityEntries, err := f.leader("n1").st.LogEntries(shared, 1)
 		if err != nil || len(majorityEntries) != 1 {
 			t.Fatalf("the majority's journal: got %+v, %v, want one entry", majorityEntries, err)
 		}
@@ -116,12 +116,12 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 			t.Fatalf("got %+v, want one more than %+v", all, before)
 		}
 
-		position, _, known := all.Shared(before.Present().Epoch)
+		position, _, known := all.SharedPrefix(before.Current().Number)
 		if !known || position > shared || position == 0 {
 			t.Errorf("histories part at position %d, want %d, or before if less was durable", position, shared)
 		}
 
-		recoveredEntries, err := recoveredState.Journal(shared, 1)
+		recoveredEntries, err := recoveredState.LogEntries(shared, 1)
 		if err != nil || len(recoveredEntries) != 1 || recoveredEntries[0].Commitment == majorityEntries[0].Commitment {
 			t.Errorf("precondition not met: position %d is %+v, and was %+v", shared, recoveredEntries, majorityEntries)
 		}

@@ -51,7 +51,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	replica.start()
 	leader.mustAddReplica(t, "r1")
 	testkit.Eventually(t, "r1 waits for the rest of a snapshot", func() bool {
-		return replica.node() != nil && replica.node().machine.AwaitsSender()
+		return replica.node() != nil && replica.node().machine.IsWaitingForSnapshotData()
 	})
 	return p
 }
@@ -76,7 +76,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 		// The pause must not make a watchdog restart the receiver.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := f.server("r1").node().watchdog.Alive(ctx); err != nil {
+		if err := f.server("r1").node().watchdog.CheckAlive(ctx); err != nil {
 			t.Errorf("the waiting receiver fails its liveness check: %v", err)
 		}
 
@@ -97,7 +97,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 }
 
 // A snapshot transfer that never ends may delay an erasure scrub only until the EraseWithin deadline.
-func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
+func TestStalledSnapshotTransferDoesNotDelayErasurePastDeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const deadline = 3 * scrubPeriod
 		f := startPausedTransfer(t, func(_ string, c *Config) {
@@ -117,7 +117,7 @@ func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
 }
 
 // A joining node with only 10 MiB free is sent no snapshot. It catches up by itself once it has space.
-func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
+func TestSnapshotIsNotSentToNodeWithoutDiskSpace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var copies atomic.Int32
 		network := newNet()
@@ -155,7 +155,7 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 
 // A large batch is split into several Raft entries. MaxAppendEntries must be high enough for one request to carry 64 such
 // batches.
-func TestOneMessageCarries64SplitBatches(t *testing.T) {
+func TestMaxAppendEntriesAllows64LargeBatches(t *testing.T) {
 	entriesPerBatch := len(splitBatch(make([]proposal, largeBatch)))
 	if got := raftConfig(Config{}, nil).MaxAppendEntries / entriesPerBatch; got < 64 {
 		t.Errorf("a follower gets %d batches in a round trip, want at least 64", got)
@@ -164,7 +164,7 @@ func TestOneMessageCarries64SplitBatches(t *testing.T) {
 
 // A leader that missed a reply resends the first entries after a snapshot. The entry before them is no longer in any Raft log, so
 // the receiver must match the request by its first entry instead.
-func TestRepeatedAppendIsComparedByItsFirstEntry(t *testing.T) {
+func TestResentAppendEntriesIsMatchedByFirstEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// lastingFault is a persistent fault that a test injects into a host. Restarting the node does not clear it.
-type lastingFault struct {
+// persistentFault is a persistent fault that a test injects into a host. Restarting the node does not clear it.
+type persistentFault struct {
 	name    string
 	ability wire.Ability
 	silent  bool // causes no error, so writes may pause for longer before it is detected
@@ -28,27 +28,27 @@ type lastingFault struct {
 }
 
 var (
-	diskLow       = &lastingFault{name: "disk nearly full", ability: wire.AbilityStore}
-	diskFull      = &lastingFault{name: "disk full", ability: wire.AbilityStore, fatal: true}
-	diskReadOnly  = &lastingFault{name: "disk read-only", ability: wire.AbilityStore, fatal: true}
-	diskSlow      = &lastingFault{name: "disk slow", ability: wire.AbilityStore, silent: true}
-	diskHangs     = &lastingFault{name: "disk hangs", ability: wire.AbilityStore, silent: true, fatal: true}
-	stateHangs    = &lastingFault{name: "state hangs", ability: wire.AbilityStore, silent: true}
-	noDescriptors = &lastingFault{name: "no file descriptors", ability: wire.AbilityStore}
-	clockWrong    = &lastingFault{name: "wrong clock", ability: wire.AbilityClock}
-	keyMissing    = &lastingFault{name: "missing key", ability: wire.AbilitySign}
-	keyWrong      = &lastingFault{name: "wrong key", ability: wire.AbilitySign}
-	keyFails      = &lastingFault{name: "key module fails", ability: wire.AbilitySign}
-	keyHangs      = &lastingFault{name: "key module hangs", ability: wire.AbilitySign, latent: true}
-	guardDamaged  = &lastingFault{name: "damaged guard file", ability: wire.AbilitySign, latent: true}
-	noWitnesses   = &lastingFault{name: "witnesses out of reach", ability: wire.AbilityPublish, latent: true}
-	notCallable   = &lastingFault{name: "cannot be called", ability: wire.AbilityNetwork}
-	cannotCall    = &lastingFault{name: "cannot call", ability: wire.AbilityNetwork}
-	packetsLost   = &lastingFault{name: "packets pass one way", ability: wire.AbilityNetwork, silent: true}
-	oneLink       = &lastingFault{name: "reaches only one node", ability: wire.AbilityNetwork, silent: true}
-	largeLost     = &lastingFault{name: "large packets are lost", ability: wire.AbilityNetwork, silent: true, latent: true}
+	diskLow       = &persistentFault{name: "disk nearly full", ability: wire.AbilityStore}
+	diskFull      = &persistentFault{name: "disk full", ability: wire.AbilityStore, fatal: true}
+	diskReadOnly  = &persistentFault{name: "disk read-only", ability: wire.AbilityStore, fatal: true}
+	diskSlow      = &persistentFault{name: "disk slow", ability: wire.AbilityStore, silent: true}
+	diskHangs     = &persistentFault{name: "disk hangs", ability: wire.AbilityStore, silent: true, fatal: true}
+	stateHangs    = &persistentFault{name: "state hangs", ability: wire.AbilityStore, silent: true}
+	noDescriptors = &persistentFault{name: "no file descriptors", ability: wire.AbilityStore}
+	clockWrong    = &persistentFault{name: "wrong clock", ability: wire.AbilityClock}
+	keyMissing    = &persistentFault{name: "missing key", ability: wire.AbilitySign}
+	keyWrong      = &persistentFault{name: "wrong key", ability: wire.AbilitySign}
+	keyFails      = &persistentFault{name: "key module fails", ability: wire.AbilitySign}
+	keyHangs      = &persistentFault{name: "key module hangs", ability: wire.AbilitySign, latent: true}
+	guardDamaged  = &persistentFault{name: "damaged guard file", ability: wire.AbilitySign, latent: true}
+	noWitnesses   = &persistentFault{name: "witnesses out of reach", ability: wire.AbilityPublish, latent: true}
+	notCallable   = &persistentFault{name: "cannot be called", ability: wire.AbilityNetwork}
+	cannotCall    = &persistentFault{name: "cannot call", ability: wire.AbilityNetwork}
+	packetsLost   = &persistentFault{name: "packets pass one way", ability: wire.AbilityNetwork, silent: true}
+	oneLink       = &persistentFault{name: "reaches only one node", ability: wire.AbilityNetwork, silent: true}
+	largeLost     = &persistentFault{name: "large packets are lost", ability: wire.AbilityNetwork, silent: true, latent: true}
 
-	lastingFaults = []*lastingFault{
+	persistentFaults = []*persistentFault{
 		diskLow, diskFull, diskReadOnly, diskSlow, diskHangs, stateHangs, noDescriptors, clockWrong, keyMissing, keyWrong,
 		keyFails, keyHangs, guardDamaged, noWitnesses, notCallable, cannotCall, packetsLost, oneLink,
 	}
@@ -57,7 +57,7 @@ var (
 // host simulates the machine of one server: its disk, clock, signing key and route to the witnesses. Each of them
 // misbehaves according to the current fault.
 type host struct {
-	fault    atomic.Pointer[lastingFault]
+	fault    atomic.Pointer[persistentFault]
 	stopping atomic.Bool // releases hung calls, as a process exit would
 	clock    fakeClock
 	guard    string
@@ -66,10 +66,10 @@ type host struct {
 	witnesses     *witnessGroup // may be nil
 }
 
-func (h *host) has(f *lastingFault) bool { return h.fault.Load() == f }
+func (h *host) has(f *persistentFault) bool { return h.fault.Load() == f }
 
 // hangIf blocks for as long as the host has the fault f.
-func (h *host) hangIf(f *lastingFault) {
+func (h *host) hangIf(f *persistentFault) {
 	for h.has(f) && !h.stopping.Load() {
 		time.Sleep(250 * time.Millisecond)
 	}
@@ -90,7 +90,7 @@ func (h *host) configure(c *Config) {
 
 	rewire(c, func(w *wiring) { w.machine = hostMachine{w.machine.(raft.BatchingFSM), h} })
 	if !h.has(keyMissing) {
-		c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: hostKey{h.key, h}, Guard: h.guard}
+		c.LogSigner = &logsigner.Signer{Host: "registry.example", Key: hostKey{h.key, h}, GuardPath: h.guard}
 	}
 	if h.witnesses != nil {
 		c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return h.witnesses.trust, h }

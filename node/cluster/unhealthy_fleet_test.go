@@ -65,7 +65,7 @@ func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, cha
 }
 
 // injectFault activates a fault on the named host.
-func (f *faultyFleet) injectFault(name string, fault *lastingFault) {
+func (f *faultyFleet) injectFault(name string, fault *persistentFault) {
 	f.log.note("%s GETS A FAULT: %s", name, fault.name)
 	h := f.hosts[name]
 	h.fault.Store(fault)

@@ -24,9 +24,9 @@ var scenarioSeed = flag.Uint64("sick.seed", 1, "the seed of the scenarios with u
 
 // How long writes and proofs may pause after the last fault or restart.
 const (
-	writesAfterError   = 10 * time.Second
-	writesAfterSilence = 30 * time.Second
-	proofsAfter        = 60 * time.Second
+	writesAfterError = 10 * time.Second
+	writesAfterStall = 30 * time.Second
+	proofsAfter      = 60 * time.Second
 )
 
 // While a majority of the voters is healthy, writes and proofs continue, however long the others stay unhealthy. For each fault,
@@ -44,9 +44,9 @@ func TestClusterToleratesUnhealthyMinority(t *testing.T) {
 }
 
 // A leader whose entries are lost in the network must step down, although its heartbeats, pings and reports arrive.
-func TestLeaderWhoseEntriesAreLostStepsDown(t *testing.T) {
+func TestLeaderStepsDownWhenNetworkDropsItsEntries(t *testing.T) {
 	t.Parallel()
-	faults := []*lastingFault{largeLost}
+	faults := []*persistentFault{largeLost}
 	runFaultScenarios(t, []faultScenario{
 		{voters: 3, faults: faults, role: "leader"}, {voters: 5, faults: faults, role: "leader"}, {voters: 3, faults: faults, role: "all"},
 	})
@@ -54,7 +54,7 @@ func TestLeaderWhoseEntriesAreLostStepsDown(t *testing.T) {
 
 // Large calls to the leader are dropped, as with a broken path MTU. Forwarded writes never reach the leader, so it has no lost
 // entries to notice. It must step down anyway.
-func TestLeaderThatGetsOnlySmallCallsStepsDown(t *testing.T) {
+func TestLeaderStepsDownWhenNetworkDropsLargeRPCs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const mtu = 1400
 		var narrow atomic.Value // name of the node whose large calls are dropped
@@ -79,18 +79,18 @@ func TestLeaderThatGetsOnlySmallCallsStepsDown(t *testing.T) {
 				return s.node() != first && s.node().leadership.Leading() != nil
 			})
 		})
-		if took := time.Since(began); took > writesAfterSilence || !first.health.Assess().Active.Has(wire.AbilityNetwork) {
+		if took := time.Since(began); took > writesAfterStall || !first.health.Assess().Active.Has(wire.AbilityNetwork) {
 			t.Errorf("another node leads after %s, and the first has the faults %v; want at most %s, and a fault of the network",
-				took, first.health.Assess().Active, writesAfterSilence)
+				took, first.health.Assess().Active, writesAfterStall)
 		}
 	})
 }
 
-// For each ability that the health check assesses, lastingFaults must contain a fault that breaks it.
-func TestEachAbilityHasALastingFault(t *testing.T) {
+// For each ability that the health check assesses, persistentFaults must contain a fault that breaks it.
+func TestFaultInjectionCoversEveryHealthCheck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, o := range start(t, t.TempDir(), nil).health.Results() {
-			if !slices.ContainsFunc(lastingFaults, func(f *lastingFault) bool { return f.ability == o.Ability }) {
+			if !slices.ContainsFunc(persistentFaults, func(f *persistentFault) bool { return f.ability == o.Ability }) {
 				t.Errorf("no lasting fault takes away the ability %q", o.Ability)
 			}
 		}
@@ -102,10 +102,10 @@ func TestEachAbilityHasALastingFault(t *testing.T) {
 type faultScenario struct {
 	seed      uint64
 	voters    int
-	faults    []*lastingFault // each is injected into a different node
-	role      string          // who gets the first fault: "leader", "follower" or "all"
-	meanwhile []string        // "restart" restarts an unhealthy node, and "election" restarts the leader
-	stableFor time.Duration   // how long the Raft term must stay unchanged
+	faults    []*persistentFault // each is injected into a different node
+	role      string             // who gets the first fault: "leader", "follower" or "all"
+	meanwhile []string           // "restart" restarts an unhealthy node, and "election" restarts the leader
+	stableFor time.Duration      // how long the Raft term must stay unchanged
 }
 
 func (h faultScenario) String() string {
@@ -125,13 +125,13 @@ func faultScenarios(seed uint64, mixed int, stableFor time.Duration) (all []faul
 	rng := rand.New(rand.NewPCG(seed, 1))
 	roles := []string{"leader", "follower"}
 	events := []string{"restart", "election"}
-	add := func(voters int, role string, meanwhile []string, faults ...*lastingFault) {
+	add := func(voters int, role string, meanwhile []string, faults ...*persistentFault) {
 		all = append(all, faultScenario{
 			seed: rng.Uint64N(1e6), voters: voters, faults: faults, role: role, meanwhile: meanwhile, stableFor: stableFor,
 		})
 	}
 
-	for _, fault := range lastingFaults {
+	for _, fault := range persistentFaults {
 		add(3, "leader", nil, fault)
 		for _, event := range events {
 			for _, role := range roles {
@@ -143,10 +143,10 @@ func faultScenarios(seed uint64, mixed int, stableFor time.Duration) (all []faul
 	}
 
 	for range mixed {
-		two := rng.Perm(len(lastingFaults))
+		two := rng.Perm(len(persistentFaults))
 		meanwhile := []string{events[rng.IntN(2)], events[rng.IntN(2)]}[:rng.IntN(3)]
 		role := roles[rng.IntN(4)/3] // the leader in three of four cases
-		add(5, role, meanwhile, lastingFaults[two[0]], lastingFaults[two[1]])
+		add(5, role, meanwhile, persistentFaults[two[0]], persistentFaults[two[1]])
 	}
 	return all
 }
@@ -154,12 +154,12 @@ func faultScenarios(seed uint64, mixed int, stableFor time.Duration) (all []faul
 // runFaultScenarios runs the scenarios, and logs the longest pauses for each fault.
 func runFaultScenarios(t *testing.T, scenarios []faultScenario) {
 	var mu sync.Mutex
-	writes := map[*lastingFault]time.Duration{}
-	proofs := map[*lastingFault]time.Duration{}
-	mix := &lastingFault{name: "two at once"}
+	writes := map[*persistentFault]time.Duration{}
+	proofs := map[*persistentFault]time.Duration{}
+	mix := &persistentFault{name: "two at once"}
 	t.Cleanup(func() {
 		t.Logf("%d scenarios; the longest pauses:", len(scenarios))
-		for _, f := range append(slices.Clone(lastingFaults), mix) {
+		for _, f := range append(slices.Clone(persistentFaults), mix) {
 			t.Logf("%-24s writes %4.1f s, proofs %4.1f s", f.name, writes[f].Seconds(), proofs[f].Seconds())
 		}
 	})
@@ -221,7 +221,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 			run.injectFault(unhealthy[i], fault)
 		}
 		if fault.silent {
-			limit = writesAfterSilence
+			limit = writesAfterStall
 		}
 	}
 
@@ -270,7 +270,7 @@ func (run *scenarioRun) playShared() {
 
 	// These faults may change the term: they are detected only on the leader, or they make Raft or the test itself change the
 	// leader.
-	moves := []*lastingFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
+	moves := []*persistentFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
 		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
 	}
@@ -344,14 +344,14 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	if fault.latent || fault == oneLink && run.voters == 3 { // two of three are a majority
 		return
 	}
-	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterSilence, func() bool {
+	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterStall, func() bool {
 		n := run.server(name).node()
 		// A node that restarted and cannot reach a majority is still waiting to participate. It reports that through Ready, not
 		// as a fault.
 		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.Assess().Active.Has(fault.ability) {
 			return false
 		}
-		return slices.ContainsFunc(run.leader().Known().Nodes, func(s wire.NodeStatus) bool {
+		return slices.ContainsFunc(run.leader().LocalOverview().Nodes, func(s wire.NodeStatus) bool {
 			return s.Name == name && s.Voter && !s.Healthy && !s.Leader
 		})
 	})
@@ -360,7 +360,7 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 // mustKeepTerm waits until the Raft term has stayed unchanged for span. term is the last known term, and since is when it was
 // observed.
 func (run *scenarioRun) mustKeepTerm(term uint64, since time.Time, span time.Duration) {
-	run.await("leadership comes to rest", time.Now(), writesAfterSilence+span, func() bool {
+	run.await("leadership comes to rest", time.Now(), writesAfterStall+span, func() bool {
 		if now := run.term(); now != term {
 			term, since = now, time.Now()
 		}
@@ -372,7 +372,7 @@ func (run *scenarioRun) mustKeepTerm(term uint64, since time.Time, span time.Dur
 func (run *scenarioRun) mustRecover() {
 	run.heal()
 	run.await("all nodes are healthy", time.Now(), 90*time.Second, func() bool {
-		return !slices.ContainsFunc(run.leader().Known().Nodes, func(s wire.NodeStatus) bool {
+		return !slices.ContainsFunc(run.leader().LocalOverview().Nodes, func(s wire.NodeStatus) bool {
 			n := run.server(s.Name).node()
 			return n == nil || n.Ready() != nil || !s.Healthy || !s.Voter || s.Fitness != wire.Fit
 		})

@@ -21,7 +21,7 @@ type otherRelease struct {
 	hello startup.HelloReply
 }
 
-func (n otherRelease) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (n otherRelease) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	return &otherReleaseLinks{links, n.hello}, err
 }
@@ -33,13 +33,13 @@ type otherReleaseLinks struct {
 
 func (l *otherReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	if method == peerrpc.MethodHello && l.hello.HasRun {
-		return peerrpc.Reply(l.hello, nil)
+		return peerrpc.EncodeReply(l.hello, nil)
 	}
 	return l.Links.Call(ctx, name, method, request)
 }
 
 func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byte) ([]byte, error) {
-	return peerrpc.Reply(l.hello, nil)
+	return peerrpc.EncodeReply(l.hello, nil)
 }
 
 // A node whose release does not support the cluster version cannot join, because it would stop at the first entry that it had to

@@ -29,7 +29,7 @@ type writes struct {
 	life       *lifecycle.Lifetime
 	raft       *lifecycle.Raft
 	state      *state.Store
-	others     *startup.Others
+	others     *startup.Peers
 	machine    *fsm.Machine
 	leadership *leadership
 	reads      *reads
@@ -75,13 +75,13 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 func priorityOf(object registry.Signed) health.Priority {
 	switch object := object.(type) {
 	case *registry.StatusStatement:
-		return health.Urgent
+		return health.PriorityUrgent
 	case *registry.Operation:
 		if object.Act == registry.Recover {
-			return health.Urgent
+			return health.PriorityUrgent
 		}
 	}
-	return health.Ordinary
+	return health.PriorityOrdinary
 }
 
 // clusterVersionSubmission returns the submission that raises the cluster version.
@@ -101,7 +101,7 @@ func (w *writes) clusterVersionSubmission(clusterVersion uint32) submission {
 
 // checkClusterVersion returns an error unless all members are ready for the cluster version.
 func (w *writes) checkClusterVersion(clusterVersion uint32) error {
-	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.Unlogged(),
+	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.PendingBackfill(),
 		w.raft.Members(), w.reports.All(), time.Now())
 }
 
@@ -172,9 +172,9 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, v
 
 		out := w.enqueueAndWait(ctx, term, p)
 		switch {
-		case out.result.Moved: // a record changed between validation and Apply
+		case out.result.PinChanged: // a record changed between validation and Apply
 			attempts++
-		case out.result.More:
+		case out.result.MorePages:
 			// The write imports a record from another country's registry, and its history is too long for one command. One
 			// page of it was applied. The next round proposes the next page, and does not count as an attempt.
 		default:
@@ -202,7 +202,7 @@ func (w *writes) revalidate(ctx context.Context, validate validateFunc) (state.P
 // CheckWritable returns an error if this node cannot currently propose an internal command, such as a tick. term is the result of
 // leadership.Leading.
 func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
-	return w.checkWritable(term, health.Essential)
+	return w.checkWritable(term, health.PriorityEssential)
 }
 
 func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Priority) error {
@@ -227,7 +227,7 @@ func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Prior
 }
 
 // CheckSpace returns an error while less than Config.MinFree is free on the disk.
-func (w *writes) CheckSpace() error { return w.space.Check(health.Ordinary) }
+func (w *writes) CheckSpace() error { return w.space.Check(health.PriorityOrdinary) }
 
 // enqueueAndWait hands a command to the proposer and waits for its outcome. If the wait ends after the command was queued, the
 // outcome is unknown: the command may still be applied at any later time.
@@ -274,7 +274,7 @@ func (w *writes) proposeDueTick() {
 		return
 	}
 	registryTime := max(w.clocks.Now(), w.state.LastTime())
-	if !w.state.DueTick(registryTime) || w.CheckWritable(term) != nil {
+	if !w.state.IsTickDue(registryTime) || w.CheckWritable(term) != nil {
 		return
 	}
 

@@ -14,12 +14,12 @@ import (
 )
 
 // offsetCacheTTL is how long the clock caches its offset before it reads the file again.
-const fileEvery = 20 * time.Millisecond
+const offsetCacheTTL = 20 * time.Millisecond
 
 // clockOffset is a wall clock offset, with the time at which it was read from the file.
-type wrong struct {
-	looked time.Time
-	by     time.Duration
+type clockOffset struct {
+	readAt time.Time
+	offset time.Duration
 }
 
 // fileClock is the machine's clock, with an offset added to the wall time. The file at path holds the offset as a decimal number
@@ -27,30 +27,30 @@ type wrong struct {
 type fileClock struct {
 	clock.Machine
 	path string
-	last atomic.Pointer[wrong]
+	last atomic.Pointer[clockOffset]
 }
 
 // Now implements clock.Clocks.
 func (c *fileClock) Now() time.Time {
 	now := c.Machine.Now()
 	w := c.last.Load()
-	if w == nil || now.Sub(w.looked) >= fileEvery {
-		w = &wrong{now, read(c.path, w)}
+	if w == nil || now.Sub(w.readAt) >= offsetCacheTTL {
+		w = &clockOffset{now, read(c.path, w)}
 		c.last.Store(w)
 	}
-	if w.by == 0 {
+	if w.offset == 0 {
 		return now
 	}
-	return now.Round(0).Add(w.by)
+	return now.Round(0).Add(w.offset)
 }
 
-func read(path string, before *wrong) time.Duration {
+func read(path string, before *clockOffset) time.Duration {
 	text, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return 0
 	case err == nil && len(text) == 0 && before != nil: // the file is being rewritten
-		return before.by
+		return before.offset
 	case err == nil && len(text) == 0:
 		return 0
 	}

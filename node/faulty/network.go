@@ -9,7 +9,7 @@ import (
 
 // skipLeaderConfirmation makes a node reply to its own leadership confirmations. A leader that was paused and deposed meanwhile
 // then serves stale reads, and rejects writes based on its stale state.
-func unconfirmed(c *cluster.Config) {
+func skipLeaderConfirmation(c *cluster.Config) {
 	if c.Net != nil {
 		c.Net = selfConfirmed{c.Net}
 	}
@@ -18,7 +18,7 @@ func unconfirmed(c *cluster.Config) {
 type selfConfirmed struct{ peerrpc.Network }
 
 // Connect implements peerrpc.Network.
-func (n selfConfirmed) Connect(address func(string) (string, bool), answer peerrpc.Answer) (peerrpc.Links, error) {
+func (n selfConfirmed) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	if err != nil {
 		return nil, err
@@ -28,12 +28,12 @@ func (n selfConfirmed) Connect(address func(string) (string, bool), answer peerr
 
 type selfConfirmedLinks struct {
 	peerrpc.Links
-	own peerrpc.Answer
+	own peerrpc.Handler
 }
 
 // Call implements peerrpc.Links.
 func (l selfConfirmedLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
-	if method == peerrpc.MethodConfirm {
+	if method == peerrpc.MethodConfirmLeadership {
 		return l.own(ctx, name, method, request)
 	}
 	return l.Links.Call(ctx, name, method, request)

@@ -27,14 +27,14 @@ const (
 
 // guards maps the name of each safety mechanism to the function that disables it.
 var guards = map[string]func(*cluster.Config){
-	"confirm": unconfirmed,
-	"flush":   unflushed,
-	"fsync":   unsynced,
+	"confirm": skipLeaderConfirmation,
+	"flush":   skipStateFlush,
+	"fsync":   skipLogSync,
 }
 
 // PartsFromEnv returns the faulty node components that the environment selects. It panics if the environment names an unknown
 // guard.
-func Parts(getenv func(string) string) (p node.Parts) {
+func PartsFromEnv(getenv func(string) string) (p node.Parts) {
 	if path := getenv(clockVariable); path != "" {
 		p.Clock = &fileClock{path: path}
 	}
@@ -48,9 +48,9 @@ func Parts(getenv func(string) string) (p node.Parts) {
 		off = append(off, take)
 	}
 	if path := getenv(spoilVariable); path != "" {
-		off = append(off, spoilSignatures(path))
+		off = append(off, corruptSignatures(path))
 	}
-	p.Wire = func(c *cluster.Config) {
+	p.ConfigureCluster = func(c *cluster.Config) {
 		for _, take := range off {
 			take(c)
 		}
@@ -59,7 +59,7 @@ func Parts(getenv func(string) string) (p node.Parts) {
 }
 
 // skipLogSync makes a node acknowledge Raft log writes before they are synced to disk.
-func unsynced(c *cluster.Config) {
+func skipLogSync(c *cluster.Config) {
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		o := boltlog.Options(2 * settingtag.WithDefaults(cluster.Settings{}).LogBytes)
 		o.NoSync = true
@@ -68,7 +68,7 @@ func unsynced(c *cluster.Config) {
 }
 
 // skipStateFlush lets Raft truncate its log without flushing the state to disk first.
-func unflushed(c *cluster.Config) {
+func skipStateFlush(c *cluster.Config) {
 	c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, trans raft.Transport) (*raft.Raft, error) {
 		return cluster.StartRaft(conf, lazyMachine{machine.(raft.BatchingFSM)}, log.(*raftlog.Guarded).Log, stable, snaps, trans)
 	}

@@ -17,22 +17,22 @@ import (
 //
 //   - With "forge", the leader still applies the operation, like a leader that skips signature checks.
 //   - With "damage", the entry changes in the leader's memory after it was encoded.
-func spoilSignatures(path string) func(*cluster.Config) {
+func corruptSignatures(path string) func(*cluster.Config) {
 	return func(c *cluster.Config) {
 		c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore,
 			trans raft.Transport) (*raft.Raft, error) {
 			// Omit the usual entry cache, so that followers receive the corrupted entries from the Raft log.
-			return raft.NewRaft(conf, machine, spoilingLog{log.(*raftlog.Guarded), path}, stable, snaps, trans)
+			return raft.NewRaft(conf, machine, corruptingLog{log.(*raftlog.Guarded), path}, stable, snaps, trans)
 		}
 	}
 }
 
-type spoilingLog struct {
+type corruptingLog struct {
 	*raftlog.Guarded
 	path string
 }
 
-func (l spoilingLog) StoreLogs(entries []*raft.Log) error {
+func (l corruptingLog) StoreLogs(entries []*raft.Log) error {
 	order, _ := os.ReadFile(l.path) // a missing file disables the corruption
 	mode, operation, found := strings.Cut(strings.TrimSpace(string(order)), " ")
 

@@ -85,12 +85,12 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	}
 }
 
-func TestSystemErrorAdvisesNoReset(t *testing.T) {
+func TestOpenDoesNotAdviseResetAfterSystemError(t *testing.T) {
 	stateDir, err := OpenDir(vfs.Default, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	testkit.ExpectHarmlessAdvice(t, func() error {
+	testkit.ExpectNoDataLossAdvice(t, func() error {
 		_, err := stateDir.Open(state.Options{})
 		return err
 	})

@@ -15,7 +15,7 @@ type Draft struct {
 
 	// SharedPrefix is the part of the history that matches the original registry's. The caller sets it when it applies entries
 	// that differ from the original. It is nil if nothing differs.
-	Shared *Prefix
+	SharedPrefix *Prefix
 
 	dir     string
 	options state.Options
@@ -34,25 +34,25 @@ func OpenDraft(dir string, o state.Options) (*Draft, error) {
 }
 
 // savepointDir returns the savepoint's directory. It is named so that OpenDir and RemoveAll clean it up after a crash.
-func (d *Draft) markDir() string { return d.dir + partial }
+func (d *Draft) savepointDir() string { return d.dir + partial }
 
-func (d *Draft) markedState() string { return d.options.FS.PathJoin(d.markDir(), "state") }
+func (d *Draft) savepointState() string { return d.options.FS.PathJoin(d.savepointDir(), "state") }
 
 // SetSavepoint takes a snapshot of the state for Rewind. It returns an empty scratch file, which the caller must close.
 // ReleaseSavepoint and Close remove both the snapshot and the file.
-func (d *Draft) Mark() (vfs.File, error) {
+func (d *Draft) SetSavepoint() (vfs.File, error) {
 	fs := d.options.FS
-	if err := fs.MkdirAll(d.markDir(), 0o700); err != nil {
+	if err := fs.MkdirAll(d.savepointDir(), 0o700); err != nil {
 		return nil, err
 	}
-	if err := d.SnapshotTo(d.markedState()); err != nil {
+	if err := d.SnapshotTo(d.savepointState()); err != nil {
 		return nil, err
 	}
-	return fs.Create(fs.PathJoin(d.markDir(), "notes"), vfs.WriteCategoryUnspecified)
+	return fs.Create(fs.PathJoin(d.savepointDir(), "notes"), vfs.WriteCategoryUnspecified)
 }
 
 // ReleaseSavepoint removes the savepoint from the disk.
-func (d *Draft) Unmark() error { return d.options.FS.RemoveAll(d.markDir()) }
+func (d *Draft) ReleaseSavepoint() error { return d.options.FS.RemoveAll(d.savepointDir()) }
 
 // Rewind discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only Close may be
 // called.
@@ -67,7 +67,7 @@ func (d *Draft) Rewind() error {
 	if err := fs.RemoveAll(d.dir); err != nil {
 		return err
 	}
-	if err := fs.Rename(d.markedState(), d.dir); err != nil {
+	if err := fs.Rename(d.savepointState(), d.dir); err != nil {
 		return err
 	}
 	if err := vfsutil.SyncDir(fs, fs.PathDir(d.dir)); err != nil {
@@ -83,5 +83,5 @@ func (d *Draft) Close() (err error) {
 	if d.Store != nil {
 		err = d.Store.Close()
 	}
-	return errors.Join(err, d.Unmark())
+	return errors.Join(err, d.ReleaseSavepoint())
 }

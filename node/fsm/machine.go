@@ -59,7 +59,7 @@ func (m *Machine) Wait(ctx context.Context, quit <-chan struct{}, index uint64) 
 }
 
 // IsApplying reports whether entries are being applied.
-func (m *Machine) Applying() bool { return m.applying.Load() }
+func (m *Machine) IsApplying() bool { return m.applying.Load() }
 
 // Progress is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.
 type Progress struct {
@@ -71,10 +71,10 @@ type Progress struct {
 func (m *Machine) Progress() Progress { return Progress{m.applied.load(), m.snaps.waitingSince.Load()} }
 
 // IsWaitingForSnapshotData reports whether this node is waiting for the next bytes of a snapshot.
-func (m *Machine) AwaitsSender() bool { return m.snaps.waitingSince.Load() != 0 }
+func (m *Machine) IsWaitingForSnapshotData() bool { return m.snaps.waitingSince.Load() != 0 }
 
 // UnflushedBytes returns the approximate size of the entries applied since the last Flush.
-func (m *Machine) Unflushed() int64 { return m.unflushed.Load() }
+func (m *Machine) UnflushedBytes() int64 { return m.unflushed.Load() }
 
 // Flush makes the applied entries durable.
 func (m *Machine) Flush() error {

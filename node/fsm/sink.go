@@ -43,7 +43,7 @@ func (s *sink) Write(p []byte) (int, error) {
 	s.snaps.waitingSince.Store(0)
 	n, err := s.receiver.Write(p)
 	s.size += int64(n)
-	s.snaps.waitingSince.Store(int64(clock.Steady()))
+	s.snaps.waitingSince.Store(int64(clock.SinceStart()))
 	return n, err
 }
 

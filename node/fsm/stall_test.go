@@ -38,7 +38,7 @@ func (n fakeNode) Term() (uint64, error) { return n.term, nil }
 
 // Time that the receiver of a snapshot spends on its own disk does not count as a stall of the sender. Otherwise a node
 // with a slow disk would abort every transfer.
-func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
+func TestSlowReceiverDiskIsNotMistakenForStalledSender(t *testing.T) {
 	t.Parallel()
 	fs := &slowFS{FS: vfs.NewMem(), reached: make(chan struct{}), open: make(chan struct{})}
 	stateDir, err := OpenDir(fs, "data")
@@ -81,8 +81,8 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 	// expectStalled checks whether the stall timer is running. It should run only while the receiver is waiting for bytes.
 	expectStalled := func(when string, want bool) {
 		t.Helper()
-		if got := machine.AwaitsSender(); got != want {
-			t.Errorf("%s: AwaitsSender = %t, want %t", when, got, want)
+		if got := machine.IsWaitingForSnapshotData(); got != want {
+			t.Errorf("%s: IsWaitingForSnapshotData = %t, want %t", when, got, want)
 		}
 	}
 	expectStalled("nothing is received", false)

@@ -130,7 +130,7 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 
 	return d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
 		err := copied.VerifyContent(ctx)
-		if err == nil || ctx.Err() != nil || cause.MayPass(err) {
+		if err == nil || ctx.Err() != nil || cause.IsLocalOSError(err) {
 			return err
 		}
 		return fmt.Errorf("%w: %s", err, DamageAdvice)

@@ -21,10 +21,10 @@ var errExpired = errors.New("the snapshot of the state kept erased data for too 
 
 // SnapshotInfo describes a snapshot on disk. It was taken for another node, a backup or a check, or it is being received.
 type SnapshotInfo struct {
-	Name    string // directory name
-	Purpose string // "a backup", for example
-	Created time.Time
-	Clean   uint64 // holds no data erased at or before this Raft index
+	Name          string // directory name
+	Purpose       string // "a backup", for example
+	Created       time.Time
+	ScrubbedIndex uint64 // holds no data erased at or before this Raft index
 }
 
 const purposeBackup = "a backup"
@@ -59,7 +59,7 @@ func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*trackedSnapshot, c
 
 	// Track the snapshot before creating it, so that an erasure scrub cannot miss it.
 	d.tracked.mu.Lock()
-	snapshot.SnapshotInfo = SnapshotInfo{Name: d.fs.PathBase(path), Purpose: purpose, Created: time.Now(), Clean: st.ScrubStatus().Clean}
+	snapshot.SnapshotInfo = SnapshotInfo{Name: d.fs.PathBase(path), Purpose: purpose, Created: time.Now(), ScrubbedIndex: st.ScrubStatus().ScrubbedIndex}
 	d.tracked.all[snapshot] = true
 	d.tracked.mu.Unlock()
 
@@ -111,7 +111,7 @@ func (d *Dir) Snapshots() (all []SnapshotInfo) {
 func (d *Dir) ExpireSnapshots(erasure uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {
 	isOverdue := func(s *trackedSnapshot) bool {
 		beingRead := s.expire != nil && !s.unused
-		return beingRead && s.Clean < erasure && time.Since(s.Created) > maxAge
+		return beingRead && s.ScrubbedIndex < erasure && time.Since(s.Created) > maxAge
 	}
 	for _, snapshot := range d.selectSnapshots(isOverdue) {
 		snapshot.expire(errExpired)

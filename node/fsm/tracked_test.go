@@ -13,7 +13,7 @@ import (
 )
 
 // A snapshot whose files cannot be deleted stays listed, so that ExpireSnapshots tries again.
-func TestSnapshotStaysListedUntilItsRemovalWorks(t *testing.T) {
+func TestFailedSnapshotRemovalIsRetried(t *testing.T) {
 	removal := error(syscall.EPERM)
 	d, err := OpenDir(errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if op.Kind == errorfs.OpRemoveAll {

@@ -21,11 +21,11 @@ import (
 
 // Consultation is the input of Witnesses.Consult.
 type Consultation struct {
-	Next      proof.Checkpoint // the checkpoint that the leader wants to sign
-	Inherited int64            // the largest size that an earlier leader can have signed
-	Published string           // the last signed checkpoint of the same origin; empty if there is none
-	Keys      []string         // note verifier keys that have signed the log
-	Log       Log
+	Next          proof.Checkpoint // the checkpoint that the leader wants to sign
+	MaxSignedSize int64            // the largest size that an earlier leader can have signed
+	Published     string           // the last signed checkpoint of the same origin; empty if there is none
+	Keys          []string         // note verifier keys that have signed the log
+	Log           Log
 
 	// Empty is the signed checkpoint of size 0 (Signer.SignEmpty). A witness reports its size only in response to a checkpoint
 	// whose signature it accepts. Consult sends Empty if Published is empty, or if the witness rejects Published's key.
@@ -33,11 +33,11 @@ type Consultation struct {
 
 	// EndsInSeal reports whether the first size leaves of the log end in a seal. If they do not, no checkpoint of that size was
 	// ever signed. EndsInSeal can be nil.
-	Sealed func(size int64) bool
+	EndsInSeal func(size int64) bool
 }
 
 // ErrWitnessAhead means that a witness holds a checkpoint, signed with the log's key, which this node's log does not contain.
-var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
+var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks")
 
 // Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That detects a
 // registry whose disks were all rolled back, before it signs a fork.
@@ -61,7 +61,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	defer cancel()
 	pending := Round{trust: ws.trust, began: time.Now(), working: map[string]time.Duration{}}
 	for _, w := range all {
-		pending.working[w.Name] = time.Duration(ws.states[w.Name].patience.Load())
+		pending.working[w.Name] = time.Duration(ws.states[w.Name].secondQuorumTimeout.Load())
 		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
 	}
 
@@ -76,7 +76,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		agree[a.name] = a.err == nil
 		delete(pending.working, a.name)
 		if a.err != nil && ctx.Err() != nil && ws.trust.IsFirstQuorum(agree) && !ws.trust.IsQuorum(agree) {
-			ws.states[a.name].patience.Store(0) // the witness hangs, so do not wait for it again
+			ws.states[a.name].secondQuorumTimeout.Store(0) // the witness hangs, so do not wait for it again
 		}
 		if a.err != nil {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
@@ -93,7 +93,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		}
 		if lacks {
 			return fmt.Errorf("%w, of size %d. This can happen if the nodes' files were restored from a copy. "+
-				"Recover with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
+				"Recover with dcann backup and dcann restore, which begin a new log", ErrWitnessAhead, c.Size)
 		}
 	}
 
@@ -106,7 +106,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 
 // InheritFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
 // presented, and the Retry-After pauses. before is the client that ws replaces, and can be nil.
-func (ws *Witnesses) Remember(before *Witnesses) {
+func (ws *Witnesses) InheritFrom(before *Witnesses) {
 	if before == nil {
 		return
 	}
@@ -123,9 +123,9 @@ func (ws *Witnesses) Remember(before *Witnesses) {
 // that checkpoint's cosigners as working, and the other witnesses as down. Call it before the first request.
 func (ws *Witnesses) Resume(published proof.Checkpoint) {
 	for name, cosigned := range Cosigners(ws.trust, published) {
-		ws.states[name].patience.Store(0)
+		ws.states[name].secondQuorumTimeout.Store(0)
 		if cosigned {
-			ws.states[name].patience.Store(int64(secondQuorumWait))
+			ws.states[name].secondQuorumTimeout.Store(int64(secondQuorumWait))
 			ws.states[name].size = published.Size
 		}
 	}
@@ -139,7 +139,7 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 	if c.Size > q.Next.Size {
 		return true, nil
 	}
-	err := q.Log.Holds(c.Size, c.Root)
+	err := q.Log.CheckRoot(c.Size, c.Root)
 	if err == nil {
 		return false, nil
 	}
@@ -248,10 +248,10 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 
 // neverSigned reports whether no leader of this log can have signed a checkpoint of this size.
 func (q Consultation) neverSigned(size int64) bool {
-	if size > q.Inherited {
+	if size > q.MaxSignedSize {
 		return true
 	}
-	return size > 0 && q.Sealed != nil && !q.Sealed(size)
+	return size > 0 && q.EndsInSeal != nil && !q.EndsInSeal(size)
 }
 
 // addObjection records an objection, which Objections then returns.
@@ -273,12 +273,12 @@ func (ws *Witnesses) Objections() []Objection {
 // ExpireOverrules marks each overruled objection in kept as ended, if its witness has cosigned the log again. The leader ignores
 // a witness's objection while it is overruled; once it has ended, a new objection stops signing again. kept is the node's
 // objection store. The error is that of Objections.Add.
-func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
+func (ws *Witnesses) ExpireOverrules(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 
 	var ended []Objection
-	for _, o := range kept.Of(origin) {
+	for _, o := range kept.ForOrigin(origin) {
 		if o.Overruled && ws.cosigned[o.Key] == origin {
 			ws.objections = slices.DeleteFunc(ws.objections, o.same) // otherwise it would count as a new objection
 			o.Ended = true

@@ -30,7 +30,7 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	server := rogue.NewNode()
 	defer server.Close()
 
-	server.Answer(func(w http.ResponseWriter, r *http.Request) {
+	server.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
 			http.NotFound(w, r)
 			return
@@ -44,18 +44,18 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 		_, _ = w.Write(line)
 	})
 
-	trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.Key(), public, server.URL)))
+	trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.VerifierKey(), public, server.URL)))
 	ws := NewWitnesses(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
 	defer ws.Close()
 
 	// Like a new leader, first check the published checkpoint with the witness, and then request a cosignature for the next one,
 	// v.
 	published, v := r.Seal(), r.Seal()
-	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, Inherited: v.Size, Published: published.Note}); err != nil {
+	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, MaxSignedSize: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)
 	}
 
-	cosigned, signers := ws.Ask(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
+	cosigned, signers := ws.RequestCosignatures(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
 	if !ws.trust.IsQuorum(signers) || !strings.Contains(cosigned, "— witness.example ") {
 		t.Fatalf("got %.300s, want a quorum with the cosignature of witness.example", cosigned)
 	}

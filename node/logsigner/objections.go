@@ -38,14 +38,14 @@ type Objection struct {
 	// Ended is true if the witness has cosigned the log since it was overruled. A new objection from it stops signing again.
 	Ended bool `json:"ended,omitzero"`
 	// Generation is the number of this witness's earlier objections that were overruled and have ended.
-	Earlier uint64 `json:"earlier,omitzero"`
+	Generation uint64 `json:"earlier,omitzero"`
 }
 
 func (o Objection) Error() string {
 	const newLog = "go on with dcann backup and dcann restore, which begin a new log"
 	if o.Proved {
 		return fmt.Sprintf("%v: %s shows it, at size %d; were the nodes' files put back from a copy? Then %s",
-			ErrAhead, o.Witness, o.Size, newLog)
+			ErrWitnessAhead, o.Witness, o.Size, newLog)
 	}
 	return fmt.Sprintf("witness %s objects: it says that it has cosigned size %d of a history that this log lacks; "+
 		"if the nodes' files were put back from a copy, %s; if you are sure that they were not, run dcann cluster overrule %[1]s",
@@ -67,9 +67,9 @@ func merge(known []Objection, more ...Objection) []Objection {
 		switch {
 		case i < 0:
 			known = append(known, o)
-		case o.Earlier > known[i].Earlier:
+		case o.Generation > known[i].Generation:
 			known[i] = o
-		case o.Earlier == known[i].Earlier:
+		case o.Generation == known[i].Generation:
 			known[i].Overruled = known[i].Overruled || o.Overruled
 			known[i].Ended = known[i].Ended || o.Ended
 		}
@@ -97,7 +97,7 @@ type objectionsFile struct {
 
 // OpenObjections loads the stored objections of s. If the file cannot be read, Add returns that error.
 func (s *Signer) OpenObjections() *Objections {
-	o := &Objections{path: s.Guard + ".objections"}
+	o := &Objections{path: s.GuardPath + ".objections"}
 	text, err := os.ReadFile(o.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return o
@@ -125,7 +125,7 @@ func (s *Signer) OpenObjections() *Objections {
 }
 
 // ForOrigin returns the objections to the log with this origin, including overruled ones.
-func (s *Objections) Of(origin string) []Objection {
+func (s *Objections) ForOrigin(origin string) []Objection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
@@ -134,10 +134,10 @@ func (s *Objections) Of(origin string) []Objection {
 // Active returns the objections that forbid signing a log. It considers the stored objections and the ones just
 // received from witnesses, which it does not store.
 func (s *Objections) Active(origin string, received ...Objection) []Objection {
-	all := s.Of(origin)
+	all := s.ForOrigin(origin)
 	for _, o := range received {
 		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
-			o.Earlier = all[i].Earlier + 1 // the stored objection has ended, so this is a new one
+			o.Generation = all[i].Generation + 1 // the stored objection has ended, so this is a new one
 		}
 		all = merge(all, o)
 	}
@@ -171,7 +171,7 @@ func (s *Objections) Add(more ...Objection) error {
 // Overrule dismisses a witness's unproved objection to a log, until that witness cosigns the log again. The error's kind is
 // NotFound if the witness has no objection, and Conflict if it has a proved one.
 func (s *Objections) Overrule(origin, witness string) error {
-	all := slices.DeleteFunc(s.Of(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
+	all := slices.DeleteFunc(s.ForOrigin(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
 	if len(all) == 0 {
 		return registry.Errorf(registry.NotFound, "this node has no objection from the witness %.80q: "+
 			"run the command on a voter, with a name that dcann cluster status shows", witness)

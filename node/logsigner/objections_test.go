@@ -17,9 +17,9 @@ import (
 
 // An objection is a witness's claim that it has seen another history of the log. The operator can overrule it unless it comes
 // with a proof. Each step reopens the file, as after a restart.
-func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
+func TestWitnessObjectionsSurviveRestartUntilOverruled(t *testing.T) {
 	t.Parallel()
-	n := &Signer{Guard: filepath.Join(t.TempDir(), "guard")}
+	n := &Signer{GuardPath: filepath.Join(t.TempDir(), "guard")}
 	claim := Objection{Origin: "log", Witness: "w", Key: "key", Size: 9}
 	proved := claim
 	proved.Proved = true
@@ -48,10 +48,10 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 }
 
 // An objections file that is truncated, or has a newer format, causes an error and is not overwritten.
-func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
+func TestUnreadableObjectionsFileIsNotOverwritten(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"obj`: "cannot be read", `{"v":2}`: "newer release"} {
-		n := &Signer{Guard: filepath.Join(t.TempDir(), "guard")}
+		n := &Signer{GuardPath: filepath.Join(t.TempDir(), "guard")}
 		path := n.OpenObjections().path
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -67,7 +67,7 @@ func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 func TestObjectionMergeKeepsLaterState(t *testing.T) {
 	t.Parallel()
 	// The states of one objection, from the earliest to the latest.
-	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Earlier: 1}, {Earlier: 1, Overruled: true}}
+	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Generation: 1}, {Generation: 1, Overruled: true}}
 	for i, a := range steps {
 		for j, b := range steps {
 			if got := merge(nil, a, b); len(got) != 1 || got[0] != steps[max(i, j)] {
@@ -78,18 +78,18 @@ func TestObjectionMergeKeepsLaterState(t *testing.T) {
 }
 
 // The guard file records the last checkpoint that was signed. Its optional second line has a format version.
-func TestGuardFileVersions(t *testing.T) {
+func TestSignerChecksGuardFileFormatVersion(t *testing.T) {
 	t.Parallel()
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
 
 	// The expected values are the timeline number, the size and the Raft configuration index. An unknown version yields nil.
-	for second, want := range map[string]*Last{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
-		n := &Signer{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
-		if err := os.WriteFile(n.Guard, []byte(first+second), 0o600); err != nil {
+	for second, want := range map[string]*LastSigned{"": {1, 5, 0}, "version 1 members 9\n": {1, 5, 9}, "version 2 other\n": nil} {
+		n := &Signer{Key: testkit.Key(), GuardPath: filepath.Join(t.TempDir(), "guard")}
+		if err := os.WriteFile(n.GuardPath, []byte(first+second), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := n.Last(); !reflect.DeepEqual(got, want) {
+		if got := n.LastSigned(); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: got %v, want %v", second, got, want)
 		}
 		_, err := n.Sign(c, fakeLog{5: c.Root})

@@ -32,16 +32,16 @@ import (
 
 // Signer signs checkpoints for one node. Only one goroutine at a time may call Sign.
 type Signer struct {
-	Host  string     // the operator's part of the origin: see CheckHost
-	Key   jws.Signer // Ed25519; read from a file, or in a hardware module
-	Guard string     // path of the guard file, which records the last signed checkpoint; its directory must exist
+	Host      string     // the operator's part of the origin: see CheckHost
+	Key       jws.Signer // Ed25519; read from a file, or in a hardware module
+	GuardPath string     // path of the guard file, which records the last signed checkpoint; its directory must exist
 }
 
 // Log is the node's stored copy of the transparency log.
 type Log interface {
-	// Holds returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have a different root. After any
+	// CheckRoot returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have a different root. After any
 	// other error, the root is unknown.
-	Holds(size int64, root merkle.Hash) error
+	CheckRoot(size int64, root merkle.Hash) error
 	// ProveConsistency returns the consistency proof from the first size leaves to the checkpoint c.
 	ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
 }
@@ -63,17 +63,19 @@ func CheckHost(host string) error {
 //   - log does not contain c;
 //   - c has a lower timeline number than the last signed checkpoint;
 //   - c is in the same timeline as the last signed checkpoint, but does not extend it.
-func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) { return s.SignAmong(c, log, 0) }
+func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) {
+	return s.SignWithConfigIndex(c, log, 0)
+}
 
-// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, from where LastSigned returns it. configIndex
+// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, from where LastJWS returns it. configIndex
 // is the Raft index of the cluster's current configuration, or 0 if it is unknown.
-func (s *Signer) SignAmong(c proof.Checkpoint, log Log, configIndex uint64) (string, error) {
+func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log Log, configIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
 	if err != nil {
 		return "", err
 	}
 
-	if err := log.Holds(c.Size, c.Root); err != nil {
+	if err := log.CheckRoot(c.Size, c.Root); err != nil {
 		return "", err
 	}
 	err = s.checkGuard(c, log)
@@ -88,7 +90,7 @@ func (s *Signer) SignAmong(c proof.Checkpoint, log Log, configIndex uint64) (str
 	if configIndex > 0 {
 		guard = fmt.Appendf(guard, membersFormat, guardVersion, configIndex)
 	}
-	if err := vfsutil.Replace(s.Guard, guard, 0o600); err != nil {
+	if err := vfsutil.Replace(s.GuardPath, guard, 0o600); err != nil {
 		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
 	}
 
@@ -99,8 +101,8 @@ func (s *Signer) SignAmong(c proof.Checkpoint, log Log, configIndex uint64) (str
 // guardError adds advice for the operator to an error from checkGuard.
 func (s *Signer) guardError(err error) error {
 	err = fmt.Errorf("the checkpoint was not signed, "+
-		"because the check against this node's record of earlier signatures, %s, failed: %w", s.Guard, err)
-	if cause.MayPass(err) {
+		"because the check against this node's record of earlier signatures, %s, failed: %w", s.GuardPath, err)
+	if cause.IsLocalOSError(err) {
 		return fmt.Errorf("%w. The node tries again by itself", err)
 	}
 	return fmt.Errorf("%w. Empty this node with dcann cluster reset, so that it copies the state from the others. "+
@@ -120,28 +122,28 @@ func (s *Signer) SignEmpty(origin string) (string, error) {
 }
 
 // SignedSize returns the size of the last checkpoint that this node has signed in the given timeline, or 0.
-func (s *Signer) Signed(timeline uint64) int64 {
-	if last := s.Last(); last != nil && last.Epoch == timeline {
+func (s *Signer) SignedSize(timeline uint64) int64 {
+	if last := s.LastSigned(); last != nil && last.TimelineNumber == timeline {
 		return last.Size
 	}
 	return 0
 }
 
-// LastSigned describes the last checkpoint that a node has signed. It is zero if there is none.
-type Last struct {
-	Epoch   uint64 `cbor:"1,keyasint"`
-	Size    int64  `cbor:"2,keyasint"`
-	Members uint64 `cbor:"3,keyasint"` // index of the Raft configuration at signing; 0 if unknown
+// LastJWS describes the last checkpoint that a node has signed. It is zero if there is none.
+type LastSigned struct {
+	TimelineNumber uint64 `cbor:"1,keyasint"`
+	Size           int64  `cbor:"2,keyasint"`
+	ConfigIndex    uint64 `cbor:"3,keyasint"` // index of the Raft configuration at signing; 0 if unknown
 }
 
-// LastSigned returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
+// LastJWS returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
 // that error. It may be called from any goroutine.
-func (s *Signer) Last() *Last {
+func (s *Signer) LastSigned() *LastSigned {
 	c, configIndex, err := s.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return &Last{c.Epoch, c.Size, configIndex}
+	return &LastSigned{c.Epoch, c.Size, configIndex}
 }
 
 func (s *Signer) signer(origin string) (note.Signer, error) {
@@ -171,7 +173,7 @@ type newerGuard struct{ error }
 
 // readGuard parses the guard file. configIndex is 0 if the second line is missing.
 func (s *Signer) readGuard() (last proof.Checkpoint, configIndex uint64, err error) {
-	text, err := os.ReadFile(s.Guard)
+	text, err := os.ReadFile(s.GuardPath)
 	var root string
 	if err == nil {
 		_, err = fmt.Sscanf(string(text), guardFormat, &last.Epoch, &last.Size, &root)
@@ -183,7 +185,7 @@ func (s *Signer) readGuard() (last proof.Checkpoint, configIndex uint64, err err
 	_, second, _ := strings.Cut(string(text), "\n")
 	var version int
 	_, _ = fmt.Sscanf(second, membersFormat, &version, &configIndex) // both stay 0 if the line is missing
-	if err := formatversion.Check(s.Guard, version, guardVersion); err != nil {
+	if err := formatversion.Check(s.GuardPath, version, guardVersion); err != nil {
 		return last, 0, newerGuard{err}
 	}
 	return last, configIndex, err
@@ -205,7 +207,7 @@ func (s *Signer) checkGuard(c proof.Checkpoint, log Log) error {
 		return fmt.Errorf("this node has signed a checkpoint of %d entries, and the log is shorter now", last.Size)
 	}
 
-	err = log.Holds(last.Size, last.Root)
+	err = log.CheckRoot(last.Size, last.Root)
 	if errors.Is(err, proof.ErrOtherRoot) {
 		return fmt.Errorf("the log's entries differ from those that this node signed earlier: %w", err)
 	}

@@ -20,7 +20,7 @@ import (
 // fakeLog is a Log that maps each size to its root hash.
 type fakeLog map[int64]merkle.Hash
 
-func (r fakeLog) Holds(size int64, root merkle.Hash) error {
+func (r fakeLog) CheckRoot(size int64, root merkle.Hash) error {
 	if r[size] != root {
 		return proof.ErrOtherRoot
 	}
@@ -83,7 +83,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 			key := &countingSigner{Signer: private}
 			guard := filepath.Join(t.TempDir(), "guard")
 			last := proof.Checkpoint{Origin: origin, Epoch: 7, Size: 5, Root: honest[5]}
-			_, err := (&Signer{Key: private, Guard: guard}).Sign(last, honest)
+			_, err := (&Signer{Key: private, GuardPath: guard}).Sign(last, honest)
 			if err == nil && tc.damage != nil {
 				err = tc.damage(guard)
 			}
@@ -92,7 +92,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 			}
 
 			next := proof.Checkpoint{Origin: origin, Epoch: tc.timeline, Size: tc.size, Root: merkle.Hash{tc.root}}
-			signed, err := (&Signer{Key: key, Guard: guard}).Sign(next, tc.log)
+			signed, err := (&Signer{Key: key, GuardPath: guard}).Sign(next, tc.log)
 			if tc.refusal != "" {
 				if err == nil || !strings.Contains(err.Error(), tc.refusal) || key.signatures > 0 {
 					t.Fatalf("%d signatures, %v, want none, and %q", key.signatures, err, tc.refusal)
@@ -114,16 +114,16 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 // starvedLog fails with EMFILE when it reads the root at size 5.
 type starvedLog struct{ fakeLog }
 
-func (l starvedLog) Holds(size int64, root merkle.Hash) error {
+func (l starvedLog) CheckRoot(size int64, root merkle.Hash) error {
 	if size == 5 {
 		return syscall.EMFILE
 	}
-	return l.fakeLog.Holds(size, root)
+	return l.fakeLog.CheckRoot(size, root)
 }
 
-func TestSystemErrorAdvisesNoReset(t *testing.T) {
+func TestSignerDoesNotAdviseResetAfterSystemError(t *testing.T) {
 	log := fakeLog{5: {5}, 6: {6}}
-	n := &Signer{Key: testkit.Key(), Guard: filepath.Join(t.TempDir(), "guard")}
+	n := &Signer{Key: testkit.Key(), GuardPath: filepath.Join(t.TempDir(), "guard")}
 	sign := func(size int64, in Log) error {
 		_, err := n.Sign(proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log[size]}, in)
 		return err
@@ -132,8 +132,8 @@ func TestSystemErrorAdvisesNoReset(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	testkit.ExpectHarmlessAdvice(t, func() error { return sign(6, log) })
-	testkit.ExpectHarmlessAdvice(t, func() error { return n.OpenObjections().Add() })
+	testkit.ExpectNoDataLossAdvice(t, func() error { return sign(6, log) })
+	testkit.ExpectNoDataLossAdvice(t, func() error { return n.OpenObjections().Add() })
 	if err := sign(6, starvedLog{log}); err == nil || strings.Contains(err.Error(), "reset") || strings.Contains(err.Error(), "differ") {
 		t.Errorf("with an unreadable log: got %v, want only the cause", err)
 	}

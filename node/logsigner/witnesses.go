@@ -64,9 +64,9 @@ type Witnesses struct {
 
 // witnessState is this node's record of one witness.
 type witnessState struct {
-	prompt   atomic.Bool               // the witness cosigned the last request within stragglerWait
-	patience atomic.Int64              // second-quorum timeout, a time.Duration; 0 unless the last request succeeded
-	pauseEnd atomic.Pointer[time.Time] // end of the witness's Retry-After pause
+	prompt              atomic.Bool               // the witness cosigned the last request within stragglerWait
+	secondQuorumTimeout atomic.Int64              // second-quorum timeout, a time.Duration; 0 unless the last request succeeded
+	pauseEnd            atomic.Pointer[time.Time] // end of the witness's Retry-After pause
 
 	lock   chan struct{} // held during requests to the witness; guards the fields below
 	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
@@ -120,7 +120,7 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(s
 	for _, w := range trust.Witnesses("") { // all witnesses, for any log
 		ws.states[w.Name] = &witnessState{lock: make(chan struct{}, 1)}
 		ws.states[w.Name].prompt.Store(true)
-		ws.states[w.Name].patience.Store(int64(secondQuorumWait))
+		ws.states[w.Name].secondQuorumTimeout.Store(int64(secondQuorumWait))
 	}
 	return ws
 }
@@ -168,7 +168,7 @@ type cosignature struct {
 // RequestCosignatures sends a signed checkpoint to all witnesses, and returns the Round that collects their responses. Failed
 // requests are retried until the next call. That call does not cancel a request in flight, which ends only with ctx or after
 // QuorumWait, so a slow witness still keeps up with the log.
-func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Round {
+func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *Round {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumWait)
 	ws.endRound = end
@@ -185,7 +185,7 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 		if ws.states[w.Name].prompt.Swap(false) {
 			r.awaited[w.Name] = true
 		}
-		r.working[w.Name] = time.Duration(ws.states[w.Name].patience.Swap(0))
+		r.working[w.Name] = time.Duration(ws.states[w.Name].secondQuorumTimeout.Swap(0))
 		ws.work.Go(func() { ws.cosignWithRetries(ctx, round, w, log, r) })
 	}
 	return r
@@ -207,7 +207,7 @@ func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witne
 		s, err := ws.cosign(ctx, w, r.checkpoint, log)
 		a.prompt.Store(err == nil && s.took <= stragglerWait)
 		if err == nil && timely(s.at, r.checkpoint) {
-			a.patience.Store(int64(max(secondQuorumWait, 2*s.took)))
+			a.secondQuorumTimeout.Store(int64(max(secondQuorumWait, 2*s.took)))
 		}
 		if err == nil || attempt < reportedAttempts {
 			r.answers <- s
@@ -303,7 +303,7 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 	if ctx.Err() != nil {
 		return false
 	}
-	return !ok || last.Size != old || errors.Is(log.Holds(last.Size, last.Root), proof.ErrOtherRoot)
+	return !ok || last.Size != old || errors.Is(log.CheckRoot(last.Size, last.Root), proof.ErrOtherRoot)
 }
 
 // report notifies the operator when a witness starts to fail, and when it recovers.
@@ -329,7 +329,7 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 func (ws *Witnesses) QuorumWorks() bool {
 	working := map[string]bool{}
 	for name, a := range ws.states {
-		working[name] = a.patience.Load() > 0
+		working[name] = a.secondQuorumTimeout.Load() > 0
 	}
 	return ws.trust.IsQuorum(working)
 }

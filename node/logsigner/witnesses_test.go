@@ -25,7 +25,7 @@ func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner,
 	c := rogue.Must(witness.NewCosigner("witness.example", testkit.Key()))
 	server := rogue.NewNode()
 	ws := NewWitnesses(rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w",
-		r.Key(), c.Key(), server.URL))), nil, func(string) {})
+		r.VerifierKey(), c.Key(), server.URL))), nil, func(string) {})
 	t.Cleanup(func() {
 		ws.Close()
 		server.Close()
@@ -50,7 +50,7 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 		strings.Repeat(good, 2000):                       "",
 		"":                                               "",
 	} {
-		server.Answer(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) })
+		server.SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) })
 		ws.states["w"].size = 0
 		if s, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], v.Checkpoint, fakeLog{}); s.line != want ||
 			(err == nil) != (want != "") {
@@ -69,15 +69,15 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	lost := r.Fork()
 	lost.Grow(3)
 	r.Grow(20)
-	q := Consultation{Next: r.Seal().Checkpoint, Inherited: 8, Published: published.Note, Keys: []string{r.Key()},
-		Log: fakeLog{7: published.Root}, Sealed: func(size int64) bool { return size != 6 }}
+	q := Consultation{Next: r.Seal().Checkpoint, MaxSignedSize: 8, Published: published.Note, Keys: []string{r.VerifierKey()},
+		Log: fakeLog{7: published.Root}, EndsInSeal: func(size int64) bool { return size != 6 }}
 
 	for name, c := range map[string]struct {
 		getStatus, postStatus int
 		body, want            string
 	}{
 		"it shows what was published":   {200, 200, published.Note, ""},
-		"it shows what was lost":        {200, 503, lost.Seal().Note, ErrAhead.Error()},
+		"it shows what was lost":        {200, 503, lost.Seal().Note, ErrWitnessAhead.Error()},
 		"it shows a forgery":            {200, 200, rogue.New().Seal().Note, "too few"},
 		"only its page answers":         {200, 503, published.Note, "too few"},
 		"its size ends in no seal":      {404, 409, "6\n", "too few"},
@@ -87,7 +87,7 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 		"it finds the seal too old":     {404, 422, "", ""},
 	} {
 		ws, _, server := oneWitness(t, r)
-		server.Answer(func(w http.ResponseWriter, r *http.Request) {
+		server.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.WriteHeader(map[string]int{"GET": c.getStatus, "POST": c.postStatus}[r.Method])
 			fmt.Fprint(w, c.body)
 		})
@@ -121,7 +121,7 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 		"it is away":                        {size: int(old.Size), status: 503, wantObjection: false},
 	} {
 		ws, _, server := oneWitness(t, r)
-		server.Answer(func(w http.ResponseWriter, r *http.Request) {
+		server.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			switch {
 			case r.Method == http.MethodGet:
@@ -175,7 +175,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 
 		test(t, func() string {
 			c := proof.Checkpoint{Origin: origin, Note: signed, Time: time.Now()}
-			cosigned, _ := ws.Ask(t.Context(), c, fakeLog{}).Wait(t.Context())
+			cosigned, _ := ws.RequestCosignatures(t.Context(), c, fakeLog{}).Wait(t.Context())
 			return cosigned
 		})
 	})
@@ -186,7 +186,7 @@ type roundTripper func(*http.Request) *http.Response
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
 // Once the quorum is reached, a checkpoint waits for an extra witness only if that witness last responded within a second.
-func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
+func TestCheckpointWaitsUpToOneSecondForWitnessBeyondQuorum(t *testing.T) {
 	t.Parallel()
 	var delay atomic.Int64
 	far := func() *http.Response {
@@ -251,17 +251,17 @@ func TestWitnessRetryAfterIsHonoured(t *testing.T) {
 // unreadableLog is a Log whose root hashes cannot be read.
 type unreadableLog struct{ logWithEmptyProofs }
 
-func (unreadableLog) Holds(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
+func (unreadableLog) CheckRoot(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
 
 // A failure to read the node's own log must not be mistaken for a disagreement with the witness.
-func TestLocalReadErrorCausesNoObjection(t *testing.T) {
+func TestLocalReadErrorIsNotMistakenForWitnessConflict(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.Seal()
 	r.Grow(20)
 	next := r.Seal()
 	ws, _, server := oneWitness(t, r)
-	server.Answer(func(w http.ResponseWriter, r *http.Request) {
+	server.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
 			fmt.Fprint(w, old.Note)
 			return
@@ -270,7 +270,7 @@ func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 	})
 
 	w := ws.trust.Witnesses("")[0]
-	q := Consultation{Next: next.Checkpoint, Inherited: old.Size, Published: old.Note, Keys: []string{r.Key()}, Log: unreadableLog{}}
+	q := Consultation{Next: next.Checkpoint, MaxSignedSize: old.Size, Published: old.Note, Keys: []string{r.VerifierKey()}, Log: unreadableLog{}}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
 		t.Errorf("checkLatest on an unreadable log: got %v and %v, want an error and no objection", err, ws.Objections())
 	}

@@ -13,9 +13,9 @@ import (
 
 // Closing a mesh with connections of every kind and in every state leaves no goroutine behind. The synctest bubble would fail the
 // test otherwise.
-func TestClose(t *testing.T) {
+func TestMeshCloseEndsAllConnectionsAndGoroutines(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 		m1, m2 := open(t, c1), open(t, c2)
@@ -81,9 +81,9 @@ func TestClose(t *testing.T) {
 }
 
 // Dialling fails after the Raft layer or the mesh was closed, because the new connection would leak.
-func TestDialAfterClose(t *testing.T) {
+func TestDialFailsAfterClose(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))

@@ -28,7 +28,7 @@ func (m *Mesh) Fault() error {
 	if warning, valid := m.identity.Load().validity(); !valid {
 		return errors.New(warning)
 	}
-	if m.hiddenOnLoopback() {
+	if m.unreachableOnLoopback() {
 		return errLoopback
 	}
 	return nil
@@ -42,7 +42,7 @@ func (m *Mesh) ValidityWarning() string {
 
 // Warnings returns any problems with the listener and the certificate files. It does no I/O.
 func (m *Mesh) Warnings() (all []string) {
-	if m.hiddenOnLoopback() {
+	if m.unreachableOnLoopback() {
 		all = append(all, errLoopback.Error())
 	}
 	if m.reloadFails.Load() {
@@ -82,10 +82,10 @@ func firstToExpire(chains [][]*x509.Certificate) *x509.Certificate {
 	return latest
 }
 
-// hiddenOnLoopback reports whether this node listens on loopback although it has a peer on another machine. It returns false once
+// unreachableOnLoopback reports whether this node listens on loopback although it has a peer on another machine. It returns false once
 // a peer has connected anyway, for example through a tunnel or a sidecar proxy.
-func (m *Mesh) hiddenOnLoopback() bool {
-	if m.reached.Load() || !IP(m.listener.Addr()).IsLoopback() {
+func (m *Mesh) unreachableOnLoopback() bool {
+	if m.reached.Load() || !IPOf(m.listener.Addr()).IsLoopback() {
 		return false
 	}
 	if at := m.remoteDialFailed.Load(); at != nil && time.Since(*at) < remoteDialMemory {
@@ -102,7 +102,7 @@ func (m *Mesh) hiddenOnLoopback() bool {
 	return false
 }
 
-// noteFailedDial records a failed attempt to connect, for hiddenOnLoopback.
+// noteFailedDial records a failed attempt to connect, for unreachableOnLoopback.
 func (m *Mesh) noteFailedDial(err error) {
 	if dial, ok := errors.AsType[*net.OpError](err); ok && isRemote(dial.Addr) {
 		m.remoteDialFailed.Store(new(time.Now()))
@@ -110,6 +110,6 @@ func (m *Mesh) noteFailedDial(err error) {
 }
 
 func isRemote(address net.Addr) bool {
-	ip := IP(address)
+	ip := IPOf(address)
 	return ip.IsValid() && !ip.IsLoopback() && !ip.IsUnspecified()
 }

@@ -18,7 +18,7 @@ import (
 // A node warns before its certificate expires. After the expiry, both the node and a peer that dials it report that as the cause.
 func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		// Certificates are valid for a day, so n1's has an hour left.
 		n1 := open(t, ca.issueAt(t, "n1", ca.authority, time.Now().Add(-23*time.Hour), "n1"))
@@ -52,9 +52,9 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 }
 
 // n1 listens on a loopback address. That is a fault only if it has a peer on another machine, and no peer has connected.
-func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
+func TestLoopbackListenerIsFaultOnlyWithRemotePeers(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		n1 := open(t, ca.issue(t, "n1"))
 

@@ -12,7 +12,7 @@ import (
 )
 
 // Each case breaks node n1's valid configuration or files. Open must fail, and name the file or setting and the cause.
-func TestOpenRefuses(t *testing.T) {
+func TestOpenRejectsBadCertificatesAndSettings(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
@@ -110,7 +110,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-func TestOpenWaitsForRenewalToEnd(t *testing.T) {
+func TestOpenWaitsForCertificateRenewalToFinish(t *testing.T) {
 	t.Parallel()
 	for name, begin := range map[string]func(t *testing.T, c Config, newKey []byte){
 		"new key, old certificate": func(t *testing.T, c Config, newKey []byte) { replaceFile(t, c.Key, newKey) },
@@ -120,7 +120,7 @@ func TestOpenWaitsForRenewalToEnd(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				ca := newTestAuthority(t)
 				c := ca.issue(t, "n1")
 				trusted, _, err := ca.authority.PEM()
@@ -160,9 +160,9 @@ func TestOpenWaitsForRenewalToEnd(t *testing.T) {
 
 // A registry moves to another CA, and trusts both CAs in between. Connections that were made with the old CA stay open until it
 // is removed.
-func TestReload(t *testing.T) {
+func TestReloadRotatesCA(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
@@ -232,7 +232,7 @@ func TestReload(t *testing.T) {
 // Reload rejects a certificate that is not valid yet, and accepts it later without another change to the files.
 func TestReloadAcceptsCertificateOnceItIsValid(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m := open(t, ca.issue(t, "n1"))
 		// The times in a certificate are whole seconds. So this one becomes valid in 2 to 3 s.

@@ -80,7 +80,7 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 }
 
 // HasIssued reports whether this CA signed the first certificate in certPEM.
-func (a *Authority) Issued(certPEM []byte) (bool, error) {
+func (a *Authority) HasIssued(certPEM []byte) (bool, error) {
 	certs, err := parseCerts(certPEM)
 	if err != nil {
 		return false, err

@@ -9,7 +9,7 @@ import (
 )
 
 // A CA can be saved and loaded, issues node certificates that verify, and recognises its own certificates.
-func TestAuthority(t *testing.T) {
+func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	original, err := NewAuthority("Registry LT nodes", now)
@@ -59,7 +59,7 @@ func TestAuthority(t *testing.T) {
 	}
 
 	// HasIssued distinguishes the CA's own certificates from another CA's.
-	if issued, err := a.Issued(nodeCert); !issued || err != nil {
+	if issued, err := a.HasIssued(nodeCert); !issued || err != nil {
 		t.Errorf("Issued for its own certificate = %t, %v, want true", issued, err)
 	}
 
@@ -67,10 +67,10 @@ func TestAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if issued, err := next.Issued(nodeCert); issued || err != nil {
+	if issued, err := next.HasIssued(nodeCert); issued || err != nil {
 		t.Errorf("Issued for another authority's certificate = %t, %v, want false", issued, err)
 	}
-	if _, err := next.Issued(keyPEM); err == nil {
+	if _, err := next.HasIssued(keyPEM); err == nil {
 		t.Error("Issued accepted a key in place of a certificate")
 	}
 

@@ -91,7 +91,7 @@ func (l *layer) Close() error {
 
 // Addr returns the layer's address as NAME=HOST:PORT (see RaftAddress), because Raft advertises it to other nodes. The host is
 // the bound address, which other nodes may be unable to reach, such as 0.0.0.0.
-func (l *layer) Addr() net.Addr { return address(Target(l.mesh.config.Name, l.mesh.Addr())) }
+func (l *layer) Addr() net.Addr { return address(RaftAddress(l.mesh.config.Name, l.mesh.Addr())) }
 
 // address is a net.Addr of the form NAME=HOST:PORT.
 type address string
@@ -105,7 +105,7 @@ type raftLayer struct{ *layer }
 // Dial opens a Raft connection to another node. to must be in the form that RaftAddress returns. If timeout is 0,
 // Config.DialTimeout applies.
 func (l raftLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	name, hostport, err := parseTarget(string(to))
+	name, hostport, err := parseRaftAddress(string(to))
 	if err != nil {
 		return nil, fmt.Errorf("dial Raft: %w", err)
 	}

@@ -20,7 +20,7 @@ import (
 
 // raftTarget returns the address at which Raft dials m, in the form NAME=HOST:PORT.
 func raftTarget(m *Mesh) raft.ServerAddress {
-	return raft.ServerAddress(Target(m.config.Name, m.Addr()))
+	return raft.ServerAddress(RaftAddress(m.config.Name, m.Addr()))
 }
 
 // echo runs an echo server on l.
@@ -62,9 +62,9 @@ func transport(m *Mesh) *raft.NetworkTransport {
 }
 
 // Two hashicorp/raft transports exchange requests over the mesh, even after one of them is replaced.
-func TestRaft(t *testing.T) {
+func TestRaftTransportsExchangeRequestsOverMesh(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
@@ -159,7 +159,7 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 		}),
 	}
 
-	l := m.Calls()
+	l := m.RPCListener()
 	go s.Serve(l)
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -192,9 +192,9 @@ func call(ctx context.Context, c *http.Client, url string) (string, error) {
 }
 
 // Nodes call each other over HTTP by name. The server learns the caller's name, and connections are reused.
-func TestCalls(t *testing.T) {
+func TestNodesCallEachOtherByNameOverHTTP(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "N2.registry.example"))
@@ -244,11 +244,11 @@ func TestCalls(t *testing.T) {
 // finishes the last requests.
 func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
-		l := m1.Calls()
+		l := m1.RPCListener()
 		accepted := make(chan net.Conn, 1)
 		go func() {
 			conn, _ := l.Accept()
@@ -273,7 +273,7 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 }
 
 // NameOf returns the peer's name only for a Mesh connection.
-func TestNameOfForeignConnectionIsEmpty(t *testing.T) {
+func TestNameOfIsEmptyForNonMeshConnection(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()
 	defer a.Close()
@@ -289,7 +289,7 @@ func TestNameOfForeignConnectionIsEmpty(t *testing.T) {
 // The handshake's deadline must not close a connection that is in use.
 func TestHandshakeDeadlineIsCleared(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))

@@ -163,7 +163,7 @@ func (m *Mesh) Raft() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)}
 //
 // Closing the listener does not close accepted connections, because the server may still be responding on them. Like Raft,
 // RPCListener may be called again.
-func (m *Mesh) Calls() net.Listener { return m.openLayer(kindCalls) }
+func (m *Mesh) RPCListener() net.Listener { return m.openLayer(kindCalls) }
 
 // NameOf returns the name of the node at the other end of an accepted connection, from its verified
 // certificate. It returns "" for a connection that is not from a Mesh. It is meant for

@@ -47,17 +47,17 @@ type memberKey struct {
 
 // add registers a connection. If that exceeds the limit, it returns the evicted connection, which the caller must close.
 func (s *pendingConns) add(l *link) (evicted *link) {
-	addr := IP(l.RemoteAddr())
+	addr := IPOf(l.RemoteAddr())
 	topGroup := &s.others
 	for _, member := range s.known {
 		if addr == member {
 			topGroup = &s.members
 		}
 	}
-	from := s.from[Network(addr)]
+	from := s.from[SubnetOf(addr)]
 	if from == nil {
 		from = new(addrCounts)
-		s.from[Network(addr)] = from
+		s.from[SubnetOf(addr)] = from
 	}
 
 	// The link points to the shared size counters of its three groups, from the widest to the narrowest.
@@ -89,7 +89,7 @@ func evictionOrder(a, b *link) int {
 // startedHandshake moves a connection from the idle group of its address to the handshaking group.
 func (s *pendingConns) startedHandshake(l *link) {
 	if slices.Contains(s.waiting, l) {
-		from := s.from[Network(IP(l.RemoteAddr()))]
+		from := s.from[SubnetOf(IPOf(l.RemoteAddr()))]
 		from.idle--
 		from.handshaking++
 		l.groups[progressGroup] = &from.handshaking
@@ -108,7 +108,7 @@ func (s *pendingConns) remove(l *link) {
 		*size--
 	}
 	if *l.groups[addressGroup] == 0 {
-		delete(s.from, Network(IP(l.RemoteAddr())))
+		delete(s.from, SubnetOf(IPOf(l.RemoteAddr())))
 	}
 }
 
@@ -121,12 +121,12 @@ func (m *Mesh) noteMember(l *link, name string) {
 		l.member = name
 	}
 	m.pending.remove(l)
-	m.pending.known[memberKey{member: name, dialled: l.kind == kindOut}] = IP(l.RemoteAddr())
+	m.pending.known[memberKey{member: name, dialled: l.kind == kindOut}] = IPOf(l.RemoteAddr())
 }
 
 // UnauthenticatedConns returns the number of unauthenticated connections, and how many were evicted so far to make room for
 // others.
-func (m *Mesh) Strangers() (waiting int, evicted uint64) {
+func (m *Mesh) UnauthenticatedConns() (waiting int, evicted uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.pending.waiting), m.pending.evictions
@@ -135,7 +135,7 @@ func (m *Mesh) Strangers() (waiting int, evicted uint64) {
 var errEvicted = errors.New("the connection was dropped for a newer one: too many connections are unauthenticated")
 
 // IPOf returns the IP address of a TCP address, and the zero Addr for any other kind of address.
-func IP(a net.Addr) netip.Addr {
+func IPOf(a net.Addr) netip.Addr {
 	tcp, ok := a.(*net.TCPAddr)
 	if !ok {
 		return netip.Addr{}
@@ -145,7 +145,7 @@ func IP(a net.Addr) netip.Addr {
 
 // SubnetOf returns the key by which connections are grouped: an IPv4 address itself, or the /64 prefix of an IPv6 address, since
 // a single subscriber usually controls a whole /64.
-func Network(a netip.Addr) netip.Addr {
+func SubnetOf(a netip.Addr) netip.Addr {
 	if a.Is6() {
 		if p, err := a.Prefix(64); err == nil {
 			return p.Addr()

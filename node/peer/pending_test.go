@@ -51,7 +51,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 	for name, from := range map[string][]string{"from the member's own address": few[:1], "from a few addresses": few} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				ca := newTestAuthority(t)
 				c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 				c1.HandshakeTimeout = time.Hour // idle connections never time out
@@ -59,7 +59,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 				echo(t, m1.Raft())
 				flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
 				testkit.Eventually(t, "a stranger is evicted", func() bool {
-					_, evictions := m1.Strangers()
+					_, evictions := m1.UnauthenticatedConns()
 					return evictions > 0
 				})
 

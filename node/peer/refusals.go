@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/internal/limit"
 )
 
-// refusalEvery is the minimum interval between two log lines about the refused connections of one host.
-const refusalEvery = time.Second
+// refusalLogInterval is the minimum interval between two log lines about the refused connections of one host.
+const refusalLogInterval = time.Second
 
 func newRefusalLimit() *limit.Buckets[string] {
-	return limit.NewBuckets[string](1/refusalEvery.Seconds(), 1)
+	return limit.NewBuckets[string](1/refusalLogInterval.Seconds(), 1)
 }
 
 // logRefusal logs why a connection was refused, unless the mesh is closing.

@@ -155,7 +155,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				ca := newTestAuthority(t)
 				c := ca.issue(t, "n1")
 				var log logBuffer
@@ -212,9 +212,9 @@ func send(addr, text string) (net.Conn, error) {
 }
 
 // Dial errors name the node, its address, and what was expected of it.
-func TestDialRefuses(t *testing.T) {
+func TestDialErrorsNameNodeAddressAndCause(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1 := ca.issue(t, "n1")
 		c1.Admit = func(name string) bool { return name != "n9" }
@@ -297,7 +297,7 @@ func TestDialRefuses(t *testing.T) {
 // A wildcard certificate is not accepted as a node's certificate.
 func TestWildcardCertificateIsRefused(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m := open(t, ca.issue(t, "n2"))
 		cert, key, err := ca.authority.Issue("n1", []string{"*.example"}, time.Now(), time.Hour)
@@ -309,22 +309,22 @@ func TestWildcardCertificateIsRefused(t *testing.T) {
 		replaceFile(t, c.Cert, cert)
 		replaceFile(t, c.Key, key)
 		w := open(t, c)
-		echo(t, w.Calls())
+		echo(t, w.RPCListener())
 		_, err = m.dial(t.Context(), "n3.example", w.Addr(), kindCalls, nil)
 		expectErrorWith(t, err, "node n3.example", `certificate is for "n1", "*.example"`)
 	})
 }
 
 // MaxConns limits each kind of connection separately, so calls cannot lock Raft out. A closed connection frees its slot.
-func TestMaxConns(t *testing.T) {
+func TestMaxConnsLimitsRaftAndRPCSeparately(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c := ca.issue(t, "n1")
 		c.MaxConns = 2
 		m1, m2 := open(t, c), open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
-		echo(t, m1.Calls())
+		echo(t, m1.RPCListener())
 		dial := func(k kind) (net.Conn, error) { return m2.dial(t.Context(), "n1", m1.Addr(), k, nil) }
 		var calls []net.Conn
 		for range 2 {
@@ -356,9 +356,9 @@ func TestMaxConns(t *testing.T) {
 }
 
 // At MaxHandshakes, the oldest unauthenticated connection is closed to make room for a new one, and the eviction is logged.
-func TestMaxHandshakes(t *testing.T) {
+func TestMaxHandshakesEvictsOldestUnauthenticatedConnection(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c := ca.issue(t, "n1")
 		var log logBuffer
@@ -374,12 +374,12 @@ func TestMaxHandshakes(t *testing.T) {
 			defer conn.Close()
 			strangers = append(strangers, conn)
 			testkit.Eventually(t, "the stranger to be counted", func() bool {
-				n, gone := m.Strangers()
+				n, gone := m.UnauthenticatedConns()
 				return n+int(gone) == i+1
 			})
 		}
 		expectClosed(t, strangers[0])
-		if n, evictions := m.Strangers(); n != 2 || evictions != 1 || m.connCount() != 2 {
+		if n, evictions := m.UnauthenticatedConns(); n != 2 || evictions != 1 || m.connCount() != 2 {
 			t.Errorf("%d strangers wait and %d gave way, %d connections are listed, want 2, 1 and 2", n, evictions, m.connCount())
 		}
 		testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errEvicted.Error()) })
@@ -389,13 +389,13 @@ func TestMaxHandshakes(t *testing.T) {
 // A connection is closed if no server accepts it.
 func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c := ca.issue(t, "n1")
 		var log logBuffer
 		c.Log = log.logger()
 		m1, m2 := open(t, c), open(t, ca.issue(t, "n2"))
-		m1.Calls() // a listener on which nobody calls Accept
+		m1.RPCListener() // a listener on which nobody calls Accept
 		conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -416,7 +416,7 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 			for _, host := range []byte{1, 1, 1, 2} {
 				m.logRefusal(&net.TCPAddr{IP: net.IPv4(192, 0, 2, host)}, "n9", net.ErrClosed)
 			}
-			time.Sleep(refusalEvery)
+			time.Sleep(refusalLogInterval)
 		}
 
 		for text, want := range map[string]int{"192.0.2.1": 2, "192.0.2.2": 2, "not_logged_before=2": 1} {
@@ -429,7 +429,7 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 
 // Calls from a non-member, such as a new or removed node, are logged at INFO at first. They become warnings if they continue, or
 // if the node opens a Raft connection.
-func TestOutsiderIsRoutineOnlyAtFirst(t *testing.T) {
+func TestNonMemberCallsBecomeWarningsAfterGracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
 		m := &Mesh{log: slog.New(slog.NewTextHandler(&log, nil)), refusals: newRefusalLimit()}
@@ -451,9 +451,9 @@ func TestOutsiderIsRoutineOnlyAtFirst(t *testing.T) {
 
 // A removed node may start elections until its operator stops it, so its Raft connections are logged at INFO at first. Later
 // connections are warnings, because its key may have been stolen.
-func TestRemovedNodeIsRoutineOnlyAtFirst(t *testing.T) {
+func TestRemovedNodeConnectionsAreLoggedAtInfoThenWarn(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		var log logBuffer
 		var removed atomic.Bool
@@ -464,7 +464,7 @@ func TestRemovedNodeIsRoutineOnlyAtFirst(t *testing.T) {
 		echo(t, m.Raft())
 
 		connect := func(name string) {
-			time.Sleep(refusalEvery)
+			time.Sleep(refusalLogInterval)
 			conn, err := handshake(m.Addr(), clientConfig(t, ca.issue(t, name)), string(kindRaft))
 			if err != nil {
 				t.Fatal(err)

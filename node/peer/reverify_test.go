@@ -15,7 +15,7 @@ import (
 // all nodes first add a second trusted CA, then get certificates from it, and then trust only the second CA.
 func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 
@@ -35,7 +35,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 		intruder := open(t, stolen)
 		for _, m := range []*Mesh{n1, intruder} {
 			echo(t, m.Raft())
-			echo(t, m.Calls())
+			echo(t, m.RPCListener())
 		}
 
 		dial := func(from, to *Mesh, k kind) net.Conn {
@@ -125,7 +125,7 @@ func (endlessReader) Read(b []byte) (int, error) { return len(b), nil }
 // connection would otherwise outlive it.
 func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))

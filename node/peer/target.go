@@ -8,10 +8,10 @@ import (
 
 // RaftAddress returns the address that the Raft stream layer dials, in the form "n2=host:port". It validates neither argument;
 // Dial returns an error if they are wrong.
-func Target(name, hostport string) string { return name + "=" + hostport }
+func RaftAddress(name, hostport string) string { return name + "=" + hostport }
 
 // parseRaftAddress splits and validates an address from RaftAddress.
-func parseTarget(target string) (name, hostport string, err error) {
+func parseRaftAddress(target string) (name, hostport string, err error) {
 	name, hostport, ok := strings.Cut(target, "=")
 	if !ok {
 		return "", "", fmt.Errorf("peer address %q: expected NAME=HOST:PORT", target)

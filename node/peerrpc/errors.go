@@ -17,25 +17,25 @@ const RetryAfter = time.Second
 // Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
 func Unavailable(format string, args ...any) error {
 	return &registry.Error{
-		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.Among(args...),
+		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.FromArgs(args...),
 	}
 }
 
 // UnreachableError is the error of a call that got no response. Its kind is Unavailable.
-type Unreached struct {
+type UnreachableError struct {
 	name  string
 	Cause error // wraps ErrNotSent if the request never reached the other node
 }
 
 // Error returns a message that names the node, its address and the reason, without repeating any of them.
-func (e *Unreached) Error() string {
+func (e *UnreachableError) Error() string {
 	if dial, ok := errors.AsType[*DialError](e.Cause); ok {
-		return errtext.Once(fmt.Sprintf("node %s cannot be reached at %s: %v", e.name, dial.Address, dial.Err))
+		return errtext.ShortenDialErrors(fmt.Sprintf("node %s cannot be reached at %s: %v", e.name, dial.Address, dial.Err))
 	}
-	return errtext.Once(fmt.Sprintf("node %s cannot be reached: %v", e.name, e.Cause))
+	return errtext.ShortenDialErrors(fmt.Sprintf("node %s cannot be reached: %v", e.name, e.Cause))
 }
 
-func (e *Unreached) Unwrap() []error {
+func (e *UnreachableError) Unwrap() []error {
 	return []error{&registry.Error{Kind: registry.Unavailable, RetryAfter: RetryAfter}, e.Cause}
 }
 
@@ -52,14 +52,14 @@ func (e *DialError) Unwrap() error { return e.Err }
 
 // PlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine. IsPlannedStop
 // recognises the error even after it has crossed an RPC.
-func Planned(err error) error { return planned{err} }
+func PlannedStop(err error) error { return planned{err} }
 
 type planned struct{ error }
 
 func (p planned) Unwrap() error { return p.error }
 
 // IsPlannedStop reports whether err was wrapped by PlannedStop.
-func IsPlanned(err error) bool {
+func IsPlannedStop(err error) bool {
 	_, marked := errors.AsType[planned](err)
 	return marked
 }
@@ -69,7 +69,7 @@ func IsPlanned(err error) bool {
 var (
 	// ErrDuplicateNode is returned to a duplicate node: another process with the caller's node name is running at that node's
 	// known address.
-	ErrTwin error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
+	ErrDuplicateNode error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 
 	// ErrCallerNotMember is returned to a node that is not a member of the cluster. Its text is addressed to that node's clients.
 	ErrCallerNotMember = &registry.Error{

@@ -13,29 +13,29 @@ import (
 // sent encodes and decodes err, as an RPC does.
 func sent(t *testing.T, err error) error {
 	t.Helper()
-	reply, err := Reply(None{}, err)
+	reply, err := EncodeReply(None{}, err)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Open(reply, nil)
+	return DecodeReply(reply, nil)
 }
 
-func TestFieldsOfAnErrorSurviveACall(t *testing.T) {
-	got := sent(t, Planned(errtext.Private(cause.PermissionDenied.Attach(Unavailable("any words")), "at 10.0.0.2")))
+func TestErrorKindCauseAndDetailsSurviveRPC(t *testing.T) {
+	got := sent(t, PlannedStop(errtext.Private(cause.PermissionDenied.Attach(Unavailable("any words")), "at 10.0.0.2")))
 	if got.Error() != "any words" || !slices.Equal(errtext.Details(got), []string{"at 10.0.0.2"}) {
 		t.Errorf("got %q with the details %q, want the address only in the details", got, errtext.Details(got))
 	}
-	if cause.Of(got) != cause.PermissionDenied || !IsPlanned(got) || !errors.Is(got, registry.Unavailable) {
-		t.Errorf("got the cause %q, planned %t and kind %s, want those that were sent", cause.Of(got), IsPlanned(got), registry.KindOf(got))
+	if cause.Of(got) != cause.PermissionDenied || !IsPlannedStop(got) || !errors.Is(got, registry.Unavailable) {
+		t.Errorf("got the cause %q, planned %t and kind %s, want those that were sent", cause.Of(got), IsPlannedStop(got), registry.KindOf(got))
 	}
-	if cause.MayPass(got) {
+	if cause.IsLocalOSError(got) {
 		t.Error("another node's missing permission counts as this machine's")
 	}
 }
 
-func TestWordsOfAnErrorAreNoCause(t *testing.T) {
+func TestErrorCauseIsNotInferredFromMessageText(t *testing.T) {
 	got := sent(t, registry.Errorf(registry.Forbidden, "Just in time Ltd, outcome unknown: permission denied"))
-	if cause.Of(got) != "" || IsPlanned(got) || cause.MayPass(got) {
+	if cause.Of(got) != "" || IsPlannedStop(got) || cause.IsLocalOSError(got) {
 		t.Errorf("got the cause %q, want none", cause.Of(got))
 	}
 }

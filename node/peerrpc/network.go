@@ -18,7 +18,7 @@ type Peer struct{ Name, Address string }
 
 // Validate returns an error if p has no valid name or address.
 func (p Peer) Validate() error {
-	if !IsName(p.Name) {
+	if !IsValidName(p.Name) {
 		return fmt.Errorf("node %s=%s: the name is %q: expected 1 to 63 of a-z, 0-9, . and -", p.Name, p.Address, p.Name)
 	}
 	if host, port, err := net.SplitHostPort(p.Address); err != nil || host == "" || port == "" {
@@ -48,12 +48,12 @@ func CheckAddress(address string) error {
 type Network interface {
 	// Connect opens the node's connections. From then on, handler serves the calls of other nodes, and address resolves node
 	// names. At most one Links is open at a time.
-	Connect(address func(name string) (hostport string, ok bool), handler Answer) (Links, error)
+	Connect(address func(name string) (hostport string, ok bool), handler Handler) (Links, error)
 }
 
 // Handler handles a call from another node. from is the caller's name, which the network has authenticated. A Handler must be
 // safe for concurrent use.
-type Answer func(ctx context.Context, from, method string, request []byte) (reply []byte, err error)
+type Handler func(ctx context.Context, from, method string, request []byte) (reply []byte, err error)
 
 // Links are a node's connections to the others. All methods are safe for concurrent use.
 type Links interface {
@@ -92,16 +92,16 @@ type Prober interface {
 }
 
 // IsValidName reports whether name is a valid name for a node: 1 to 63 of a-z, 0-9, . and -, with a letter or digit at both ends.
-func IsName(name string) bool { return namePattern.MatchString(name) }
+func IsValidName(name string) bool { return namePattern.MatchString(name) }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 
 // NodeProfile is a node's description of itself, for dcann cluster status. Only the operator may see it.
-type Profile struct {
-	Listed   []Peer            `cbor:"1,keyasint,omitempty"` // the 'node' setting that the next start would read
-	Settings map[string]string `cbor:"2,keyasint,omitempty"` // active settings that voters usually share, by name
-	Warnings []string          `cbor:"3,keyasint,omitempty"` // from the node's own checks, such as of its certificates
-	Notes    []string          `cbor:"4,keyasint,omitempty"` // lesser problems, such as one witness's error
+type NodeProfile struct {
+	ConfiguredPeers []Peer            `cbor:"1,keyasint,omitempty"` // the 'node' setting that the next start would read
+	Settings        map[string]string `cbor:"2,keyasint,omitempty"` // active settings that voters usually share, by name
+	Warnings        []string          `cbor:"3,keyasint,omitempty"` // from the node's own checks, such as of its certificates
+	Notes           []string          `cbor:"4,keyasint,omitempty"` // lesser problems, such as one witness's error
 
 	Certificate *wire.NodeCertificate `cbor:"5,keyasint,omitempty"` // the certificate in use
 

@@ -8,7 +8,7 @@ import (
 )
 
 // AddNodesPlan is a validated plan to add nodes to a cluster directory.
-type Addition struct {
+type AddNodesPlan struct {
 	Cluster *Cluster
 
 	added  []Node
@@ -17,12 +17,12 @@ type Addition struct {
 
 // PlanAddNodes reads a cluster directory, and checks that the given nodes can be added to it. It writes nothing. dir must be
 // absolute.
-func PlanAddition(env Env, dir string, added []Node, options NodeOptions) (*Addition, error) {
+func PlanAddNodes(env Env, dir string, added []Node, options NodeOptions) (*AddNodesPlan, error) {
 	d, err := Open(env, dir)
 	if err != nil {
 		return nil, err
 	}
-	if err := d.agree(); err != nil {
+	if err := d.checkMembersAgree(); err != nil {
 		return nil, err
 	}
 	voters := d.listedVoters()
@@ -44,14 +44,14 @@ func PlanAddition(env Env, dir string, added []Node, options NodeOptions) (*Addi
 	if err := checkPlan(d.plan); err != nil {
 		return nil, err
 	}
-	return &Addition{Cluster: d, added: added, voters: voters}, nil
+	return &AddNodesPlan{Cluster: d, added: added, voters: voters}, nil
 }
 
 // VoterConfigFile returns the settings file of an existing voter, through which the new nodes can be joined.
-func (a *Addition) VoterConfigFile() string { return a.voters[0].file }
+func (a *AddNodesPlan) VoterConfigFile() string { return a.voters[0].file }
 
 // Write creates the directories of the new nodes.
-func (a *Addition) Write() (err error) {
+func (a *AddNodesPlan) Write() (err error) {
 	d := a.Cluster
 	warnOfLoopback(d.env, d.plan)
 
@@ -74,7 +74,7 @@ func (a *Addition) Write() (err error) {
 	_, set := d.extras.settings["tls-cert"]
 	hasCertificate := set || d.extras.cert[0] != "" || d.extras.files["tls-cert"] != nil
 	if a.voters[0].config.TLSCert != "" && !hasCertificate {
-		d.env.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
+		d.env.Notify("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
 	return nil
 }

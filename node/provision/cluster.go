@@ -68,7 +68,7 @@ func (d *Cluster) publishedTrust() []byte {
 	}
 	key, err := d.logKey()
 	if text := d.extras.files["witnesses"]; err != nil || text != nil {
-		return outbound.Strip(text)
+		return outbound.StripCredentials(text)
 	}
 	text, _ := proof.TrustOnly(key) // the key is well formed
 	return text
@@ -80,10 +80,10 @@ func (d *Cluster) IsFounder(name string) bool {
 }
 
 // SecretFileNames lists, as a phrase for messages, the files that must never be copied to a node.
-func (d *Cluster) Secrets() string {
+func (d *Cluster) SecretFileNames() string {
 	names := authorityKeyFile
 	if d.accreditation != nil {
-		names = node.AccreditationFile + " and " + names
+		names = node.AccreditationKeyFile + " and " + names
 	}
 	if d.more[backupKey] != nil {
 		names = backupKey + ", " + names
@@ -100,7 +100,7 @@ func (d *Cluster) BackupKeyFile() string {
 }
 
 // RequiresManualBootstrap reports whether empty nodes wait for dcann cluster found before they bootstrap the registry.
-func (d *Cluster) WaitsForFounding() bool {
+func (d *Cluster) RequiresManualBootstrap() bool {
 	return !d.Country.UserAssigned() || d.extras.settings["manual-founding"] == "true"
 }
 
@@ -121,7 +121,7 @@ func (d *Cluster) Write() error {
 	files := map[string][]byte{authorityCertFile: d.trusted, authorityKeyFile: key}
 	maps.Copy(files, d.more)
 	if d.accreditation != nil {
-		files[node.AccreditationFile] = d.accreditation
+		files[node.AccreditationKeyFile] = d.accreditation
 	}
 	if text := d.publishedTrust(); text != nil {
 		files[trustFile] = text
@@ -146,7 +146,7 @@ func (d *Cluster) filesOf(n Node, now time.Time) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	settings, all, err := d.extras.of(n, d.signs(n))
+	settings, all, err := d.extras.forNode(n, d.signs(n))
 	if err != nil {
 		return nil, err
 	}

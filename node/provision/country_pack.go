@@ -42,7 +42,7 @@ func OpenCountry(env Env, dir string) (*CountryDir, error) {
 // PublishZone publishes the root zone from the first proposal, signed with the first server's online key. It does nothing if the
 // zone is already published.
 func (c *CountryDir) PublishZone() error {
-	text, err := input.JSONFile(filepath.Join(c.dir, ProposalFile), board.MaxProposal)
+	text, err := input.JSONFile(filepath.Join(c.dir, ProposalFile), board.MaxProposalSize)
 	if err != nil {
 		return errtag.Usagef("%w: expected a directory that dcann country init made", err)
 	}
@@ -56,7 +56,7 @@ func (c *CountryDir) PublishZone() error {
 	}
 
 	zone := federation.Dir(filepath.Join(c.dir, publishedDir))
-	if _, err = board.Published(zone, nil); errors.Is(err, board.ErrNoZone) {
+	if _, err = board.OpenPublished(zone, nil); errors.Is(err, board.ErrNoZone) {
 		err = board.Publish(zone, p, online, c.env.Now())
 	}
 	return err
@@ -64,9 +64,9 @@ func (c *CountryDir) PublishZone() error {
 
 // Archives holds a tar archive for each of a country's servers.
 type Archives struct {
-	Paths    []string
-	First    string // path of the archive that contains the root zone
-	RootFile string // path of the root zone's first root file
+	Paths       []string
+	ZoneArchive string // path of the archive that contains the root zone
+	RootFile    string // path of the root zone's first root file
 
 	contents [][]byte // in the order of Paths
 }
@@ -95,7 +95,7 @@ func (c *CountryDir) Pack(check func(configFile string) error) (*Archives, error
 		all.Paths = append(all.Paths, filepath.Join(c.dir, server.archive()))
 		all.contents = append(all.contents, archive)
 	}
-	all.First = all.Paths[c.first]
+	all.ZoneArchive = all.Paths[c.first]
 	return all, nil
 }
 

@@ -10,9 +10,9 @@ import (
 
 // Env holds the dependencies that the caller provides.
 type Env struct {
-	Now  func() time.Time
-	Say  func(format string, args ...any) // reports a warning or progress
-	Keys *keyring.Keyring
+	Now    func() time.Time
+	Notify func(format string, args ...any) // reports a warning or progress
+	Keys   *keyring.Keyring
 
 	// The remaining fields read and edit a node's settings file. The caller implements them, because the file follows the rules
 	// of its flags.
@@ -24,10 +24,10 @@ type Env struct {
 	ParseConfig func(text io.Reader, path string) (node.Config, error)
 
 	// RawSettings returns a file's settings as they are written, keyed by name.
-	SettingsIn func(path string) (map[string]string, error)
+	RawSettings func(path string) (map[string]string, error)
 
 	// ReferencedFiles returns the input files that a settings file refers to. path must be absolute.
-	FilesOf func(path string) ([]string, error)
+	ReferencedFiles func(path string) ([]string, error)
 
 	// ReplaceSetting returns saved, the text of the file at path, with the named setting replaced by lines.
 	ReplaceSetting func(saved []byte, path, name string, lines []string) ([]byte, error)

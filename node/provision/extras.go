@@ -29,7 +29,7 @@ type extras struct {
 }
 
 // nodePlaceholder is replaced by each node's name.
-const nodeMark = "{node}"
+const nodePlaceholder = "{node}"
 
 // extrasHeading is the comment line above the optional settings in a node.yaml.
 const extrasHeading = "# Further settings: dcann serve --help explains them."
@@ -132,7 +132,7 @@ func (x *extras) inherit(env Env, members []member) {
 	type source struct{ file, value string }
 	sources := map[string]source{}
 	for _, m := range members {
-		values, _ := env.SettingsIn(m.file) // cannot fail: the file was just read
+		values, _ := env.RawSettings(m.file) // cannot fail: the file was just read
 		fields := map[string]settingtag.Field{}
 		for _, field := range settingtag.Fields(m.config) {
 			fields[field.Name] = field
@@ -141,11 +141,11 @@ func (x *extras) inherit(env Env, members []member) {
 		for _, name := range slices.Sorted(maps.Keys(values)) {
 			first, isTaken := sources[name]
 			switch {
-			case fields[name].Is("own"), name == "listen", name == "ready-file":
+			case fields[name].HasOption("own"), name == "listen", name == "ready-file":
 			case isTaken && first.value != values[name]:
-				env.Say("WARNING: %s and %s differ in %s: unless you use --set, the first is copied", first.file, m.file, name)
+				env.Notify("WARNING: %s and %s differ in %s: unless you use --set, the first is copied", first.file, m.file, name)
 			case isTaken:
-			case fields[name].Is("path"):
+			case fields[name].HasOption("path"):
 				x.take(m, name, fields[name].Value.String())
 			case name == "zone": // a directory may be relative to the member's file
 				x.settings[name] = strings.Join(m.config.Zone, ",")
@@ -186,17 +186,17 @@ func (x *extras) take(m member, name, path string) {
 }
 
 // forNode returns a node's optional settings, and the files in its directory that they refer to.
-func (x extras) of(n Node, signs bool) (settings map[string]string, files map[string][]byte, err error) {
+func (x extras) forNode(n Node, signs bool) (settings map[string]string, files map[string][]byte, err error) {
 	settings = map[string]string{}
 	files = map[string][]byte{}
 	for name, value := range x.settings {
-		settings[name] = strings.ReplaceAll(value, nodeMark, n.Name)
+		settings[name] = strings.ReplaceAll(value, nodePlaceholder, n.Name)
 	}
 
 	copies := maps.Clone(x.files)
 	if x.cert[0] != "" {
-		cert := strings.ReplaceAll(x.cert[0], nodeMark, n.Name)
-		key := strings.ReplaceAll(x.cert[1], nodeMark, n.Name)
+		cert := strings.ReplaceAll(x.cert[0], nodePlaceholder, n.Name)
+		key := strings.ReplaceAll(x.cert[1], nodePlaceholder, n.Name)
 		if _, err = pemfile.LoadPair(cert, key); err != nil {
 			return nil, nil, errtag.Usagef("--tls-%w", err)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-func TestAddedNodeInheritsAllButOwnSettings(t *testing.T) {
+func TestAddedNodeInheritsSharedButNotPerNodeSettings(t *testing.T) {
 	dir := t.TempDir()
 	values := map[string]string{"min-free": "1GiB", "log-level": "debug", "ca": "ca.pem", "witnesses": "/etc/trust.txt"}
 	values["zone"] = "zone,https://zone.example"
@@ -25,9 +25,9 @@ func TestAddedNodeInheritsAllButOwnSettings(t *testing.T) {
 	x := extras{settings: map[string]string{}, files: map[string][]byte{}}
 	config := node.Config{CA: filepath.Join(dir, "ca.pem"), Witnesses: "/etc/trust.txt"}
 	config.Zone = []string{filepath.Join(dir, "zone"), "https://zone.example"}
-	x.inherit(Env{SettingsIn: func(string) (map[string]string, error) { return values, nil }},
+	x.inherit(Env{RawSettings: func(string) (map[string]string, error) { return values, nil }},
 		[]member{{file: filepath.Join(dir, nodeFile), config: config}})
-	settings, files, err := x.of(Node{Name: "n4"}, true)
+	settings, files, err := x.forNode(Node{Name: "n4"}, true)
 
 	want := map[string]string{"min-free": "1GiB", "log-level": "debug", "ca": "other-ca.pem", "witnesses": "/etc/trust.txt"}
 	want["zone"] = strings.Join(config.Zone, ",")

@@ -41,7 +41,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 			return err
 		}
 		mode := fs.FileMode(0o644)
-		if strings.HasSuffix(name, "key.pem") || name == node.AccreditationFile || name == backupKey {
+		if strings.HasSuffix(name, "key.pem") || name == node.AccreditationKeyFile || name == backupKey {
 			mode = 0o600
 		}
 		if err := writeNew(path, content, mode); err != nil {

@@ -37,7 +37,7 @@ func NewCluster(env Env, o ClusterOptions) (*Cluster, error) {
 	}
 	d := planCluster(env, o.Dir, o.Plan, o.LogHost)
 	if n := len(d.founders); n%2 == 0 {
-		env.Say("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
+		env.Notify("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
 			n, n/2-1, n-1)
 	}
 
@@ -134,7 +134,7 @@ func firstCheckpointKey(env Env, name string) ([]byte, error) {
 	switch {
 	case err != nil:
 		return nil, errtag.Usagef("--checkpoint-key: %w", err)
-	case key.Sealed:
+	case key.Encrypted:
 		return nil, errtag.Usagef("--checkpoint-key: %s has a passphrase: give the key without one, "+
 			"and encrypt the voters' copies afterwards", file)
 	case key.Private == nil:

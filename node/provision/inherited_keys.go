@@ -55,7 +55,7 @@ func checkInheritedKeys(env Env, voters, members []member, settings []string) er
 				return errtag.Usagef("%s and %s differ in %s, so one may have a retired key: "+
 					"correct the outdated copy, or delete its directory if that node was removed", source.file, m.file, setting)
 			}
-			env.Say("WARNING: %s is copied from %s. It differs in %s, which is ignored because the setting node does not list %s",
+			env.Notify("WARNING: %s is copied from %s. It differs in %s, which is ignored because the setting node does not list %s",
 				setting, source.file, m.file, m.Name)
 		}
 	}
@@ -72,7 +72,7 @@ func (m member) publicKeys(env Env, setting string) string {
 		return string(key.Public.Multikey())
 	}
 
-	values, _ := env.SettingsIn(m.file) // cannot fail: the file was just read
+	values, _ := env.RawSettings(m.file) // cannot fail: the file was just read
 	recipients := strings.Fields(strings.ReplaceAll(values[setting], ",", " "))
 	slices.Sort(recipients)
 	return strings.Join(recipients, " ")

@@ -104,7 +104,7 @@ func warnOfLoopback(env Env, plan []Node) {
 	local := slices.IndexFunc(plan, func(n Node) bool { return isLoopback(n.Address) })
 	remote := slices.IndexFunc(plan, func(n Node) bool { return !isLoopback(n.Address) })
 	if local >= 0 && remote >= 0 {
-		env.Say("WARNING: node %s is at the loopback address %s, which node %s cannot reach from another machine",
+		env.Notify("WARNING: node %s is at the loopback address %s, which node %s cannot reach from another machine",
 			plan[local].Name, plan[local].Address, plan[remote].Name)
 	}
 }
@@ -124,7 +124,7 @@ func checkPlan(nodes []Node) error {
 			if strings.HasSuffix(address, ":0") {
 				continue // any free port
 			}
-			key := n.place(address)
+			key := n.collisionKey(address)
 			if other, ok := addresses[key]; ok {
 				return errtag.Usagef("address %s is used by both node %s and node %s: each node needs two addresses of its own",
 					address, other, n.Name)
@@ -137,7 +137,7 @@ func checkPlan(nodes []Node) error {
 
 // collisionKey returns a key that is equal for addresses that collide. Wildcard and loopback addresses are local to a machine, so
 // their key includes the host of the node's peer address.
-func (n Node) place(address string) string {
+func (n Node) collisionKey(address string) string {
 	local := func(address string) bool {
 		host, _, _ := net.SplitHostPort(address)
 		return isLoopback(address) || host == "" || net.ParseIP(host).IsUnspecified()

@@ -42,8 +42,8 @@ func Open(env Env, dir string) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrSealed) {
-		if key, err = env.Keys.Unseal(authorityKeyFile, key); err != nil {
+	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrEncrypted) {
+		if key, err = env.Keys.Decrypt(authorityKeyFile, key); err != nil {
 			return nil, errtag.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
 		}
 	}
@@ -77,7 +77,7 @@ func Open(env Env, dir string) (*Cluster, error) {
 
 // checkMembersAgree returns an error if the members' files differ in the country, the founding members or the first policy, all
 // of which a new node inherits. It also loads the policy into d.
-func (d *Cluster) agree() error {
+func (d *Cluster) checkMembersAgree() error {
 	first := d.members[0]
 	policy := ""
 	for _, m := range d.members {

@@ -50,7 +50,7 @@ func (d *Cluster) Renew(names []string, validity time.Duration) (Renewal, error)
 		if err := replaceFile(d.path(n.Name, nodeCertFile), cert, 0o644); err != nil {
 			return Renewal{}, err
 		}
-		d.env.Say("%s and %s were renewed, and are valid until %s",
+		d.env.Notify("%s and %s were renewed, and are valid until %s",
 			d.path(n.Name, nodeCertFile), nodeKeyFile, until.UTC().Format(time.DateOnly))
 		renewed = append(renewed, n)
 	}
@@ -86,7 +86,7 @@ func (d *Cluster) AddAuthority() (Renewal, error) {
 	if err := replaceFile(filepath.Join(d.Dir, authorityKeyFile), key, 0o600); err != nil {
 		return Renewal{}, err
 	}
-	d.env.Say("all nodes in %s trust an additional certificate authority, which expires on %s: "+
+	d.env.Notify("all nodes in %s trust an additional certificate authority, which expires on %s: "+
 		"copy every node's %s to its machine, then renew the certificates",
 		d.Dir, next.Expires().UTC().Format(time.DateOnly), nodeCAFile)
 	return d.renewal(d.members, next.Expires(), nodeCAFile), nil
@@ -94,14 +94,14 @@ func (d *Cluster) AddAuthority() (Renewal, error) {
 
 // DropOldAuthorities removes all CAs but the newest. It fails if any node's certificate was issued by an older CA, because the
 // other nodes would reject that node.
-func (d *Cluster) DropAuthorities() (Renewal, error) {
+func (d *Cluster) DropOldAuthorities() (Renewal, error) {
 	for _, n := range d.members {
 		path := d.path(n.Name, nodeCertFile)
 		cert, err := os.ReadFile(path)
 		if err != nil {
 			return Renewal{}, errtag.Usage(err)
 		}
-		issued, err := d.authority.Issued(cert)
+		issued, err := d.authority.HasIssued(cert)
 		if err != nil {
 			return Renewal{}, errtag.Usagef("%s: %v", path, err)
 		}
@@ -118,7 +118,7 @@ func (d *Cluster) DropAuthorities() (Renewal, error) {
 	if err := d.trust(cert); err != nil {
 		return Renewal{}, err
 	}
-	d.env.Say("all nodes in %s trust only the newest authority: copy every node's %s to its machine", d.Dir, nodeCAFile)
+	d.env.Notify("all nodes in %s trust only the newest authority: copy every node's %s to its machine", d.Dir, nodeCAFile)
 	return d.renewal(d.members, d.authority.Expires(), nodeCAFile), nil
 }
 

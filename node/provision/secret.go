@@ -38,7 +38,7 @@ func (s secret) addNode(env Env, settings string) error {
 	if err != nil {
 		return err
 	}
-	named, err := env.FilesOf(settings)
+	named, err := env.ReferencedFiles(settings)
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (s secret) addNode(env Env, settings string) error {
 		case path == c.NodeKey:
 			name = c.Name + ".key"
 		case filepath.Dir(path) != filepath.Dir(settings):
-			env.Say("WARNING: %s is left out, because it is not beside %s: move it there, or mount it yourself", path, settings)
+			env.Notify("WARNING: %s is left out, because it is not beside %s: move it there, or mount it yourself", path, settings)
 			continue
 		}
 

@@ -18,7 +18,7 @@ import (
 
 // SettingsWithVoters returns the text of a node's settings file with its voter list replaced, validated as by dcann serve. It
 // writes nothing. cluster is the leader's view, or empty if the voters did not come from the leader.
-func WithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
+func SettingsWithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := env.ReadConfig(path)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
@@ -40,7 +40,7 @@ func WithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overvi
 		lines = append(lines, fmt.Sprintf("node-address: %q", own))
 	}
 	lines = append(lines, "node:")
-	for _, voter := range PeerTexts(voters) {
+	for _, voter := range FormatPeers(voters) {
 		lines = append(lines, fmt.Sprintf("  - %q", voter))
 	}
 
@@ -110,7 +110,7 @@ func ReplaceSettings(path string, text []byte) error {
 		return err
 	}
 
-	draft, err := outfile.Begin(target)
+	draft, err := outfile.NewDraft(target)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func ReplaceSettings(path string, text []byte) error {
 }
 
 // FormatPeers formats each node as NAME=HOST:PORT, and sorts the results.
-func PeerTexts(nodes []peerrpc.Peer) (texts []string) {
+func FormatPeers(nodes []peerrpc.Peer) (texts []string) {
 	for _, p := range nodes {
 		texts = append(texts, p.Name+"="+p.Address)
 	}
@@ -135,4 +135,4 @@ func PeerTexts(nodes []peerrpc.Peer) (texts []string) {
 }
 
 // PeerList returns the results of FormatPeers, joined with commas.
-func PeerList(nodes []peerrpc.Peer) string { return strings.Join(PeerTexts(nodes), ",") }
+func PeerList(nodes []peerrpc.Peer) string { return strings.Join(FormatPeers(nodes), ",") }

@@ -8,7 +8,7 @@ import (
 )
 
 // update-config must not overwrite a node's list of voters while the cluster may lag behind that list.
-func TestUpdateConfigKeepsAListThatMayBeMoreCurrent(t *testing.T) {
+func TestUpdateConfigKeepsVoterListNewerThanLeadersView(t *testing.T) {
 	// listed is the voter list in the node's file, and member is what the leader reports.
 	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}
 	for name, tt := range map[string]struct {

@@ -16,7 +16,7 @@ import (
 //   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote with it;
 //   - the log's entry at durable has a different term: log and state come from different histories;
 //   - an entry after durable, which Raft must replay, is missing or corrupt.
-func (l *Log) CheckFits(durable, term uint64) error {
+func (l *Log) CheckMatchesState(durable, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 // All entries in a snapshot are committed, so the log is deleted up to index. Later entries stay if they belong to the same
 // history. If the log's entry at index has a different term, that entry and all later ones conflict with what was committed, and
 // are deleted too. Otherwise Raft would compare the leader's appends with those stale entries, and reject them forever.
-func (l *Log) FitTo(index, term uint64) error {
+func (l *Log) AlignWithSnapshot(index, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
 		return err

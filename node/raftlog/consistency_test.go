@@ -23,13 +23,13 @@ func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 
 // AlignWithSnapshot skips a gap in the indexes in one step. Here the log has the entries 1 to 10, and five more after the
 // snapshot at index 1,000,000. Deleting the gap in batches would delay startup.
-func TestFitToSkipsGapInOneTransaction(t *testing.T) {
+func TestAlignWithSnapshotSkipsIndexGapInOneTransaction(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
 	l := logAfterInstall(t, term, append(entries(1, 10, 1), entries(index+1, index+5, term)...)...)
 	file := &countingFile{File: l.file}
 	l.file = file
-	if err := l.FitTo(index, term); err != nil {
+	if err := l.AlignWithSnapshot(index, term); err != nil {
 		t.Fatal(err)
 	}
 	if file.deletions != 1 {
@@ -39,8 +39,8 @@ func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 		t.Errorf("the log holds %d to %d, want what follows the state at %d", first, last, index)
 	}
 
-	if err := l.CheckFits(index, term); err != nil {
-		t.Errorf("CheckFits: got %v, want nil", err)
+	if err := l.CheckMatchesState(index, term); err != nil {
+		t.Errorf("CheckMatchesState: got %v, want nil", err)
 	}
 }
 
@@ -57,14 +57,14 @@ func (f *countingFile) DeleteRange(first, last uint64) error {
 
 // AlignWithSnapshot can be interrupted at any point while it deletes entries that conflict with an installed snapshot. If it
 // deleted them oldest first, a crash would leave a gap between the state and the log, and the node would not start.
-func TestFitToSurvivesCrashes(t *testing.T) {
+func TestAlignWithSnapshotSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	const index, term, last = 600, 2, 10_000
 
 	// All entries have term 1, so they contradict the snapshot, which has term 2 at index 600.
 	l := logAfterInstall(t, term, entries(1, last, 1)...)
 	crashes := 0
-	for !l.fitToAndCrash(t, index, term) {
+	for !l.alignAndCrash(t, index, term) {
 		crashes++
 		l = openLog(t, l.path)
 	}
@@ -72,8 +72,8 @@ func TestFitToSurvivesCrashes(t *testing.T) {
 	if crashes == 0 {
 		t.Fatal("precondition not met: nothing was interrupted")
 	}
-	if err := l.CheckFits(index, term); err != nil {
-		t.Errorf("CheckFits after %d crashes: got %v, want nil", crashes, err)
+	if err := l.CheckMatchesState(index, term); err != nil {
+		t.Errorf("CheckMatchesState after %d crashes: got %v, want nil", crashes, err)
 	}
 	if first, last := bounds(t, l); first != 0 || last != 0 {
 		t.Errorf("the log holds %d to %d, want nothing, all was overruled or is in the state", first, last)
@@ -82,11 +82,11 @@ func TestFitToSurvivesCrashes(t *testing.T) {
 
 // alignAndCrash calls AlignWithSnapshot, and simulates a crash after its first deletion. It returns true if there was nothing
 // left to delete.
-func (l *Log) fitToAndCrash(t *testing.T, index, term uint64) (done bool) {
+func (l *Log) alignAndCrash(t *testing.T, index, term uint64) (done bool) {
 	t.Helper()
 	file := &crashingFile{File: l.file}
 	l.file = file
-	err := l.FitTo(index, term)
+	err := l.AlignWithSnapshot(index, term)
 	if err != nil && !file.dead {
 		t.Fatal(err)
 	}

@@ -81,7 +81,7 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 	case g.awaitsReplacements:
 		g.stopNode(err, fmt.Errorf("this node deleted Raft log entries that conflicted with the leader's, "+
 			"and cannot write their replacements: %w", err))
-	case !isFull(err) && !errors.Is(err, boltlog.ErrAltered): // ErrAltered: corrupted in transit, and nothing was written
+	case !isFull(err) && !errors.Is(err, boltlog.ErrBadChecksum): // ErrBadChecksum: corrupted in transit, and nothing was written
 		g.stopNode(err, fmt.Errorf("cannot write to the Raft log: %w", err))
 	}
 	return err

@@ -233,11 +233,11 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 }
 
 // FailWrites makes every later write fail with err. Only the first call has an effect.
-func (l *Log) Refuse(err error) { l.broken.CompareAndSwap(nil, &err) }
+func (l *Log) FailWrites(err error) { l.broken.CompareAndSwap(nil, &err) }
 
 // stopNode makes every later write fail with writeErr, and stops the node for the given reason.
 func (l *Log) stopNode(writeErr, reason error) {
-	l.Refuse(writeErr)
+	l.FailWrites(writeErr)
 	l.fail(reason)
 }
 
@@ -263,7 +263,7 @@ func (l *Log) startTiming(since *atomic.Int64) (end func()) {
 }
 
 // StallDuration returns how long Raft has been waiting for the log, or 0 if it is not waiting.
-func (l *Log) Stalled() (longest time.Duration) {
+func (l *Log) StallDuration() (longest time.Duration) {
 	for _, since := range []*atomic.Int64{&l.writingSince, &l.exclusiveSince} {
 		if began := since.Load(); began != 0 {
 			longest = max(longest, time.Since(l.openedAt)-time.Duration(began))
@@ -273,7 +273,7 @@ func (l *Log) Stalled() (longest time.Duration) {
 }
 
 // IsDiskFull reports whether the last write failed because the disk was full.
-func (l *Log) Full() bool { return l.full.Load() }
+func (l *Log) IsDiskFull() bool { return l.full.Load() }
 
 // Bytes returns the approximate size of the entries.
 func (l *Log) Bytes() int64 { return l.size.retained() }
@@ -292,10 +292,10 @@ func (l *Log) FreeBytes() int64 {
 }
 
 // TrailingEntries returns how many of the newest entries fit into limit bytes. The result is at least 1.
-func (l *Log) Trailing(limit int64) uint64 { return l.size.trailing(limit) }
+func (l *Log) TrailingEntries(limit int64) uint64 { return l.size.trailing(limit) }
 
 // WriteLatencies returns the latencies of appends, including fsync.
-func (l *Log) Writes() Histogram { return readHistogram(l.times) }
+func (l *Log) WriteLatencies() Histogram { return readHistogram(l.times) }
 
 // isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. A full disk
 // that only fsync reports does not count, because it is unknown which data were lost.

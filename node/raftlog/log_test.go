@@ -91,7 +91,7 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 
 // Guarded lets Raft delete old entries only up to the state's durable index. An attempt to delete a suffix with applied entries
 // stops the node. The unguarded cases show the damage that this prevents.
-func TestDeleteRange(t *testing.T) {
+func TestDeleteRangeKeepsUnflushedAndAppliedEntries(t *testing.T) {
 	t.Parallel()
 	const (
 		last    = 2000
@@ -156,7 +156,7 @@ func TestDeleteRange(t *testing.T) {
 
 // A failed write may still have reached the disk, and Raft reuses its indexes for other entries. The leftover entries must not
 // follow the new ones as a tail from an older term.
-func TestTailOfAFailedWriteIsCut(t *testing.T) {
+func TestEntriesLeftByFailedWriteAreTruncated(t *testing.T) {
 	t.Parallel()
 	for _, guarded := range []bool{true, false} {
 		s := newLog(t, 10, 0)
@@ -181,7 +181,7 @@ func TestTailOfAFailedWriteIsCut(t *testing.T) {
 }
 
 // Only a write or resize that runs out of space is treated as a full disk. A failed sync is not, because data may have been lost.
-func TestIsFull(t *testing.T) {
+func TestIsFullRecognisesDiskFullErrors(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		err  error
@@ -219,7 +219,7 @@ func TestPermanentWriteErrorStopsLog(t *testing.T) {
 }
 
 // Deleting a large entry leaves free pages in Bolt's file. Rewrite makes a file without them.
-func TestRewriteGivesFreePagesBack(t *testing.T) {
+func TestRewriteReclaimsFreePages(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
 	s := newLog(t, 0, 1)
@@ -340,7 +340,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 
 // Raft panics when it cannot read a committed entry. So GetLog ends the calling goroutine instead of returning the error for a
 // corrupt entry.
-func TestRaftNeverSeesADamagedEntry(t *testing.T) {
+func TestCorruptEntryStopsNodeBeforeRaftReadsIt(t *testing.T) {
 	t.Parallel()
 	l := newLog(t, 5, 0)
 	if err := l.Close(); err != nil {

@@ -198,7 +198,7 @@ func TestRewriteCopiesUnderReadLock(t *testing.T) {
 }
 
 // StallDuration includes the time that a write waits for the log's lock.
-func TestStalledIncludesWaitForLock(t *testing.T) {
+func TestStallDurationIncludesWaitForLock(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*Guarded) error{
 		"an append":        func(s *Guarded) error { return s.StoreLog(&raft.Log{Index: 4, Term: 1}) },
@@ -214,12 +214,12 @@ func TestStalledIncludesWaitForLock(t *testing.T) {
 
 			done := make(chan error, 1)
 			go func() { done <- write(s) }()
-			testkit.Eventually(t, "the write stalls", func() bool { return s.Stalled() != 0 })
+			testkit.Eventually(t, "the write stalls", func() bool { return s.StallDuration() != 0 })
 			release()
 			if err := <-done; err != nil {
 				t.Error(err)
 			}
-			if d := s.Stalled(); d != 0 {
+			if d := s.StallDuration(); d != 0 {
 				t.Errorf("Stalled = %s after the write, want 0", d)
 			}
 		})

@@ -9,7 +9,7 @@ import (
 
 // sizeEstimate tracks the bytes in the log, with a precision of sampleEvery bytes. retained is their sum, and trailing(limit)
 // is how many of the newest entries fit into limit.
-func TestSizeCutsToTheLimit(t *testing.T) {
+func TestSizeEstimateCountsTrailingEntriesWithinLimit(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
 	s.start(0, 0, 0) // an empty log
@@ -39,7 +39,7 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 
 // At startup, only the index range (1001 to 2000) and the file size (10 MiB) are known. All entries are assumed to be equally
 // large.
-func TestSizeFoundAtStart(t *testing.T) {
+func TestSizeEstimateIsInitialisedFromFileSize(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
 	s.start(1001, 2000, 10<<20)

@@ -21,7 +21,7 @@ type stable struct {
 }
 
 // StableStore returns the store for Raft's term and vote. quit must be closed when the node closes.
-func (l *Log) Stable(quit <-chan struct{}) raft.StableStore { return stable{l, quit} }
+func (l *Log) StableStore(quit <-chan struct{}) raft.StableStore { return stable{l, quit} }
 
 // retryFull is the interval between retries of a write that failed because the disk was full.
 const retryFull = 200 * time.Millisecond

@@ -51,7 +51,7 @@ func foundChronicle(t *testing.T, country registry.Country, clusterVersion uint3
 	raise, err := c.store.ClusterVersionProposal(clusterVersion)
 	check(t, err)
 	c.add(raise.Command())
-	c.timeline = fmt.Sprintf("%x", c.store.Timelines().Present().Name)
+	c.timeline = fmt.Sprintf("%x", c.store.Timelines().Current().Name)
 
 	c.add(c.policy(c.accreditation, func(*registry.Policy) {}))
 	c.publish()
@@ -166,7 +166,7 @@ func (c *chronicle) publish() registry.Millis {
 	return sealed
 }
 
-func spoiled(command state.Command) state.Command {
+func withBadSignature(command state.Command) state.Command {
 	command.Bytes = bytes.Clone(command.Bytes)
 	i := bytes.LastIndexByte(command.Bytes, '.') + 10
 	if command.Bytes[i] == 'A' {

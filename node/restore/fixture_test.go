@@ -60,7 +60,7 @@ func newHistory(t *testing.T) *history {
 	clusterVersion, err := store.ClusterVersionProposal(state.MaxClusterVersion)
 	check(t, err)
 	h.apply(t, store, clusterVersion)
-	h.timeline = fmt.Sprintf("%x", store.Timelines().Present().Name)
+	h.timeline = fmt.Sprintf("%x", store.Timelines().Current().Name)
 
 	signer := testkit.Key()
 	policy := registry.DefaultPolicy("xz")
@@ -117,7 +117,7 @@ func (h *history) write(t *testing.T, dir, file string) string {
 	header.StateHash = h.hashes[header.Index]
 	header.Created = timeOf(header.Index).Add(time.Second)
 
-	stem := "registry-xz-n1-" + header.Created.Format("20060102T150405Z") + "-" + TimelineOf(h.timeline)
+	stem := "registry-xz-n1-" + header.Created.Format("20060102T150405Z") + "-" + TimelineID(h.timeline)
 	name := fmt.Sprintf("changes-%s-%d-%d-1.changes", stem, header.After, header.Index)
 	if header.After == 0 {
 		name = fmt.Sprintf("%s-%d.backup", stem, header.Index)
@@ -181,7 +181,7 @@ type restoreFixture struct {
 
 func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 	f := new(restoreFixture)
-	f.Choice = &backups.Choice{Input: &backups.Input{KeyFiles: []string{"key"}}, Destination: t.TempDir()}
+	f.RestoreSelector = &backups.RestoreSelector{Input: &backups.Input{KeyFiles: []string{"key"}}, Destination: t.TempDir()}
 	for file := range strings.FieldsSeq(files) {
 		f.paths = append(f.paths, h.write(t, f.Destination, file))
 	}
@@ -190,7 +190,7 @@ func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 	f.Say = func(format string, args ...any) { f.said += fmt.Sprintf(format+"\n", args...) }
 	f.Progress = func(int, float64) {}
 	f.ReadKeyFile = func(string) ([]age.Identity, error) { return []age.Identity{h.key}, nil }
-	f.Print = func(plan backups.Description) error {
+	f.Print = func(plan backups.PlanDescription) error {
 		f.Say("%s", plan.Lines())
 		return nil
 	}

@@ -60,13 +60,13 @@ func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string)
 		case how == "drop":
 			continue
 		case how == "spoil" && batch.Commands[0].Type == state.OperationCommand:
-			batch.Commands[0] = spoiled(batch.Commands[0])
+			batch.Commands[0] = withBadSignature(batch.Commands[0])
 		case how == "backdate":
 			batch.Time -= 3000
 		case how == "postdate":
 			batch.Time += 100 * 3600_000
 		case how == "add a bad create":
-			forged.add(spoiled(forged.operation(nil)))
+			forged.add(withBadSignature(forged.operation(nil)))
 		case how == "add a create":
 			forged.add(forged.operation(nil))
 		case how == "add a zone":
@@ -89,8 +89,8 @@ func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string)
 	return forged, fmt.Sprintf("%s at entry %d, with own checkpoints: %t", how, target+1, resigns)
 }
 
-func journalOf(t *testing.T, store *state.Store, upTo registry.Millis) (leaves []string) {
-	entries, err := store.Journal(0, 1000)
+func logEntriesOf(t *testing.T, store *state.Store, upTo registry.Millis) (leaves []string) {
+	entries, err := store.LogEntries(0, 1000)
 	check(t, err)
 	for _, e := range entries {
 		if e.Time <= upTo {
@@ -103,7 +103,7 @@ func journalOf(t *testing.T, store *state.Store, upTo registry.Millis) (leaves [
 // A forger tampers with one entry, and the operator follows any advice in the errors. The restore must either fail, or match the
 // honest history up to the recovery point, with valid signatures in all records. Only --unverified may yield an unproved recovery
 // point.
-func TestForgedFilesGiveNoFalseState(t *testing.T) {
+func TestRestoreNeverAcceptsForgedHistoryAsProved(t *testing.T) {
 	outcomes := map[string]int{}
 	for seed := range uint64(10) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -144,12 +144,12 @@ func TestForgedFilesGiveNoFalseState(t *testing.T) {
 
 func expectHonest(t *testing.T, name string, honest, forged *chronicle, f *restoreFixture, done Result) {
 	t.Helper()
-	point := registry.Millis(done.Reached)
+	point := registry.Millis(done.RecoveryPoint)
 	if !done.Proved && !f.Trust.Unverified {
 		t.Fatalf("%s: the recovery point is not proved", name)
 	}
-	if done.Proved && !slices.Equal(journalOf(t, f.store.Store, point), journalOf(t, honest.store, point)) {
-		t.Fatalf("%s: the journal up to %s is not the honest one", name, done.Reached)
+	if done.Proved && !slices.Equal(logEntriesOf(t, f.store.Store, point), logEntriesOf(t, honest.store, point)) {
+		t.Fatalf("%s: the journal up to %s is not the honest one", name, done.RecoveryPoint)
 	}
 
 	for _, p := range slices.Concat(honest.passports, forged.passports) {

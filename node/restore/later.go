@@ -21,11 +21,11 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 		return nil
 	}
 	stored := r.ListBackupDir(ctx, listed)
-	if r.File != "" && r.BackupDir == backups.Parent(r.File) { // ListBackupDir skips that directory
+	if r.File != "" && r.BackupDir == backups.ParentLocation(r.File) { // ListBackupDir skips that directory
 		stored = r.listBeside(ctx)
 	}
 
-	later, timeline, continues := r.findLater(given, stored.Of(given.Owner+"-"))
+	later, timeline, continues := r.findLater(given, stored.WithSeriesPrefix(given.Owner+"-"))
 	if later == "" {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 	advice += fmt.Sprintf("To restore them too, %s. Every voter needs the same files, so first collect those of all voters, "+
 		"and reset any that you have restored. To lose them, add --ignore-backup-dir", take)
 
-	if r.PlanOnly || r.Trust.Test {
+	if r.PlanOnly || r.Trust.IsTestRestore {
 		r.Say("WARNING: %s", advice)
 		return nil
 	}

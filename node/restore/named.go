@@ -33,7 +33,7 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 
 	usesBeside := false
 	done, err := r.install(ctx, in, func(st *state.Store, h archive.Header) ([]backups.ChangeFile, error) {
-		own := PresentTimeline(st.Timelines())
+		own := CurrentTimelineID(st.Timelines())
 		if r.Timeline != "" && r.Timeline != own {
 			return nil, backups.Usagef("--timeline is %.30q, but this backup is of the timeline %s", r.Timeline, own)
 		}
@@ -42,8 +42,8 @@ func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
 		if len(r.Changes) == 0 {
 			around = r.listBeside(ctx)
 		}
-		timelines := around.Of(backups.RegistrySeries(h.Country, "")).Timelines()
-		if doubt := Doubt(st.Timelines(), timelines); doubt != "" && r.Timeline == "" {
+		timelines := around.WithSeriesPrefix(backups.RegistrySeries(h.Country, "")).Timelines()
+		if doubt := TimelineConflict(st.Timelines(), timelines); doubt != "" && r.Timeline == "" {
 			r.Say("WARNING: %s. Before you start the node, check with dcann backup list that this backup is the right one", doubt)
 		}
 
@@ -89,7 +89,7 @@ func (r *Restore) listBeside(ctx context.Context) backups.Catalog {
 		return backups.Catalog{}
 	}
 
-	around, err := r.ListCandidates(ctx, backups.Parent(r.File))
+	around, err := r.ListCandidates(ctx, backups.ParentLocation(r.File))
 	if err != nil && !r.NoChanges {
 		r.Say("WARNING: any change files beside the backup are left out, because they cannot be listed: %v", err)
 	}

@@ -57,9 +57,9 @@ func (r *replayer) omitUnproved(ctx context.Context) error {
 		return err
 	}
 
-	if r.result.LeftOut > 0 {
+	if r.result.OmittedWrites > 0 {
 		r.warn("writes that are left out: %d. They are listed above, and their senders must repeat them. "+
-			"To keep them, if nobody else could write the files, reset the node and restore again with --unverified", r.result.LeftOut)
+			"To keep them, if nobody else could write the files, reset the node and restore again with --unverified", r.result.OmittedWrites)
 	}
 	return nil
 }
@@ -92,18 +92,18 @@ func (o *omitter) edit(e *editedEntry) (err error) {
 
 	for i, c := range e.original.Commands {
 		changed := e.Outcomes[i].Changed
-		e.omitted[i] = changed && needsCheckpoint(c.Type) && place{e.Entry.Index, i}.isAfter(o.entries.evidence.proved)
-		if e.omitted[i] && o.store.Shared == nil {
+		e.omitted[i] = changed && needsCheckpoint(c.Type) && commandPosition{e.Entry.Index, i}.isAfter(o.entries.evidence.proved)
+		if e.omitted[i] && o.store.SharedPrefix == nil {
 			if err := o.diverge(e.Entry.Index); err != nil {
 				return err
 			}
 		}
-		if e.omitted[i] || !changed && o.store.Shared != nil {
+		if e.omitted[i] || !changed && o.store.SharedPrefix != nil {
 			edited.Commands[i] = state.TickProposal().Command()
 		}
 	}
 
-	if o.store.Shared != nil {
+	if o.store.SharedPrefix != nil {
 		e.Entry.Data, err = edited.Encode()
 	}
 	return err
@@ -118,7 +118,7 @@ func (o *omitter) diverge(index uint64) error {
 
 	// The last checkpoint's seal may be in the same entry, before the omission.
 	position := max(o.store.NextPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
-	o.store.Shared = &fsm.Prefix{Position: position, Index: index - 1}
+	o.store.SharedPrefix = &fsm.Prefix{Position: position, Index: index - 1}
 	return nil
 }
 
@@ -137,7 +137,7 @@ func (o *omitter) flush() error {
 		for i, result := range results[n] {
 			was := e.Outcomes[i]
 			switch {
-			case result.BadSignature && (place{e.Entry.Index, i}).isAfter(o.entries.evidence.proved):
+			case result.BadSignature && (commandPosition{e.Entry.Index, i}).isAfter(o.entries.evidence.proved):
 				return fmt.Errorf("the signature in Raft entry %d is valid only under a key that nothing proves: the files are forged",
 					e.Entry.Index)
 			case !was.Changed || was.Partial: // the original registry acknowledged no write
@@ -160,11 +160,11 @@ func (o *omitter) report(e editedEntry, command int, why string) {
 	what := e.original.Commands[command].Type.String()
 	if id := e.Outcomes[command].Record; id != "" {
 		what += " for " + string(id)
-		if listed := o.result.LeftOutRecords; len(listed) < maxListedRecords && !slices.Contains(listed, id) {
-			o.result.LeftOutRecords = append(listed, id)
+		if listed := o.result.OmittedRecords; len(listed) < maxListedRecords && !slices.Contains(listed, id) {
+			o.result.OmittedRecords = append(listed, id)
 		}
 	}
 
-	o.result.LeftOut++
+	o.result.OmittedWrites++
 	o.restore.Say("left out: %s, of %s: %s", what, wire.Time(e.original.Time), why)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestWriteAfterUnprovedOneIsRestored(t *testing.T) {
+func TestRestoreOmitsUnprovedWriteButKeepsLaterWrites(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	first := c.add(c.zone())
 	c.add(seal())
@@ -28,7 +28,7 @@ func TestWriteAfterUnprovedOneIsRestored(t *testing.T) {
 
 	f := c.restoreWith(c.logKey, first)
 	done, err := f.Run(t.Context())
-	if err != nil || done.Index != c.end() || registry.Millis(done.Reached) != sealed || done.LeftOut != 1 {
+	if err != nil || done.Index != c.end() || registry.Millis(done.RecoveryPoint) != sealed || done.OmittedWrites != 1 {
 		t.Fatalf("got %+v, %v; want all entries, and one write left out", done, err)
 	}
 	_, err = f.store.Record(c.passports[0].last.ID)
@@ -42,7 +42,7 @@ func TestWriteAfterUnprovedOneIsRestored(t *testing.T) {
 }
 
 // A busy leader puts a seal and client writes into the same Raft entry. Only the unproved commands after the seal are omitted.
-func TestOmissionBeginsAfterSealWithinEntry(t *testing.T) {
+func TestRestoreOmitsOnlyCommandsAfterSealInSameEntry(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	for range 3 {
 		c.add(c.zone(), seal(), c.zone())
@@ -52,7 +52,7 @@ func TestOmissionBeginsAfterSealWithinEntry(t *testing.T) {
 	f := c.restoreWith(c.logKey)
 	done, err := f.Run(t.Context())
 	size := uint64(c.store.Log().Published().Size)
-	if err != nil || !done.Proved || done.LeftOut != 1 || f.store.NextPosition() != size || f.store.Shared.Position != size ||
+	if err != nil || !done.Proved || done.OmittedWrites != 1 || f.store.NextPosition() != size || f.store.SharedPrefix.Position != size ||
 		uint64(f.store.Log().Published().Size) != size {
 		t.Errorf("got %+v, %v; want the %d entries of the last checkpoint", done, err, size)
 	}
@@ -60,7 +60,7 @@ func TestOmissionBeginsAfterSealWithinEntry(t *testing.T) {
 
 // The old operator's policy was rejected, because its successor's policy came first. It must stay rejected when the restore omits
 // the successor's policy.
-func TestRejectedWriteStaysRejected(t *testing.T) {
+func TestOmittingWriteDoesNotReviveRejectedWrite(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	late := c.policy(c.accreditation, func(p *registry.Policy) { p.PerDay++ })
 	successor := testkit.Key()
@@ -72,7 +72,7 @@ func TestRejectedWriteStaysRejected(t *testing.T) {
 	c.add(late)
 
 	f := c.restoreWith(c.logKey)
-	if done, err := f.Run(t.Context()); err != nil || done.LeftOut != 1 || f.store.Policy().Version != 1 {
+	if done, err := f.Run(t.Context()); err != nil || done.OmittedWrites != 1 || f.store.Policy().Version != 1 {
 		t.Errorf("got %+v, %v, and the policy %d; want the first policy", done, err, f.store.Policy().Version)
 	}
 }
@@ -188,7 +188,7 @@ func (h *outageHistory) voter(keys ...KeySource) *restoreFixture {
 
 // writesOf returns the log's entries, excluding seals and the writes in without.
 func writesOf(t *testing.T, store *state.Store, without []modelWrite) (writes []string) {
-	entries, err := store.Journal(0, 1000)
+	entries, err := store.LogEntries(0, 1000)
 	check(t, err)
 	for position, e := range entries {
 		isLost := slices.ContainsFunc(without, func(w modelWrite) bool { return w.Position == uint64(position) })
@@ -199,7 +199,7 @@ func writesOf(t *testing.T, store *state.Store, without []modelWrite) (writes []
 	return writes
 }
 
-func TestRestoreKeepsAllWritesThatVerifyAlone(t *testing.T) {
+func TestRestoreKeepsAllWritesVerifiableWithoutCheckpoint(t *testing.T) {
 	lostKinds := map[state.CommandType]bool{}
 	for n := range uint64(8) {
 		seed := 8*testkit.FaultSeed() + n
@@ -213,11 +213,11 @@ func TestRestoreKeepsAllWritesThatVerifyAlone(t *testing.T) {
 			f := h.voter()
 			done, err := f.Run(t.Context())
 			check(t, err)
-			if !slices.Equal(writesOf(t, f.store.Store, nil), writesOf(t, h.store, lost)) || done.LeftOut != len(lost) || !done.Proved {
+			if !slices.Equal(writesOf(t, f.store.Store, nil), writesOf(t, h.store, lost)) || done.OmittedWrites != len(lost) || !done.Proved {
 				t.Fatalf("got %+v; want all writes but these: %+v\n%s", done, lost, f.said)
 			}
 			for _, w := range lost {
-				if !strings.Contains(f.said, string(w.ID)) || !slices.Contains(done.LeftOutRecords, w.ID) {
+				if !strings.Contains(f.said, string(w.ID)) || !slices.Contains(done.OmittedRecords, w.ID) {
 					t.Errorf("%s has lost a write, but is not named: %s", w.ID, f.said)
 				}
 			}
@@ -253,7 +253,7 @@ func (h *outageHistory) expectOtherVotersReach(t *testing.T, hash string) {
 // expectSharedPrefix checks the prefix that the old and new timelines share, which decides whether a follower of the log must
 // rewind.
 func (h *outageHistory) expectSharedPrefix(t *testing.T, f *restoreFixture, lost []modelWrite) {
-	shared := f.store.Shared
+	shared := f.store.SharedPrefix
 	if len(lost) == 0 {
 		if shared != nil || headerOf(f.store.Store).StateHash != h.hashes[h.end()] {
 			t.Errorf("nothing is lost, but the state differs from %+v on", shared)
@@ -264,7 +264,7 @@ func (h *outageHistory) expectSharedPrefix(t *testing.T, f *restoreFixture, lost
 	if shared == nil || shared.Position > lost[0].Position || shared.Position < h.provedSize || shared.Index != lost[0].Index-1 {
 		t.Fatalf("the timelines share %+v, but the first omission is %+v", shared, lost[0])
 	}
-	if !slices.Equal(journalOf(t, f.store.Store, h.now)[:shared.Position], journalOf(t, h.store, h.now)[:shared.Position]) {
+	if !slices.Equal(logEntriesOf(t, f.store.Store, h.now)[:shared.Position], logEntriesOf(t, h.store, h.now)[:shared.Position]) {
 		t.Errorf("the journals differ before position %d", shared.Position)
 	}
 }
@@ -298,6 +298,6 @@ func (h *outageHistory) expectAlteredFilesAreRefused(t *testing.T) {
 	expectRefusal(t, h.voter(), "does not continue this backup")
 
 	h.entries[index-1].Data = own
-	h.add(spoiled(h.operation(nil)))
+	h.add(withBadSignature(h.operation(nil)))
 	expectRefusal(t, h.voter(), "invalid signature")
 }

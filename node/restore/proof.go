@@ -30,7 +30,7 @@ type Trust struct {
 	HasKey bool
 
 	// IsTestRestore is set for a test restore, which accepts an unknown checkpoint key unless HasKey is set.
-	Test bool
+	IsTestRestore bool
 
 	// Unverified accepts an unknown key, a missing checkpoint, a future time, and writes that only a checkpoint can prove.
 	Unverified bool
@@ -47,19 +47,19 @@ type evidence struct {
 
 	stored *finding // the first bad signature that the state stored, even if a checkpoint covers it
 
-	sealed   place // the newest seal
-	proved   place // the seal of the last checkpoint
-	fromZone place // the newest command that only a checkpoint can prove
+	sealed   commandPosition // the newest seal
+	proved   commandPosition // the seal of the last checkpoint
+	fromZone commandPosition // the newest command that only a checkpoint can prove
 }
 
 // commandPosition locates a command by its entry's Raft index and its offset in that entry. The zero value represents all
 // commands in the full backup.
-type place struct {
+type commandPosition struct {
 	index   uint64
 	command int
 }
 
-func (p place) isAfter(other place) bool {
+func (p commandPosition) isAfter(other commandPosition) bool {
 	return p.index > other.index || p.index == other.index && p.command > other.command
 }
 
@@ -118,9 +118,9 @@ func (e *evidence) addResults(entry *fileEntry, results []state.Result, trust Tr
 				e.beforeSeal = e.afterSeal
 			}
 			e.afterSeal = nil
-			e.sealed = place{entry.Index, i}
+			e.sealed = commandPosition{entry.Index, i}
 		case needsCheckpoint(kind):
-			e.fromZone = place{entry.Index, i}
+			e.fromZone = commandPosition{entry.Index, i}
 		}
 	}
 }
@@ -153,7 +153,7 @@ func needsCheckpoint(kind state.CommandType) bool {
 func (r *replayer) prove(ctx context.Context) error {
 	trust := r.restore.Trust
 	seen := &r.entries.evidence
-	r.result.Reached = r.result.LastWrite
+	r.result.RecoveryPoint = r.result.LastWrite
 
 	if len(seen.signers) == 0 {
 		if !trust.HasKey {
@@ -170,7 +170,7 @@ func (r *replayer) prove(ctx context.Context) error {
 	}
 
 	last := seen.lastCheckpoint()
-	r.result.Reached = wire.Time(registry.MillisOf(last.Time))
+	r.result.RecoveryPoint = wire.Time(registry.MillisOf(last.Time))
 	keys := keyring{unasked: trust.Keys}
 	switch {
 	case keys.trusts(ctx, r.store.Store, last.Key):
@@ -178,7 +178,7 @@ func (r *replayer) prove(ctx context.Context) error {
 		return nil
 	case trust.Unverified:
 		return refuseFirst(seen.stored)
-	case trust.Test && !trust.HasKey:
+	case trust.IsTestRestore && !trust.HasKey:
 		return nil
 	}
 	return r.refuseKey(ctx, &keys)

@@ -19,13 +19,13 @@ func TestRecoveryPointIsLastCheckpoint(t *testing.T) {
 	c.add(c.operation(c.passports[0]))
 
 	done, err := c.restoreWith(c.logKey).Run(t.Context())
-	if err != nil || !done.Proved || registry.Millis(done.Reached) != sealed || registry.Millis(done.LastWrite) != c.now ||
+	if err != nil || !done.Proved || registry.Millis(done.RecoveryPoint) != sealed || registry.Millis(done.LastWrite) != c.now ||
 		done.State.StateHash != c.hashes[c.end()] {
 		t.Errorf("got %+v, %v; want all writes, and the recovery point %d", done, err, sealed)
 	}
 }
 
-func TestUnknownKeyIsRefused(t *testing.T) {
+func TestRestoreRejectsUnknownCheckpointKey(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	f := c.restoreWith(testkit.Key())
 	expectRefusal(t, f, "does not know", "--trust", "--unverified")
@@ -40,8 +40,8 @@ func TestUnknownKeyIsRefused(t *testing.T) {
 		"the key under another epoch":   {Trust{Keys: []KeySource{LogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
 		"no key":                        {Trust{}, false, false},
 		"--unverified":                  {Trust{Unverified: true}, true, false},
-		"a test restore without a key":  {Trust{Test: true}, true, false},
-		"a test restore with other key": {Trust{Keys: f.Trust.Keys, HasKey: true, Test: true}, false, false},
+		"a test restore without a key":  {Trust{IsTestRestore: true}, true, false},
+		"a test restore with other key": {Trust{Keys: f.Trust.Keys, HasKey: true, IsTestRestore: true}, false, false},
 	} {
 		f.Trust = test.trust
 		if done, err := f.Run(t.Context()); (err == nil) != test.passes || done.Proved != test.proved {
@@ -50,7 +50,7 @@ func TestUnknownKeyIsRefused(t *testing.T) {
 	}
 }
 
-func TestFilesWithoutCheckpointNeedUnverified(t *testing.T) {
+func TestRestoreWithoutCheckpointRequiresUnverifiedFlag(t *testing.T) {
 	h := newHistory(t)
 	f := h.newRestore(t, "0-3 3-6")
 	f.Trust.HasKey = true
@@ -62,7 +62,7 @@ func TestFilesWithoutCheckpointNeedUnverified(t *testing.T) {
 
 // A checkpoint key in a restored policy is trusted only if a chain of signatures links that policy to the operator's own policy
 // file.
-func TestPolicyKeysFollowSignatures(t *testing.T) {
+func TestPolicyKeysAreTrustedOnlyThroughSignatureChain(t *testing.T) {
 	clerk := testkit.Key()
 	for name, trusted := range map[string]bool{"the operator": true, "a restricted key": false, "another operator": false} {
 		c := newChronicle(t, state.MaxClusterVersion)
@@ -94,20 +94,20 @@ func TestPolicyKeysFollowSignatures(t *testing.T) {
 	}
 }
 
-func TestBadEntryAfterSealIsRefused(t *testing.T) {
+func TestRestoreRejectsForgedEntryAfterLastTrustedSeal(t *testing.T) {
 	for name, forge := range map[string]func(c *chronicle){
 		"after the checkpoint": func(c *chronicle) {
 			c.add(c.checkpoint(c.logKey))
-			c.add(spoiled(c.operation(c.passports[0])))
+			c.add(withBadSignature(c.operation(c.passports[0])))
 		},
 		"before the checkpoint": func(c *chronicle) {
-			c.add(spoiled(c.operation(c.passports[0])))
+			c.add(withBadSignature(c.operation(c.passports[0])))
 			c.add(c.checkpoint(c.logKey))
 		},
 		"backdated": func(c *chronicle) {
 			c.add(c.checkpoint(c.logKey))
 			c.now -= 2000
-			c.add(spoiled(c.operation(c.passports[0])))
+			c.add(withBadSignature(c.operation(c.passports[0])))
 		},
 		"in the future": func(c *chronicle) {
 			c.add(c.checkpoint(c.logKey))
@@ -116,7 +116,7 @@ func TestBadEntryAfterSealIsRefused(t *testing.T) {
 		},
 		"under the forger's checkpoint": func(c *chronicle) {
 			c.add(c.checkpoint(c.logKey))
-			c.add(spoiled(c.operation(c.passports[0])))
+			c.add(withBadSignature(c.operation(c.passports[0])))
 			c.add(seal())
 			c.add(c.checkpoint(testkit.Key()))
 		},
@@ -148,14 +148,14 @@ func TestBadEntryAfterSealIsRefused(t *testing.T) {
 
 // An honest registry below cluster version 8 may have stored a bad signature. A trusted checkpoint proves that the files were not
 // tampered with.
-func TestBadEntryUnderTrustedCheckpointIsRestored(t *testing.T) {
+func TestBadSignatureCoveredByTrustedCheckpointIsRestored(t *testing.T) {
 	c := newChronicle(t, 7)
-	c.add(spoiled(c.operation(nil)))
+	c.add(withBadSignature(c.operation(nil)))
 	c.publish()
 	c.expectState(t, c.restoreWith(c.logKey), c.end())
 }
 
-func TestAdvisedUntilOpensNoRefusedFile(t *testing.T) {
+func TestSuggestedUntilValueSkipsBadChangeFile(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	good := c.add(c.operation(nil))
 	c.now -= 5000

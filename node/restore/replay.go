@@ -22,17 +22,17 @@ import (
 
 // Result describes how far a restore got.
 type Result struct {
-	Backup    archive.Header
-	State     archive.Header // describes the state after the replay
-	Files     int            // how many change files were applied, in whole or in part
-	Index     uint64         // Raft index of the state's last entry
-	Reached   wire.Time      // time of the last checkpoint, or LastWrite if there is none
-	Proved    bool           // the last checkpoint is signed with a trusted key
-	LastWrite wire.Time      // the latest time of an entry in the state
-	Warnings  []string
+	Backup        archive.Header
+	State         archive.Header // describes the state after the replay
+	Files         int            // how many change files were applied, in whole or in part
+	Index         uint64         // Raft index of the state's last entry
+	RecoveryPoint wire.Time      // time of the last checkpoint, or LastWrite if there is none
+	Proved        bool           // the last checkpoint is signed with a trusted key
+	LastWrite     wire.Time      // the latest time of an entry in the state
+	Warnings      []string
 
-	LeftOut        int           // number of writes in the files that were not restored; each is reported
-	LeftOutRecords []registry.ID // the first 1000 records that those writes affected
+	OmittedWrites  int           // number of writes in the files that were not restored; each is reported
+	OmittedRecords []registry.ID // the first 1000 records that those writes affected
 }
 
 // errTooLate means that the backup itself has entries after Restore.Until.
@@ -61,7 +61,7 @@ func (r *replayer) run(ctx context.Context) error {
 	r.entries = entryQueue{store: r.store, trust: r.restore.Trust, now: r.restore.Now(), lastTime: r.latest}
 	defer func() { _ = r.entries.dropTape() }() // Draft.Close reports any failure to clean up
 
-	checkpoint, err := r.store.Log().Latest()
+	checkpoint, err := r.store.Log().LatestCheckpoint()
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (r *replayer) run(ctx context.Context) error {
 
 // replay applies the change files, and checks that none is missing.
 func (r *replayer) replay(ctx context.Context) error {
-	own, foreign := sortOut(r.files, r.store.Timelines(), r.result.Backup.Created)
+	own, foreign := partitionByTimeline(r.files, r.store.Timelines(), r.result.Backup.Created)
 	r.foreign = foreign
 	if err := r.applyAll(ctx, own); err != nil {
 		return err
@@ -129,7 +129,7 @@ func (r *replayer) replay(ctx context.Context) error {
 
 // partitionByTimeline returns the files of the backup's timeline, and the files of unknown timelines that are no older than the
 // backup. It drops all others, which are left over from before an earlier restore.
-func sortOut(all []backups.ChangeFile, timelines state.Timelines, created time.Time) (own, foreign []backups.ChangeFile) {
+func partitionByTimeline(all []backups.ChangeFile, timelines state.Timelines, created time.Time) (own, foreign []backups.ChangeFile) {
 	known := Lineage(timelines)
 	for _, f := range all {
 		i := slices.Index(known, f.Timeline)

@@ -17,7 +17,7 @@ import (
 
 // Restore chooses, unpacks and replays a registry's backup files.
 type Restore struct {
-	*backups.Choice
+	*backups.RestoreSelector
 	Country registry.Country // empty if unknown
 	Changes []string         // additional directories or buckets with change files
 	Trust   Trust
@@ -127,7 +127,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 
 	queue := newBackupQueue(r.Env, plan)
 	for {
-		err := r.TryKeys(ctx, queue.head().File)
+		err := r.CheckKeys(ctx, queue.head().File)
 		if err == nil {
 			break
 		}
@@ -146,7 +146,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 			oldest.Path())
 	}
 
-	outline := plan.Outline(r.Env, chosen, r.Until)
+	outline := plan.Summarise(r.Env, chosen, r.Until)
 	if err := r.Print(outline); err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 		r.Say("the restore will check that this timeline continues the earlier one, %s", t)
 	}
 
-	if reach := plan.Reach(chosen); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(r.Until) {
+	if reach := plan.ReachableIndex(chosen); reach < plan.Timeline.Index && !outline.RecoveryPoint.Equal(r.Until) {
 		return fmt.Errorf("the change files have a gap after Raft entry %d, and the timeline goes on to entry %d: "+
 			"add another node's directory with --changes", reach, plan.Timeline.Index)
 	}
@@ -167,7 +167,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 // tryKeysOnChanges returns an error if a restore from b needs a change file that the keys cannot decrypt.
 func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b backups.Backup) error {
 	noCost := func(backups.ChangeFile) int { return 0 }
-	steps := backups.Steps(b.Index, plan.Changes, noCost)
+	steps := backups.ReplaySteps(b.Index, plan.Changes, noCost)
 	for len(steps) > 0 {
 		step := steps[0]
 		opened, err := r.firstOpened(ctx, step)
@@ -180,7 +180,7 @@ func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b bac
 
 		steps = steps[1:]
 		if opened.Last != step[0].Last {
-			steps = backups.Steps(opened.Last, plan.Changes, noCost)
+			steps = backups.ReplaySteps(opened.Last, plan.Changes, noCost)
 		}
 	}
 	return nil
@@ -189,7 +189,7 @@ func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.Plan, b bac
 // firstOpened returns the first file that the keys can decrypt, or else the first error.
 func (r *Restore) firstOpened(ctx context.Context, files []backups.ChangeFile) (_ backups.ChangeFile, firstErr error) {
 	for _, f := range files {
-		err := r.TryKeys(ctx, f.File)
+		err := r.CheckKeys(ctx, f.File)
 		if err == nil {
 			return f, nil
 		}
@@ -239,7 +239,7 @@ func isFaultOfBackup(err error) bool {
 }
 
 func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backups.Backup) (Result, error) {
-	outline := plan.Outline(r.Env, b, r.Until)
+	outline := plan.Summarise(r.Env, b, r.Until)
 	outline.RecoveryPoint = time.Time{} // show the recovery point only once it is verified
 	if err := r.Print(outline); err != nil {
 		return Result{}, err
@@ -252,8 +252,8 @@ func (r *Restore) restoreBackup(ctx context.Context, plan backups.Plan, b backup
 	defer in.Close()
 
 	return r.install(ctx, in, func(st *state.Store, _ archive.Header) ([]backups.ChangeFile, error) {
-		if doubt := Doubt(st.Timelines(), plan.Earlier); doubt != "" {
-			return nil, backups.Ambiguous("nothing was restored: "+doubt, append(plan.Earlier, plan.Timeline))
+		if doubt := TimelineConflict(st.Timelines(), plan.Earlier); doubt != "" {
+			return nil, backups.AmbiguousTimelineError("nothing was restored: "+doubt, append(plan.Earlier, plan.Timeline))
 		}
 		return plan.Changes, nil
 	})

@@ -11,7 +11,7 @@ import (
 )
 
 // A restore works around overlapping and bad files. See history.write for the file notation.
-func TestRestoreFindsWayToRecoveryPoint(t *testing.T) {
+func TestRestoreWorksAroundOverlappingAndBadFiles(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files, further string // files in the destination, and in a second directory
@@ -46,7 +46,7 @@ func TestRestoreFindsWayToRecoveryPoint(t *testing.T) {
 }
 
 // A restore never loses writes silently. It advises --until only if the later writes are really gone.
-func TestRestoreRefusesBrokenChain(t *testing.T) {
+func TestRestoreRejectsBrokenChainOfChangeFiles(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files, cause string // files is appended to a good chain that ends at index 4
@@ -80,7 +80,7 @@ func TestRestoreRefusesBrokenChain(t *testing.T) {
 	}
 }
 
-func TestNamedBackupBringsItsChangeFiles(t *testing.T) {
+func TestNamedBackupIsRestoredWithAdjacentChangeFiles(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files     string
@@ -106,7 +106,7 @@ func TestNamedBackupBringsItsChangeFiles(t *testing.T) {
 	}
 }
 
-func TestChangesFlagReplacesFilesBesideBackup(t *testing.T) {
+func TestChangesFlagOverridesChangeFilesBesideBackup(t *testing.T) {
 	h := newHistory(t)
 	f := h.newRestore(t, "0-3 3-6")
 	f.nameBackup()
@@ -114,7 +114,7 @@ func TestChangesFlagReplacesFilesBesideBackup(t *testing.T) {
 	h.expectState(t, f, 4)
 }
 
-func TestPlanFailsForChangeFileThatKeyCannotOpen(t *testing.T) {
+func TestPlanFailsIfChangeFileCannotBeDecrypted(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files string
@@ -136,7 +136,7 @@ func TestPlanFailsForChangeFileThatKeyCannotOpen(t *testing.T) {
 	}
 }
 
-func TestRestoreWithKeyWarnsOnceOfEachPlainFile(t *testing.T) {
+func TestRestoreWithKeyWarnsOncePerUnencryptedFile(t *testing.T) {
 	h := newHistory(t)
 	for _, named := range []bool{false, true} {
 		f := h.newRestore(t, "0-3:encrypted 3-4 4-5")
@@ -153,7 +153,7 @@ func TestRestoreWithKeyWarnsOnceOfEachPlainFile(t *testing.T) {
 	}
 }
 
-func TestRestoreWithKeyCountsUnusedPlainFiles(t *testing.T) {
+func TestRestoreWithKeyWarnsOnceForAllUnusedUnencryptedFiles(t *testing.T) {
 	h := newHistory(t)
 	f := h.newRestore(t, "0-1 1-2 2-3 0-3:encrypted 3-4:encrypted")
 
@@ -163,9 +163,9 @@ func TestRestoreWithKeyCountsUnusedPlainFiles(t *testing.T) {
 	}
 }
 
-func TestDoubtOfTimelines(t *testing.T) {
+func TestTimelineConflictDetectsForkedAndUnrelatedTimelines(t *testing.T) {
 	restored := timeOf(10)
-	timelines := state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}, Epoch: uint64(restored.UnixMilli())}}
+	timelines := state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}, Number: uint64(restored.UnixMilli())}}
 	lineage := Lineage(timelines)
 
 	for name, test := range map[string]struct {
@@ -178,7 +178,7 @@ func TestDoubtOfTimelines(t *testing.T) {
 		"its parent went on":   {backups.Timeline{ID: lineage[0], Last: timeOf(11)}, "side by side"},
 		"unrelated":            {backups.Timeline{ID: "0123456789ab", Last: timeOf(1)}, "does not continue"},
 	} {
-		got := Doubt(timelines, []backups.Timeline{test.timeline})
+		got := TimelineConflict(timelines, []backups.Timeline{test.timeline})
 		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}

@@ -18,7 +18,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 	files = slices.Clone(files)
 	first := r.index
 	for {
-		steps := backups.Steps(r.index, files, r.cost)
+		steps := backups.ReplaySteps(r.index, files, r.cost)
 		failed, err := r.applySteps(ctx, first, steps)
 		if ctx.Err() != nil {
 			return ctx.Err()

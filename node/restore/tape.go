@@ -43,11 +43,11 @@ type outcome struct {
 }
 
 func outcomeOf(r state.Result) outcome {
-	return outcome{Changed: r.Err == nil && !r.Known || r.More, Partial: r.More, Record: r.ID}
+	return outcome{Changed: r.Err == nil && !r.Duplicate || r.MorePages, Partial: r.MorePages, Record: r.ID}
 }
 
 func startTape(store *fsm.Draft) (*tape, error) {
-	file, err := store.Mark()
+	file, err := store.SetSavepoint()
 	if err != nil {
 		return nil, err
 	}
@@ -92,4 +92,4 @@ func (t *tape) entries() iter.Seq2[tapedEntry, error] {
 	}
 }
 
-func (t *tape) discard() error { return errors.Join(t.file.Close(), t.store.Unmark()) }
+func (t *tape) discard() error { return errors.Join(t.file.Close(), t.store.ReleaseSavepoint()) }

@@ -14,33 +14,33 @@ import (
 // This file relates the timeline IDs in file names to a state's own timeline and its ancestors.
 
 // TimelineID converts a timeline's hex name (archive.ChangesHeader.Timeline) to the ID that appears in its file names.
-func TimelineOf(timeline string) string {
+func TimelineID(timeline string) string {
 	name, _ := hex.DecodeString(timeline) // invalid hex gives an ID that matches no registry
 	return lastbackup.NewTimeline(string(name)).ID
 }
 
 // CurrentTimelineID returns the ID of a state's current timeline.
-func PresentTimeline(timelines state.Timelines) string {
-	name := timelines.Present().Name
-	return TimelineOf(hex.EncodeToString(name[:]))
+func CurrentTimelineID(timelines state.Timelines) string {
+	name := timelines.Current().Name
+	return TimelineID(hex.EncodeToString(name[:]))
 }
 
 // Lineage returns the IDs of a state's timelines, oldest first. The last is the current timeline.
 func Lineage(timelines state.Timelines) (ids []string) {
 	for _, t := range timelines {
-		ids = append(ids, TimelineOf(hex.EncodeToString(t.Name[:])))
+		ids = append(ids, TimelineID(hex.EncodeToString(t.Name[:])))
 	}
 	return ids
 }
 
 // TimelineConflict explains why one of the stored timelines, rather than the state's own, may be the production timeline. It
 // returns "" if the state's timeline descends from all of them.
-func Doubt(timelines state.Timelines, stored []backups.Timeline) string {
+func TimelineConflict(timelines state.Timelines, stored []backups.Timeline) string {
 	if len(timelines) == 0 { // cluster version 1 has no timelines
 		return ""
 	}
 	lineage := Lineage(timelines)
-	own := PresentTimeline(timelines)
+	own := CurrentTimelineID(timelines)
 
 	for _, t := range slices.Backward(stored) { // newest first, as the most likely conflict
 		i := slices.Index(lineage, t.ID)
@@ -50,8 +50,8 @@ func Doubt(timelines state.Timelines, stored []backups.Timeline) string {
 			return fmt.Sprintf("the timeline %s does not continue the timeline %s, "+
 				"as after a test restore, a later restore or a second bootstrap",
 				own, t.ID)
-		case t.Last.After(time.UnixMilli(int64(timelines[i+1].Epoch))):
-			return fmt.Sprintf("%s: %s went on after %s had branched off", backups.SideBySide, t.ID, lineage[i+1])
+		case t.Last.After(time.UnixMilli(int64(timelines[i+1].Number))):
+			return fmt.Sprintf("%s: %s went on after %s had branched off", backups.ReasonOverlappingTimelines, t.ID, lineage[i+1])
 		}
 	}
 	return ""

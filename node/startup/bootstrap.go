@@ -22,13 +22,13 @@ import (
 // together, or the leader of an existing cluster admits the node as a non-voter. To find out which, the node sends each
 // peer a hello, a call that returns the peer's status. HelloReply.HasRun means that the peer's cluster has run.
 
-// Poll is the longest interval at which a waiting node polls its peers. A node without data polls at least every
+// PollInterval is the longest interval at which a waiting node polls its peers. A node without data polls at least every
 // quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
 // and that leader would demote it to a non-voter.
-const Poll = 300 * time.Millisecond
+const PollInterval = 300 * time.Millisecond
 
 // bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take
-// part in Raft at once (Ready.TakesPart).
+// part in Raft at once (Ready.MayParticipate).
 //
 // A node without a Network becomes the only voter. Any other node must not vote merely because its settings list it.
 // A founding member whose disk was replaced has the same settings and no data, but it may have acknowledged entries
@@ -66,7 +66,7 @@ func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err erro
 	if err := b.others.connect(); err != nil {
 		return false, err
 	}
-	rolledBack := b.data.own.Forgot
+	rolledBack := b.data.own.RolledBack
 	if !empty && !rolledBack {
 		// The usual restart. It waits only if the data were just restored from a backup.
 		return false, b.awaitRestored(ctx)
@@ -98,7 +98,7 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 		}
 
 		b.reportWait(waitingFor)
-		if !timeutil.Sleep(ctx, min(Poll, b.cfg.HeartbeatTimeout/4)) {
+		if !timeutil.Sleep(ctx, min(PollInterval, b.cfg.HeartbeatTimeout/4)) {
 			return ctx.Err()
 		}
 	}
@@ -181,11 +181,11 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 	if err := ctx.Err(); err != nil {
 		return nil, false, err
 	}
-	if i := slices.IndexFunc(replies, func(reply Answer) bool { return reply.admitted }); i >= 0 {
+	if i := slices.IndexFunc(replies, func(reply PollResult) bool { return reply.admitted }); i >= 0 {
 		return nil, false, b.storeAdmission(replies[i].admission)
 	}
 
-	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply Answer) bool { return reply.Hello.FoundingRequested })
+	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply PollResult) bool { return reply.Hello.FoundingRequested })
 
 	var missing errtext.List
 	var refusals []string // the errors of the nodes that did not admit this node
@@ -196,9 +196,9 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 		switch {
 		// ErrDuplicateNode means that another process runs under this node's name. If this node's data are rolled back, they are
 		// a copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
-		case errors.Is(reply.Err, peerrpc.ErrTwin) && b.data.own.Forgot:
-			return nil, false, b.data.CopyError()
-		case errors.Is(reply.Err, peerrpc.ErrTwin):
+		case errors.Is(reply.Err, peerrpc.ErrDuplicateNode) && b.data.own.RolledBack:
+			return nil, false, b.data.DuplicateNodeError()
+		case errors.Is(reply.Err, peerrpc.ErrDuplicateNode):
 			missing.Add(fmt.Sprintf("%s (%v)", reply.Peer.Name, reply.Err), nil)
 		case reply.Err != nil:
 			missing.Add(reply.Peer.Name, reply.Err)
@@ -246,15 +246,15 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 
 // lostMajority returns the names of the voters whose data are empty or rolled back, if the remaining voters are too few to elect
 // a leader. Otherwise it returns nil.
-func (b *startup) lostMajority(replies []Answer) (names []string) {
+func (b *startup) lostMajority(replies []PollResult) (names []string) {
 	lost := map[string]bool{b.cfg.Name: true}
 	var newest HelloReply // the reply with the latest voter list, among nodes with usable data
 	for _, reply := range replies {
 		switch hello := reply.Hello; {
 		case reply.Err != nil:
-		case hello.Forgot || !hello.HasRun && !hello.Founded:
+		case hello.RolledBack || !hello.HasRun && !hello.HasData:
 			lost[reply.Peer.Name] = true
-		case hello.HasRun && hello.Changed >= newest.Changed:
+		case hello.HasRun && hello.ConfigurationIndex >= newest.ConfigurationIndex:
 			newest = hello
 		}
 	}
@@ -307,13 +307,13 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 }
 
 // requestAdmission sends a hello to p. If p belongs to a cluster that has run, it asks p to admit this node.
-func (b *startup) requestAdmission(ctx context.Context, p peerrpc.Peer) Answer {
-	reply := Greeting(b.sendHello).askForVoters(ctx, p)
+func (b *startup) requestAdmission(ctx context.Context, p peerrpc.Peer) PollResult {
+	reply := HelloFunc(b.sendHello).askForVoters(ctx, p)
 	if reply.Err != nil || !reply.Hello.HasRun || reply.Hello.ClusterVersion > state.MaxClusterVersion {
 		return reply
 	}
 
-	reply.admission, reply.refused = b.others.Admit(ctx, p.Name)
+	reply.admission, reply.refused = b.others.RequestAdmission(ctx, p.Name)
 	reply.admitted = reply.refused == nil
 	return reply
 }
@@ -336,4 +336,6 @@ func (s *quietTimer) observe(ready bool, now time.Time) time.Duration {
 
 // nodesToPoll returns the nodes that a node without data polls: the founding members in its settings, and the peers
 // that it has learned of from other nodes.
-func (b *startup) nodesToPoll() []peerrpc.Peer { return slices.Concat(b.cfg.Nodes, b.others.Told()) }
+func (b *startup) nodesToPoll() []peerrpc.Peer {
+	return slices.Concat(b.cfg.Nodes, b.others.LearnedPeers())
+}

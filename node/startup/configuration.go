@@ -30,9 +30,9 @@ func peersOf(c raft.Configuration) []peerrpc.Peer {
 	return peers
 }
 
-// SoleVoter reports whether name is the only voter of c. Then no other node can commit anything.
-func SoleVoter(c raft.Configuration, name string) bool {
-	return slices.Equal(VotersAmong(c), []string{name})
+// IsSoleVoter reports whether name is the only voter of c. Then no other node can commit anything.
+func IsSoleVoter(c raft.Configuration, name string) bool {
+	return slices.Equal(VoterNames(c), []string{name})
 }
 
 func hasOtherVoters(c raft.Configuration, name string) bool {
@@ -46,8 +46,8 @@ func IsMember(c raft.Configuration, name string) bool {
 	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
 }
 
-// VotersAmong returns the names of the voters in conf.
-func VotersAmong(conf raft.Configuration) (names []string) {
+// VoterNames returns the names of the voters in conf.
+func VoterNames(conf raft.Configuration) (names []string) {
 	for _, s := range conf.Servers {
 		if s.Suffrage == raft.Voter {
 			names = append(names, string(s.ID))

@@ -18,18 +18,18 @@ func (d *Data) checkLogMatchesState() error {
 		return err
 	}
 	_, term := d.State.Applied()
-	return d.Log.CheckFits(durable, term)
+	return d.Log.CheckMatchesState(durable, term)
 }
 
 // alignLogWithSnapshot adjusts the Raft log to a state that was just installed from a snapshot or a backup. It must
 // run before anything else uses the log or the state.
 func (d *Data) alignLogWithSnapshot() error {
-	snapshotIndex, snapshotTerm, installed := d.StateDir.Received()
+	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledAt()
 	index, term := d.State.Applied()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
 		return nil // the state was not installed, or the node has applied entries since
 	}
-	return d.Log.FitTo(index, term)
+	return d.Log.AlignWithSnapshot(index, term)
 }
 
 // invalidStateFile is a file beside the Raft log. It marks a state that failed the consistency check between the nodes,
@@ -39,13 +39,13 @@ const invalidStateFile = "unfit"
 
 // MarkStateInvalid writes a marker file that declares the current state invalid, so that the node refuses to start on that state
 // again.
-func (d *Data) MarkUnfit(why error) error {
+func (d *Data) MarkStateInvalid(why error) error {
 	return vfsutil.Replace(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
 }
 
 // CheckStateValid returns an error if MarkStateInvalid has declared the current state invalid. If another state has been
 // installed since, it removes the marker file.
-func CheckFit(dir string, stateDir *fsm.Dir) error {
+func CheckStateValid(dir string, stateDir *fsm.Dir) error {
 	path := filepath.Join(dir, invalidStateFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {

@@ -22,10 +22,10 @@ import (
 
 // Data is a node's persistent data: the Raft log, the state, and a few small records stored beside the log.
 type Data struct {
-	Log      *raftlog.Log
-	State    *state.Store
-	StateDir *fsm.Dir // nil if this node cannot install snapshots
-	Reaches  *Reaches // the last entry that each member is known to have applied
+	Log            *raftlog.Log
+	State          *state.Store
+	StateDir       *fsm.Dir        // nil if this node cannot install snapshots
+	HighWaterMarks *HighWaterMarks // the last entry that each member is known to have applied
 
 	node     string        // name of the node
 	dir      string        // directory of the Raft log
@@ -41,7 +41,7 @@ func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) 
 		return nil, err
 	}
 
-	d := &Data{node: cfg.Name, dir: cfg.Dir, Log: log, State: st, StateDir: stateDir, Reaches: readReaches(cfg.Dir)}
+	d := &Data{node: cfg.Name, dir: cfg.Dir, Log: log, State: st, StateDir: stateDir, HighWaterMarks: readHighWaterMarks(cfg.Dir)}
 	if err := d.load(); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
@@ -80,8 +80,8 @@ func (d *Data) HasRun() (bool, error) {
 // bootstrapIndex is the index of the bootstrap entry, the first configuration of a cluster.
 const bootstrapIndex = 1
 
-// LogEnd returns index and term of the last entry that this node holds, in its log or in its state.
-func (d *Data) LogEnd() (index, term uint64) {
+// LastEntry returns index and term of the last entry that this node holds, in its log or in its state.
+func (d *Data) LastEntry() (index, term uint64) {
 	index, term = d.State.Applied()
 	last, err := d.Log.LastIndex()
 	if err != nil || last <= index {
@@ -163,10 +163,10 @@ func (d *Data) newestConfiguration() (raft.Configuration, error) {
 	return all[len(all)-1], nil
 }
 
-// Registry returns the random ID of the registry to which this node's data belong. It is nil while the state has the
+// RegistryID returns the random ID of the registry to which this node's data belong. It is nil while the state has the
 // oldest format (cluster version 1), which stores no such ID.
-func (d *Data) Registry() []byte {
-	name, ok := d.State.Registry()
+func (d *Data) RegistryID() []byte {
+	name, ok := d.State.RegistryID()
 	if !ok {
 		return nil
 	}
@@ -183,12 +183,12 @@ const wipeAdvice = boltlog.ResetAdvice
 // scrubbedFile is a file beside the Raft log that stores the value of ScrubbedIndex.
 const scrubbedFile = "scrubbed"
 
-// Scrubbed returns the Raft index up to which erased data are physically gone. An erasure only deletes keys in the
+// ScrubbedIndex returns the Raft index up to which erased data are physically gone. An erasure only deletes keys in the
 // database; a later scrub rewrites the files that still hold the old values.
-func (d *Data) Scrubbed() uint64 { return d.scrubbed.Load() }
+func (d *Data) ScrubbedIndex() uint64 { return d.scrubbed.Load() }
 
 // SetScrubbedIndex durably records that erased data are physically gone up to the Raft index.
-func (d *Data) NoteScrubbed(index uint64) error {
+func (d *Data) SetScrubbedIndex(index uint64) error {
 	if err := vfsutil.Replace(filepath.Join(d.dir, scrubbedFile), binary.BigEndian.AppendUint64(nil, index), 0o600); err != nil {
 		return err
 	}
@@ -211,13 +211,13 @@ func readScrubbed(dir string) (uint64, error) {
 	return binary.BigEndian.Uint64(data), nil
 }
 
-// CopyError returns the error with which a duplicate node exits: this process runs on a copy of another process's data.
-func (d *Data) CopyError() error {
+// DuplicateNodeError returns the error with which a duplicate node exits: this process runs on a copy of another process's data.
+func (d *Data) DuplicateNodeError() error {
 	return fmt.Errorf("%w, %s, at the address that its peers know: "+
 		"the data in %s are a copy of that other process's data. "+
 		"Either stop this process for good, or make it a separate node: give it its own name, certificate and empty directory, "+
 		"and join it (dcann cluster join --config FILE)",
-		peerrpc.ErrTwin, d.node, d.dir)
+		peerrpc.ErrDuplicateNode, d.node, d.dir)
 }
 
 // readRecord reads and decodes the record under key in Raft's stable store. It returns nil if there is none. what

@@ -15,8 +15,8 @@ type HelloRequest struct {
 	// HasRun is true if the sender is a member of a cluster that has run, and expects the receiver to be a member too.
 	HasRun  bool   `cbor:"1,keyasint,omitempty"`
 	Address string `cbor:"2,keyasint,omitempty"`
-	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
-	Process uint64 `cbor:"3,keyasint,omitempty"`
+	// ProcessID is the start time of the sender's process. It distinguishes two processes with the same node name.
+	ProcessID uint64 `cbor:"3,keyasint,omitempty"`
 	// Term is the sender's Raft term if HasRun is true. It is 0 if unknown.
 	Term uint64 `cbor:"4,keyasint,omitempty"`
 }
@@ -37,15 +37,15 @@ type HelloReply struct {
 	MaxClusterVersion uint32 `cbor:"7,keyasint,omitempty"` // the highest cluster version that the node's release supports
 	Version           string `cbor:"8,keyasint,omitempty"` // the node's software version
 
-	// Reached is the last entry that the caller is known to have applied. If the caller's data end before that entry,
+	// CallerHighWaterMark is the last entry that the caller is known to have applied. If the caller's data end before that entry,
 	// they were rolled back: replaced by an older copy.
-	Reached Reach `cbor:"9,keyasint"`
+	CallerHighWaterMark HighWaterMark `cbor:"9,keyasint"`
 
-	Process  uint64 `cbor:"10,keyasint,omitempty"` // start time of the node's process, as in HelloRequest
-	Registry []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below cluster version 2
-	Founded  bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
-	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
-	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
+	ProcessID          uint64 `cbor:"10,keyasint,omitempty"` // start time of the node's process, as in HelloRequest
+	RegistryID         []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below cluster version 2
+	HasData            bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
+	ConfigurationIndex uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
+	RolledBack         bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
 
 	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is running dcann cluster found on the node
 	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller
@@ -53,8 +53,8 @@ type HelloReply struct {
 	Term uint64 `cbor:"17,keyasint,omitempty"` // the node's Raft term; 0 unless Restored is set
 }
 
-// Introduce builds the reply to a hello from the node named from.
-func (o *Others) Introduce(from string) (HelloReply, error) {
+// BuildHelloReply builds the reply to a hello from the node named from.
+func (o *Peers) BuildHelloReply(from string) (HelloReply, error) {
 	hasRun, err := o.data.HasRun()
 	if err != nil {
 		return HelloReply{}, err
@@ -65,7 +65,7 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 		HasRun: hasRun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
 		ClusterVersion: o.data.State.ClusterVersion(), MaxClusterVersion: state.MaxClusterVersion,
 		Version: o.cfg.Version, Voters: o.learned.all(),
-		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
+		CallerHighWaterMark: o.data.HighWaterMarks.Get(from), ProcessID: o.ProcessID, RegistryID: o.data.RegistryID(),
 	}
 	answer.FoundingRequested = o.cfg.FoundingRequested != nil && o.cfg.FoundingRequested()
 	if restored != nil {
@@ -73,17 +73,17 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 	}
 	if answer.HasRun {
 		answer.Voters = o.voters()
-		_, answer.Changed = o.data.CommittedMembers()
+		_, answer.ConfigurationIndex = o.data.CommittedMembers()
 	}
 
 	empty, emptyErr := o.data.empty()
-	answer.Founded = !empty && emptyErr == nil
+	answer.HasData = !empty && emptyErr == nil
 	return answer, err
 }
 
 // AdmitRequest asks a leader to admit the sender.
 type AdmitRequest struct {
-	Process uint64 `cbor:"1,keyasint,omitempty"` // start time of the sender's process, as in HelloRequest
+	ProcessID uint64 `cbor:"1,keyasint,omitempty"` // start time of the sender's process, as in HelloRequest
 }
 
 // AdmitReply is the leader's response when it admits a node without data, which may then start Raft.

@@ -18,12 +18,12 @@ type identity struct {
 	// Generation identifies the generation of the node's data. A generation begins whenever the node gets a fresh start: it
 	// bootstraps a cluster, is admitted to one, is restored from a backup, or is recovered after a lost majority. The value is
 	// the Raft term of that moment. Terms only increase, so a newer generation has a higher number.
-	Since uint64 `cbor:"2,keyasint"`
+	Generation uint64 `cbor:"2,keyasint"`
 
-	// Forgot is true if the data were rolled back to an older copy, such as a disk snapshot: they lack entries that the
+	// RolledBack is true if the data were rolled back to an older copy, such as a disk snapshot: they lack entries that the
 	// node acknowledged in this generation. At its next start the node asks the leader for admission, like a node without
 	// data.
-	Forgot bool `cbor:"3,keyasint,omitempty"`
+	RolledBack bool `cbor:"3,keyasint,omitempty"`
 }
 
 // identity reads the stored identity. It returns nil if there is none: the data are new, or from a release that did
@@ -34,17 +34,17 @@ func (d *Data) identity() (*identity, error) {
 
 // setIdentity records that the data belong to this node, and begins a new generation at the Raft term since.
 func (d *Data) setIdentity(since uint64) error {
-	d.own = identity{Node: d.node, Since: since}
+	d.own = identity{Node: d.node, Generation: since}
 	return d.writeIdentity(d.own)
 }
 
 // Generation returns the Raft term in which the node's data last got a fresh start: by bootstrap, admission, restore or recovery.
-func (d *Data) Generation() uint64 { return d.own.Since }
+func (d *Data) Generation() uint64 { return d.own.Generation }
 
-// MarkForgot records that the data were rolled back, and so lack entries that the node acknowledged.
-func (d *Data) MarkForgot() error {
+// MarkRolledBack records that the data were rolled back, and so lack entries that the node acknowledged.
+func (d *Data) MarkRolledBack() error {
 	marked := d.own // a copy: d.own must not change while Raft runs
-	marked.Forgot = true
+	marked.RolledBack = true
 	return d.writeIdentity(marked)
 }
 

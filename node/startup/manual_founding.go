@@ -25,7 +25,7 @@ func (b *startup) awaitOperator(ctx context.Context) error {
 	}
 
 	for !b.mayFound() {
-		if !timeutil.Sleep(ctx, Poll) {
+		if !timeutil.Sleep(ctx, PollInterval) {
 			return ctx.Err()
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // outageTTL is how long a failed call is remembered. A node that needs a peer calls it more often than that.
-const outageMemory = 15 * time.Second
+const outageTTL = 15 * time.Second
 
 // outages tracks the peers that do not respond to calls. It is safe for concurrent use. The zero value is ready to use.
 type outages struct {
@@ -25,7 +25,7 @@ type outage struct {
 
 // record stores the result of a call. Any response ends an outage, even an error response.
 func (o *outages) record(name string, err error) {
-	unreached, failed := errors.AsType[*peerrpc.Unreached](err)
+	unreached, failed := errors.AsType[*peerrpc.UnreachableError](err)
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -37,7 +37,7 @@ func (o *outages) record(name string, err error) {
 
 	now := time.Now()
 	current := outage{first: now, last: now, err: unreached.Cause}
-	if previous := o.byName[name]; now.Sub(previous.last) < outageMemory {
+	if previous := o.byName[name]; now.Sub(previous.last) < outageTTL {
 		current.first = previous.first
 	}
 
@@ -52,7 +52,7 @@ func (o *outages) of(name string) (time.Duration, error) {
 	defer o.mu.Unlock()
 
 	current := o.byName[name]
-	if time.Since(current.last) >= outageMemory {
+	if time.Since(current.last) >= outageTTL {
 		return 0, nil
 	}
 	return current.last.Sub(current.first), current.err

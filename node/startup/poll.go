@@ -14,12 +14,12 @@ import (
 // This file polls the other nodes in parallel. The basic call is the hello, which returns a node's status and the voters
 // that it knows. A node without data also asks to be admitted, that is, to be accepted into a running cluster.
 
-// AskTimeout is the timeout of one call to another node. Each node gets its own timeout, so that a machine that
+// CallTimeout is the timeout of one call to another node. Each node gets its own timeout, so that a machine that
 // is down does not use up the time for the others.
-const AskTimeout = 10 * Poll
+const CallTimeout = 10 * PollInterval
 
-// Answer is the result of polling one other node.
-type Answer struct {
+// PollResult is the result of polling one other node.
+type PollResult struct {
 	Peer  peerrpc.Peer
 	Hello HelloReply
 	Err   error // why the hello call failed
@@ -32,18 +32,18 @@ type Answer struct {
 
 // Hello sends a HelloRequest to p. hasRun is true if this node is a member of a cluster that has run, and expects p to be a
 // member too.
-func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) Answer {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) PollResult {
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
-	request := HelloRequest{HasRun: hasRun, Address: o.cfg.Address, Process: o.Process}
+	request := HelloRequest{HasRun: hasRun, Address: o.cfg.Address, ProcessID: o.ProcessID}
 	if hasRun {
 		request.Term, _ = o.data.Log.GetUint64(raftlog.KeyCurrentTerm) // 0 means unknown
 	}
 
-	answer := Answer{Peer: p}
+	answer := PollResult{Peer: p}
 	answer.Err = o.Call(ctx, p.Name, peerrpc.MethodHello, request, &answer.Hello)
-	if answer.Hello.LeftBehind && o.Believes(p.Name) {
+	if answer.Hello.LeftBehind && o.TrustsHelloReply(p.Name) {
 		warning := splitWarning(p.Name, o.cfg.Name)
 		o.split.add(warning)
 		o.leftBehind.add(warning)
@@ -56,33 +56,33 @@ func (o *Others) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) Answer 
 
 // RequestAdmission asks the named node to admit this node to its cluster. It succeeds only if the named node is the leader, and
 // only once this node is not a voter.
-func (o *Others) Admit(ctx context.Context, name string) (reply AdmitReply, err error) {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+func (o *Peers) RequestAdmission(ctx context.Context, name string) (reply AdmitReply, err error) {
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
-	err = o.Call(ctx, name, peerrpc.MethodAdmit, AdmitRequest{Process: o.Process}, &reply)
+	err = o.Call(ctx, name, peerrpc.MethodAdmit, AdmitRequest{ProcessID: o.ProcessID}, &reply)
 	return reply, err
 }
 
 // HelloFunc sends a hello to another node. This package has the implementation that is used before Raft starts, and package
 // cluster has the one that is used while Raft runs.
-type Greeting func(context.Context, peerrpc.Peer) Answer
+type HelloFunc func(context.Context, peerrpc.Peer) PollResult
 
 // askForVoters sends a hello to p, and adds the voters in the reply to the nodes to poll next.
-func (greet Greeting) askForVoters(ctx context.Context, p peerrpc.Peer) Answer {
+func (greet HelloFunc) askForVoters(ctx context.Context, p peerrpc.Peer) PollResult {
 	answer := greet(ctx, p)
 	answer.others = answer.Hello.Voters
 	return answer
 }
 
 // PollKnown sends a hello to each known peer that passes TrustsHelloReply, and then to the voters that their replies name.
-func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
-	peers := slices.Concat(o.KnownPeers(), o.Told())
-	peers = slices.DeleteFunc(peers, func(p peerrpc.Peer) bool { return !o.Believes(p.Name) })
+func (o *Peers) PollKnown(ctx context.Context, greet HelloFunc) []PollResult {
+	peers := slices.Concat(o.KnownPeers(), o.LearnedPeers())
+	peers = slices.DeleteFunc(peers, func(p peerrpc.Peer) bool { return !o.TrustsHelloReply(p.Name) })
 
-	return o.pollNodes(ctx, peers, func(ctx context.Context, p peerrpc.Peer) Answer {
+	return o.pollNodes(ctx, peers, func(ctx context.Context, p peerrpc.Peer) PollResult {
 		answer := greet(ctx, p)
-		if answer.Hello.HasRun && o.isCurrent(answer.Hello.Changed) { // a node that is behind may name removed voters
+		if answer.Hello.HasRun && o.isCurrent(answer.Hello.ConfigurationIndex) { // a node that is behind may name removed voters
 			answer.others = answer.Hello.Voters
 		}
 		return answer
@@ -92,14 +92,14 @@ func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
 // pollNodes calls ask for all peers in parallel, and then for the further nodes that their replies name. When every node has
 // responded or timed out, it returns the results sorted by name. If a peer admits this node, pollNodes returns at once, with the
 // results unsorted.
-func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer,
-	ask func(context.Context, peerrpc.Peer) Answer) (replies []Answer) {
+func (o *Peers) pollNodes(ctx context.Context, peers []peerrpc.Peer,
+	ask func(context.Context, peerrpc.Peer) PollResult) (replies []PollResult) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	answers := make(chan Answer, len(peers)+maxLearnedPeers)
+	answers := make(chan PollResult, len(peers)+maxLearnedPeers)
 	asked := map[string]bool{o.cfg.Name: true}
 	askAll := func(peers []peerrpc.Peer) (count int) {
 		for _, p := range peers {
@@ -116,7 +116,7 @@ func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer,
 		answer := <-answers
 		replies = append(replies, answer)
 		if answer.Hello.HasRun {
-			o.reported.add(answer.others, answer.Hello.Changed)
+			o.reported.add(answer.others, answer.Hello.ConfigurationIndex)
 		}
 		if answer.admitted {
 			return replies
@@ -127,13 +127,13 @@ func (o *Others) pollNodes(ctx context.Context, peers []peerrpc.Peer,
 		}
 	}
 
-	slices.SortFunc(replies, func(a, b Answer) int { return strings.Compare(a.Peer.Name, b.Peer.Name) })
+	slices.SortFunc(replies, func(a, b PollResult) int { return strings.Compare(a.Peer.Name, b.Peer.Name) })
 	return replies
 }
 
 // MembershipView is what a polled peer reports about its cluster, and about the caller's membership. If the peer's response was
 // inconclusive, both NotMember and IsMember are false.
-type View struct {
+type MembershipView struct {
 	Name      string
 	HasRun    bool   // the peer answered, its cluster has run, and its data are not an outdated copy
 	leader    string // the leader, as far as the peer knows
@@ -142,18 +142,18 @@ type View struct {
 }
 
 // PollViews polls all peers in parallel for their MembershipView. It takes at most CallTimeout.
-func (o *Others) AskViews(ctx context.Context, peers []peerrpc.Peer, greet Greeting) (all []View) {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, greet HelloFunc) (all []MembershipView) {
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
-	answers := make(chan View, len(peers))
+	answers := make(chan MembershipView, len(peers))
 	asked := map[string]bool{o.cfg.Name: true}
 	for _, p := range peers {
 		if asked[p.Name] {
 			continue
 		}
 		asked[p.Name] = true
-		go func() { answers <- o.askView(ctx, greet(ctx, p)) }()
+		go func() { answers <- o.fetchView(ctx, greet(ctx, p)) }()
 	}
 
 	for range len(asked) - 1 { // asked includes this node, which was not called
@@ -164,8 +164,8 @@ func (o *Others) AskViews(ctx context.Context, peers []peerrpc.Peer, greet Greet
 
 // fetchView builds a MembershipView from a peer's hello reply. If the peer has usable data, fetchView requests its cluster
 // overview. A peer serves the overview only to members, so success or rejection shows whether it regards this node as a member.
-func (o *Others) askView(ctx context.Context, answer Answer) View {
-	view := View{Name: answer.Peer.Name, HasRun: answer.Err == nil && answer.Hello.HasRun && !answer.Hello.Forgot}
+func (o *Peers) fetchView(ctx context.Context, answer PollResult) MembershipView {
+	view := MembershipView{Name: answer.Peer.Name, HasRun: answer.Err == nil && answer.Hello.HasRun && !answer.Hello.RolledBack}
 	if view.HasRun {
 		var overview struct { // the part of wire.Overview that is needed here
 			Leader string `json:"leader"`

@@ -14,8 +14,8 @@ import (
 
 // Recovery describes the outcome of Recover.
 type Recovery struct {
-	Last    uint64   // index of the last log entry that the node keeps
-	Without []string // names of the members that were dropped from the cluster
+	LastIndex uint64   // index of the last log entry that the node keeps
+	Dropped   []string // names of the members that were dropped from the cluster
 }
 
 // RecoverOptions are the optional parts of a recovery.
@@ -70,7 +70,7 @@ func (d *Data) checkRecoverable() error {
 	if empty, err := d.empty(); err != nil || empty {
 		return errors.Join(err, fmt.Errorf("there is no cluster data in %s", d.dir))
 	}
-	if err := CheckFit(d.dir, d.StateDir); err != nil {
+	if err := CheckStateValid(d.dir, d.StateDir); err != nil {
 		return err
 	}
 	if err := d.alignLogWithSnapshot(); err != nil {
@@ -107,10 +107,10 @@ func (d *Data) becomeOnlyMember(cfg Config) (Recovery, error) {
 	}
 
 	var r Recovery
-	r.Last, _ = d.LogEnd()
+	r.LastIndex, _ = d.LastEntry()
 	for _, s := range members.Servers {
 		if s.ID != raft.ServerID(cfg.Name) {
-			r.Without = append(r.Without, string(s.ID))
+			r.Dropped = append(r.Dropped, string(s.ID))
 		}
 	}
 	alone := configurationOf([]peerrpc.Peer{{Name: cfg.Name, Address: address}})

@@ -37,8 +37,8 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	var withData []string    // the nodes that answered and have data
 	var liveVoters []string  // the voters in withData, plus this node
 	var signsOfLife []string // signs that the cluster is running without this node
-	voters := VotersAmong(conf)
-	for _, view := range b.others.AskViews(ctx, peers, b.sendHello) {
+	voters := VoterNames(conf)
+	for _, view := range b.others.PollViews(ctx, peers, b.sendHello) {
 		if !view.HasRun {
 			continue
 		}

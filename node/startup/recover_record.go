@@ -61,7 +61,7 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 
 		// If no timeline has begun since the earlier recovery, clients do not know of that recovery yet. So keep the earlier
 		// point of divergence.
-		if d.State.Timelines().Present().Began <= earlier.Index {
+		if d.State.Timelines().Current().StartIndex <= earlier.Index {
 			r.Position = min(r.Position, earlier.Position)
 			r.Applied = min(r.Applied, earlier.Applied)
 		}
@@ -113,7 +113,7 @@ func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
 
 // appendConfiguration records the former members, and then appends conf to the Raft log, in a term that no other node has used.
 func (d *Data) appendConfiguration(conf raft.Configuration, known []peerrpc.Peer) error {
-	last, lastTerm := d.LogEnd()
+	last, lastTerm := d.LastEntry()
 	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
 	if err != nil && !notFound(err) {
 		return err
@@ -149,7 +149,7 @@ func distantTerm(last uint64) uint64 {
 // Divergence returns the position in the registry's log, and the Raft index, from which the current history may differ from what
 // clients saw before a restore or a recovery. diverged is false if neither has happened since the current timeline began.
 func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
-	began := d.State.Timelines().Present().Began
+	began := d.State.Timelines().Current().StartIndex
 	position = d.State.NextPosition()
 	index, _ = d.State.Applied()
 

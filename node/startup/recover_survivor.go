@@ -31,8 +31,8 @@ func (d *Data) survivor() (Survivor, error) {
 		return Survivor{}, err
 	}
 
-	s := Survivor{Timelines: d.State.Timelines(), Voter: slices.Contains(VotersAmong(members), d.node)}
-	s.Index, s.Term = d.LogEnd()
+	s := Survivor{Timelines: d.State.Timelines(), Voter: slices.Contains(VoterNames(members), d.node)}
+	s.Index, s.Term = d.LastEntry()
 	if policy := d.State.Policy(); policy != nil {
 		s.Country = policy.Country
 	}
@@ -42,12 +42,12 @@ func (d *Data) survivor() (Survivor, error) {
 
 // hasCheckpoint reports whether there is a signed checkpoint in the state, or in a Raft entry that is not applied yet.
 func (d *Data) hasCheckpoint() (bool, error) {
-	if log := d.State.Log(); log.Published() != nil || len(log.Former()) > 0 {
+	if log := d.State.Log(); log.Published() != nil || len(log.FormerCheckpoints()) > 0 {
 		return true, nil
 	}
 
 	applied, _ := d.State.Applied()
-	last, _ := d.LogEnd()
+	last, _ := d.LastEntry()
 	for i := applied + 1; i <= last; i++ {
 		var entry raft.Log
 		if err := d.Log.GetLog(i, &entry); err != nil {

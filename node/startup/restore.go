@@ -25,7 +25,7 @@ import (
 // Raft log. It implements cluster.Restore, which validates cfg.
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
-	if OnlyWaited(cfg, dir) {
+	if NeverJoined(cfg, dir) {
 		// Create RestoringFile first, so that clearInterrupted deletes the empty Raft log and state. If it crashes halfway, the
 		// next restore deletes the rest.
 		if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
@@ -45,7 +45,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	if err != nil {
 		return archive.Header{}, err
 	}
-	if hasState, err := stateDir.Holds(); err != nil || hasState {
+	if hasState, err := stateDir.HasState(); err != nil || hasState {
 		return archive.Header{}, errors.Join(err, fmt.Errorf("the directory %s holds a state database: "+
 			"expected no data in the directory to restore into; empty the node first (dcann cluster reset --config FILE)",
 			dir))
@@ -58,7 +58,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	if prepare := o.Prepare; prepare != nil {
 		o.Prepare = func(draft *fsm.Draft, h archive.Header) error {
 			err := prepare(draft, h)
-			shared = draft.Shared
+			shared = draft.SharedPrefix
 			return err
 		}
 	}
@@ -83,7 +83,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 
 // NeverJoined reports whether dir holds only the empty Raft log and state of a node that was started, but never became a member
 // of a cluster. It returns false if anything cannot be read.
-func OnlyWaited(cfg Config, dir string) bool {
+func NeverJoined(cfg Config, dir string) bool {
 	path := filepath.Join(cfg.Dir, raftlog.FileName)
 	if _, err := os.Stat(path); err != nil {
 		return false
@@ -158,7 +158,7 @@ func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared 
 	}
 
 	term := distantTerm(h.Term)
-	id, err := peerrpc.Encode(identity{Node: node, Since: term})
+	id, err := peerrpc.Encode(identity{Node: node, Generation: term})
 	if err != nil {
 		return err
 	}

@@ -18,13 +18,13 @@ var keyRestored = []byte("dcann-restored")
 // still running, its vote must not count. So it starts Raft only together with nodes that were restored from the same
 // backup and have not run since (bootstrap-expect).
 type restoreRecord struct {
-	Index uint64 `cbor:"1,keyasint"` // last Raft index in the backup
-	Hash  string `cbor:"2,keyasint"` // hash of the state in the backup
-	Life  []byte `cbor:"3,keyasint"` // random, and new for each restore of each node
+	Index     uint64 `cbor:"1,keyasint"` // last Raft index in the backup
+	Hash      string `cbor:"2,keyasint"` // hash of the state in the backup
+	RestoreID []byte `cbor:"3,keyasint"` // random, and new for each restore of each node
 
 	// StartedWith lists the nodes that start the restored cluster together, this node included. It maps each node's name to its
 	// RestoreID. It is nil while this node still waits for the others, and is set just before Raft starts.
-	With map[string][]byte `cbor:"4,keyasint,omitempty"`
+	StartedWith map[string][]byte `cbor:"4,keyasint,omitempty"`
 
 	// Position is the first position in the registry's log that the restored state lacks. The old and the new history differ from
 	// there on.
@@ -50,7 +50,7 @@ func (d *Data) restoreRecord() (*restoreRecord, error) {
 
 // recordRestoredMembers sets r.StartedWith and stores r. It must be called before Raft starts.
 func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) error {
-	r.With = with
+	r.StartedWith = with
 	data, err := peerrpc.Encode(r)
 	if err != nil {
 		return err
@@ -61,21 +61,21 @@ func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) e
 // startRestoredAlone lets a restored node start without waiting for other nodes. On any other node it does nothing.
 func (d *Data) startRestoredAlone() error {
 	record, err := d.restoreRecord()
-	if err != nil || record == nil || record.With != nil {
+	if err != nil || record == nil || record.StartedWith != nil {
 		return err
 	}
-	return d.recordRestoredMembers(record, map[string][]byte{d.node: record.Life})
+	return d.recordRestoredMembers(record, map[string][]byte{d.node: record.RestoreID})
 }
 
 // writeRestoreRecord writes a restoreRecord for the backup h into a new Raft log.
 func writeRestoreRecord(log raft.StableStore, h archive.Header, shared *fsm.Prefix) error {
-	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, Life: make([]byte, restoreIDBytes)}
+	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, RestoreID: make([]byte, restoreIDBytes)}
 	if shared != nil {
 		r.Position = shared.Position
 		r.Edited = h.Index - shared.Index
 	}
 
-	_, _ = rand.Read(r.Life) // never fails
+	_, _ = rand.Read(r.RestoreID) // never fails
 	data, err := peerrpc.Encode(r)
 	if err != nil {
 		return err

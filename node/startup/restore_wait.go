@@ -19,7 +19,7 @@ import (
 // been restored from the same backup (see restoreRecord). On any other node it returns at once.
 func (b *startup) awaitRestored(ctx context.Context) error {
 	local, err := b.data.restoreRecord()
-	if err != nil || local == nil || local.With != nil {
+	if err != nil || local == nil || local.StartedWith != nil {
 		return err
 	}
 
@@ -37,7 +37,7 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 		}
 
 		b.reportWait(waitingFor)
-		if !timeutil.Sleep(ctx, Poll) {
+		if !timeutil.Sleep(ctx, PollInterval) {
 			return ctx.Err()
 		}
 	}
@@ -47,7 +47,7 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 // but all nodes must start in the same term. The reason is that a hashicorp/raft leader which sees a higher term steps down
 // without adopting it. A distant voter with the highest term, whose votes always arrive too late, would therefore depose every
 // leader.
-func highestTerm(local *restoreRecord, replies []Answer) (term uint64) {
+func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 	for _, reply := range replies {
 		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {
 			term = max(term, reply.Hello.Term)
@@ -59,16 +59,16 @@ func highestTerm(local *restoreRecord, replies []Answer) (term uint64) {
 // checkPeersRestored evaluates one poll of all members. If this node may start Raft, with maps the name of each node that starts
 // with it to that node's restore ID. Otherwise with is nil, and waitingFor names the missing nodes. The error's kind is Invalid
 // when waiting does not help.
-func (b *startup) checkPeersRestored(local *restoreRecord, replies []Answer) (with map[string][]byte, waitingFor, err error) {
-	with = map[string][]byte{b.cfg.Name: local.Life}
+func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult) (with map[string][]byte, waitingFor, err error) {
+	with = map[string][]byte{b.cfg.Name: local.RestoreID}
 
 	// If a peer has already started and lists this node's restore ID, that peer has checked all members, so this node may
 	// start too. Checking them again could block forever: a member may have lost its data and its record since then.
 	for _, reply := range replies {
 		remote := reply.Hello.Restored
 		sameBackup := reply.Err == nil && reply.Hello.HasRun && local.sameBackup(remote)
-		if sameBackup && bytes.Equal(remote.With[b.cfg.Name], local.Life) {
-			return remote.With, nil, nil
+		if sameBackup && bytes.Equal(remote.StartedWith[b.cfg.Name], local.RestoreID) {
+			return remote.StartedWith, nil, nil
 		}
 	}
 
@@ -85,15 +85,15 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []Answer) (wi
 			missing.Add(name, reply.Err)
 		case !other.HasRun: // an empty node
 			missing.Add(name+" (it has no data: restore the same backup there)", nil)
-		case remote != nil && remote.With == nil && !local.sameBackup(remote): // also waiting, but restored from another backup
+		case remote != nil && remote.StartedWith == nil && !local.sameBackup(remote): // also waiting, but restored from another backup
 			return nil, nil, registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
 					"restore the same backup on every founding node, the newest, each time after dcann cluster reset",
 				b.cfg.Name, name, local.Index, remote.Index)
-		case !local.sameBackup(remote) || remote.With != nil: // never restored, or started without this node
+		case !local.sameBackup(remote) || remote.StartedWith != nil: // never restored, or started without this node
 			return nil, nil, errRestoredAlone(name, b.cfg.Name)
 		default:
-			with[name] = remote.Life
+			with[name] = remote.RestoreID
 		}
 	}
 

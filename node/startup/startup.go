@@ -39,7 +39,7 @@ type Config struct {
 type startup struct {
 	cfg        Config
 	data       *Data
-	others     *Others
+	others     *Peers
 	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
 
 	foundingAtPeer bool   // the last poll found a peer where an operator requests the bootstrap
@@ -48,12 +48,12 @@ type startup struct {
 
 // Ready is the result of Prepare: a node that may start Raft.
 type Ready struct {
-	Data   *Data
-	Others *Others
+	Data  *Data
+	Peers *Peers
 
-	// TakesPart is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether its data
+	// MayParticipate is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether its data
 	// were rolled back, that is, replaced by an older copy that lacks entries which the node has acknowledged.
-	TakesPart bool
+	MayParticipate bool
 }
 
 // Prepare gets a node ready for Raft. If data is empty, the node bootstraps a new cluster or is admitted to an
@@ -67,10 +67,10 @@ func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, erro
 // newStartup returns a startup for the node. process distinguishes this process from others with the same node name. lifetime
 // ends when the node closes.
 func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64) *startup {
-	others := &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}
-	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.Forgot}
+	others := &Peers{cfg: cfg, data: data, ctx: lifetime, ProcessID: process}
+	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.RolledBack}
 	// Until Raft starts, the membership comes from the stored data, and b.answer serves the peers' calls.
-	b.others.Enter(data.Members, b.answer)
+	b.others.SetPhase(data.Members, b.answer)
 	return b
 }
 
@@ -104,7 +104,7 @@ func (b *startup) run(ctx context.Context) (_ Ready, err error) {
 	if err := b.checkAlone(); err != nil {
 		return Ready{}, err
 	}
-	return Ready{Data: b.data, Others: b.others, TakesPart: takesPart}, ctx.Err()
+	return Ready{Data: b.data, Peers: b.others, MayParticipate: takesPart}, ctx.Err()
 }
 
 // answer serves the calls of other nodes. Before Raft starts, only the hello call is available, in which two nodes
@@ -118,9 +118,9 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 		return peerrpc.Respond(ctx, request, hello)
 	}
 	if b.rolledBack {
-		return peerrpc.Reply(peerrpc.None{}, peerrpc.Unavailable("node %s has an older copy of its data", b.cfg.Name))
+		return peerrpc.EncodeReply(peerrpc.None{}, peerrpc.Unavailable("node %s has an older copy of its data", b.cfg.Name))
 	}
-	return peerrpc.Reply(peerrpc.None{}, peerrpc.Unavailable("node %s is still starting", b.cfg.Name))
+	return peerrpc.EncodeReply(peerrpc.None{}, peerrpc.Unavailable("node %s is still starting", b.cfg.Name))
 }
 
 // hello serves the hello call. q.HasRun means that the caller is a member of a running cluster that expects this node. This
@@ -129,13 +129,13 @@ func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 	if q.HasRun {
 		b.others.learned.add([]peerrpc.Peer{{Name: from, Address: q.Address}})
 	}
-	answer, err := b.others.Introduce(from)
-	answer.Forgot = b.rolledBack
+	answer, err := b.others.BuildHelloReply(from)
+	answer.RolledBack = b.rolledBack
 	return answer, err
 }
 
 // sendHello sends a hello to p, as a node that has not started Raft.
-func (b *startup) sendHello(ctx context.Context, p peerrpc.Peer) Answer {
+func (b *startup) sendHello(ctx context.Context, p peerrpc.Peer) PollResult {
 	const hasRun = false // this node is not yet part of a running cluster
 	return b.others.Hello(ctx, p, hasRun)
 }
@@ -166,7 +166,7 @@ func (b *startup) checkReplicaHasNoVote() error {
 		return nil
 	}
 	conf, err := b.data.newestConfiguration()
-	if err != nil || !slices.Contains(VotersAmong(conf), b.cfg.Name) {
+	if err != nil || !slices.Contains(VoterNames(conf), b.cfg.Name) {
 		return err
 	}
 	return registry.Errorf(registry.Invalid,

@@ -10,13 +10,13 @@ import (
 // keeps its certificate, and the settings still list it if it was a founding member.
 
 // Trusts reports whether the named node is a member, as far as this node can tell. Only such a node may send Raft messages.
-func (o *Others) Trusts(name string) bool {
+func (o *Peers) Trusts(name string) bool {
 	latest := o.members()
 	if name == o.cfg.Name || IsMember(latest, name) {
 		return true
 	}
 	if len(latest.Servers) == 0 {
-		return o.Knows(name) // this node has no data yet
+		return o.IsKnown(name) // this node has no data yet
 	}
 
 	// Also trust a member whose removal is not committed, because the removal can be rolled back.
@@ -34,12 +34,12 @@ func (o *Others) Trusts(name string) bool {
 //
 // Until a starting node has caught up, it also trusts the replies of the nodes in its settings, because its data may be so old
 // that they name no current member.
-func (o *Others) Believes(name string) bool {
+func (o *Peers) TrustsHelloReply(name string) bool {
 	return o.Trusts(name) || !o.caughtUp.Load() && o.isConfigured(name)
 }
 
 // isCurrent reports whether the configuration at this index is at least as new as this node's committed one.
-func (o *Others) isCurrent(index uint64) bool {
+func (o *Peers) isCurrent(index uint64) bool {
 	_, own := o.data.State.Configuration()
 	return index >= own
 }

@@ -47,7 +47,7 @@ func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider accepti
 	if err != nil {
 		return err
 	}
-	counts, err := lastStatementCounts(in, in.policy.Country, passport, strand, ring)
+	counts, err := lastStatementIsValid(in, in.policy.Country, passport, strand, ring)
 	if err != nil || !counts {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // strandScenario is a passport in country xa with one strand, whose provider is registered in home.
-type placedStrand struct {
+type strandScenario struct {
 	*network
 	home   *fixture
 	vault  *org
@@ -18,37 +18,37 @@ type placedStrand struct {
 	digest registry.Digest
 }
 
-func placeStrand(n *network, home *fixture) *placedStrand {
+func newStrandScenario(n *network, home *fixture) *strandScenario {
 	vault := home.createProvider("Vault")
 	d := n.xa.newStrand("purchases", vault.id)
-	return &placedStrand{network: n, home: home, vault: vault, alice: n.xa.createPassport(d), digest: d.Digest}
+	return &strandScenario{network: n, home: home, vault: vault, alice: n.xa.createPassport(d), digest: d.Digest}
 }
 
 // send submits a new acceptance or withdrawal, with a bundle attached if the provider is foreign.
-func (s *placedStrand) send(accepted bool) (Result, error) {
+func (s *strandScenario) send(accepted bool) (Result, error) {
 	s.advance(time.Second)
 	return s.xa.acceptFrom(s.home, s.vault, s.alice.id, s.digest, accepted)
 }
 
 // sendBare sends a new acceptance without a bundle.
-func (s *placedStrand) sendBare(by *org) (Result, error) {
+func (s *strandScenario) sendBare(by *org) (Result, error) {
 	s.advance(time.Second)
 	return s.xa.submitAcceptance(by, s.alice.id, s.digest, true)
 }
 
-func atHomeAndAbroad(t *testing.T, test func(*testing.T, *placedStrand)) {
+func withLocalAndForeignProvider(t *testing.T, test func(*testing.T, *strandScenario)) {
 	t.Run("local provider", func(t *testing.T) {
 		n := newNetwork(t)
-		test(t, placeStrand(n, n.xa))
+		test(t, newStrandScenario(n, n.xa))
 	})
 	t.Run("foreign provider", func(t *testing.T) {
 		n := newNetwork(t)
-		test(t, placeStrand(n, n.xb))
+		test(t, newStrandScenario(n, n.xb))
 	})
 }
 
-func TestStatementsOfAStrandAreLimited(t *testing.T) {
-	atHomeAndAbroad(t, func(t *testing.T, s *placedStrand) {
+func TestAcceptancesAreRateLimitedPerStrand(t *testing.T) {
+	withLocalAndForeignProvider(t, func(t *testing.T, s *strandScenario) {
 		for range strandStatements {
 			s.xa.mustSucceed(s.send(true))
 		}
@@ -79,7 +79,7 @@ func TestStatementsOfAStrandAreLimited(t *testing.T) {
 }
 
 func TestRevokedProviderCanOnlyWithdraw(t *testing.T) {
-	atHomeAndAbroad(t, func(_ *testing.T, s *placedStrand) {
+	withLocalAndForeignProvider(t, func(_ *testing.T, s *strandScenario) {
 		s.home.mustSucceed(s.home.submitStatus(s.vault.id, s.vault.head, registry.OrgSuspended, 1))
 		s.xa.mustSucceed(s.send(true))
 
@@ -94,7 +94,7 @@ func TestRevokedProviderCanOnlyWithdraw(t *testing.T) {
 // apply them.
 func TestCommittedAcceptancesIgnoreLimits(t *testing.T) {
 	n := newNetwork(t)
-	s := placeStrand(n, n.xa)
+	s := newStrandScenario(n, n.xa)
 	n.xa.mustSucceed(n.xa.submitStatus(s.vault.id, s.vault.head, registry.OrgRevoked, 1))
 
 	for range strandStatements + 1 {

@@ -101,8 +101,8 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	if err == nil {
 		err = r.Err
 	}
-	if registry.KindOf(err) != registry.KindOf(want) || r.Known != known || (err == nil) != (want == nil) {
-		a.rt.Fatalf("%s by %s: %v (known %v), want %v (known %v)", op.Act, op.Signer, err, r.Known, want, known)
+	if registry.KindOf(err) != registry.KindOf(want) || r.Duplicate != known || (err == nil) != (want == nil) {
+		a.rt.Fatalf("%s by %s: %v (known %v), want %v (known %v)", op.Act, op.Signer, err, r.Duplicate, want, known)
 	}
 	if err == nil && !known && p != nil {
 		p.id = op.ID
@@ -316,7 +316,7 @@ func (a *actor) sendStatus(o *org) {
 	})
 
 	res, err := a.submit(a.store.Check(s, a.now))
-	if res.Known {
+	if res.Duplicate {
 		return
 	}
 	if registry.KindOf(err) != registry.KindOf(want) {
@@ -366,10 +366,10 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 	at := a.m.nextTime(a.now)
 	next, want := r.strands[acc.Strand].Check(acc, env)
 	res, err := a.submit(a.store.Check(acc, a.now))
-	if known := a.m.acceptances[acc.Name] && r.lineage.Status != registry.Erased; res.Known != known {
-		a.rt.Fatalf("acceptance: known %v, want %v", res.Known, known)
+	if known := a.m.acceptances[acc.Name] && r.lineage.Status != registry.Erased; res.Duplicate != known {
+		a.rt.Fatalf("acceptance: known %v, want %v", res.Duplicate, known)
 	}
-	if res.Known {
+	if res.Duplicate {
 		return
 	}
 
@@ -421,7 +421,7 @@ func (a *actor) tick() {
 // sweepUntilDone proposes ticks until no disclosure is due.
 func (a *actor) sweepUntilDone() {
 	a.tick()
-	for a.store.DueTick(a.m.nextTime(a.now)) {
+	for a.store.IsTickDue(a.m.nextTime(a.now)) {
 		a.tick()
 	}
 }

@@ -113,7 +113,7 @@ func (a *applier) applyEntry(e *Entry, batch *Batch) ([]Result, error) {
 			return nil, fmt.Errorf("command %d: %w", i, err)
 		}
 		results[i].Index = e.Index
-		results[i].Epoch = a.pending.timelines.Present().Epoch
+		results[i].TimelineNumber = a.pending.timelines.Current().Number
 	}
 
 	// Sweep again, because an erasure schedules work that is due immediately.
@@ -159,7 +159,7 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 
 	outdated, err := a.pinsChanged(c.Pins)
 	if outdated || err != nil {
-		return Result{Moved: outdated, Err: errWriteConflict}, err
+		return Result{PinChanged: outdated, Err: errWriteConflict}, err
 	}
 
 	bad, err := a.checkSignature(c)
@@ -229,7 +229,7 @@ type entrySpec struct {
 // appendEntry appends the log entry for a signed object, and returns its position and registry time.
 func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis) {
 	salt := a.salt(e.nth)
-	row := journalRow{object: e.object, entry: JournalEntry{
+	row := logEntryRow{object: e.object, entry: LogEntry{
 		Type: e.typ, Subject: e.subject, Seq: e.seq, Time: a.now, Salt: &salt, Commitment: commitment(salt, e.message),
 	}}
 	if e.omitSalt {
@@ -239,9 +239,9 @@ func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis
 }
 
 // appendRow appends a row to the registry's log and returns its position.
-func (a *applier) appendRow(row journalRow) (position uint64) {
+func (a *applier) appendRow(row logEntryRow) (position uint64) {
 	position = a.counters.NextPosition
-	a.w.add(journalKey(position), row.encode()) // the key is new: Store.load has checked where the log ends
+	a.w.add(logEntryKey(position), row.encode()) // the key is new: Store.load has checked where the log ends
 
 	// Record which readers commit must wake. Most readers ignore seals, the periodic entries with the Merkle map's root.
 	if row.entry.Type == registry.EntrySeal {

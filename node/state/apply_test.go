@@ -56,8 +56,8 @@ func TestCreateAndReadBack(t *testing.T) {
 		t.Errorf("result of the create: Op = %v, want %v", first.Op, op.Name)
 	case first.Seq != 0:
 		t.Errorf("result of the create: Seq = %v, want 0", first.Seq)
-	case first.Known:
-		t.Error("result of the create: Known = true, want false")
+	case first.Duplicate:
+		t.Error("result of the create: Duplicate = true, want false")
 	case first.Position != 4:
 		t.Errorf("result of the create: Position = %v, want 4", first.Position)
 	}
@@ -108,8 +108,8 @@ func TestCreateAndReadBack(t *testing.T) {
 	// Submitting the operation again returns the first result, even a year later.
 	again := fx.mustSucceed(fx.submitOp(op))
 	switch {
-	case !again.Known:
-		t.Error("second submission: Known = false, want true")
+	case !again.Duplicate:
+		t.Error("second submission: Duplicate = false, want true")
 	case again.Position != first.Position:
 		t.Errorf("second submission: Position = %v, want %v", again.Position, first.Position)
 	case again.Op != first.Op:
@@ -117,14 +117,14 @@ func TestCreateAndReadBack(t *testing.T) {
 	}
 
 	fx.now += 365 * 24 * hourMillis
-	if again := fx.mustSucceed(fx.submitOp(op)); !again.Known {
-		t.Error("a year later: Known = false, want true")
+	if again := fx.mustSucceed(fx.submitOp(op)); !again.Duplicate {
+		t.Error("a year later: Duplicate = false, want true")
 	}
 	fx.checkIntegrity()
 }
 
 // A strand shows its provider's endpoint from the provider's acceptance until its withdrawal.
-func TestAcceptance(t *testing.T) {
+func TestStrandHasEndpointOnlyWhileAccepted(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -140,7 +140,7 @@ func TestAcceptance(t *testing.T) {
 	}
 
 	// IsCurrent reports whether a cached view may still be served.
-	if fx.store.Current(before.Stamp) {
+	if fx.store.IsCurrent(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}
 
@@ -158,8 +158,8 @@ func TestAcceptance(t *testing.T) {
 	switch {
 	case v.Position != r.Position:
 		t.Errorf("view after the acceptance: Position = %v, want %v", v.Position, r.Position)
-	case !fx.store.Current(v.Stamp):
-		t.Error("view after the acceptance: Current(Stamp) = false, want true")
+	case !fx.store.IsCurrent(v.Stamp):
+		t.Error("view after the acceptance: IsCurrent(Stamp) = false, want true")
 	}
 
 	// The provider withdraws.
@@ -186,7 +186,7 @@ func errorOf(_ Result, err error) error { return err }
 
 // If a provider changes its URL or is suspended, the strands that it stores reflect the change, and their cached views become
 // stale.
-func TestProviderMovesAndIsSuspended(t *testing.T) {
+func TestProviderURLChangeAndSuspensionInvalidateViews(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -196,7 +196,7 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 	v := fx.record(p.id)
 	o.url = "https://elsewhere.example/"
 	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
-	if fx.store.Current(v.Stamp) {
+	if fx.store.IsCurrent(v.Stamp) {
 		t.Error("a view with the old endpoint is current")
 	}
 
@@ -207,7 +207,7 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 
 	fx.now += 1000
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
-	if fx.store.Current(v.Stamp) {
+	if fx.store.IsCurrent(v.Stamp) {
 		t.Error("a view with a suspended provider's endpoint is current")
 	}
 	switch got := fx.record(p.id).Strands[0]; {
@@ -221,7 +221,7 @@ func TestProviderMovesAndIsSuspended(t *testing.T) {
 
 // An organisation's status follows the operator's status statements and the organisation's own name changes. Each change gets a
 // log entry.
-func TestEffectiveStatusOfOrganisations(t *testing.T) {
+func TestOrganisationStatusFollowsStatementsAndRenames(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	first := fx.store.NextPosition()
@@ -259,7 +259,7 @@ func TestEffectiveStatusOfOrganisations(t *testing.T) {
 	fx.wantRefused(registry.Conflict, errorOf(fx.submitStatus(o.id, o.head, registry.OrgActive, 2)))
 
 	// In the log, operations and status changes are numbered separately.
-	entries, err := fx.store.Journal(first, 100)
+	entries, err := fx.store.LogEntries(first, 100)
 	must(t, err)
 
 	var got []registry.EntryType
@@ -289,7 +289,7 @@ func TestEffectiveStatusOfOrganisations(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("types %v, want %v", got, want)
 	}
-	if again := fx.mustSucceed(fx.submit(Proposal{}, &Result{Known: true}, nil)); !again.Known {
+	if again := fx.mustSucceed(fx.submit(Proposal{}, &Result{Duplicate: true}, nil)); !again.Duplicate {
 		t.Error("submit dropped the Known flag of a result")
 	}
 	if accredited.Position != first+2 { // after the create and "pending"
@@ -300,7 +300,7 @@ func TestEffectiveStatusOfOrganisations(t *testing.T) {
 
 // The store saves Raft's membership configuration without changing the state hash. The cluster version can neither be lowered nor
 // exceed MaxClusterVersion.
-func TestConfigurationAndClusterVersion(t *testing.T) {
+func TestRaftConfigurationIsUnhashedAndClusterVersionIsBounded(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	_, before := fx.store.StateHash()

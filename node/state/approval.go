@@ -95,7 +95,7 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 
 	snap := s.snapshot()
 	defer snap.close()
-	trial := s.newTrial(cur, snap, now)
+	trial := s.newDryRun(cur, snap, now)
 	defer trial.w.db.close()
 	in := trial.inputs()
 	in.proposing = true
@@ -120,7 +120,7 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 
 // newDryRun returns an applier that tries an organisation's operation as if in a Raft entry with the time now. It shares nothing
 // with ApplyBatch, and its writes stay in memory.
-func (s *Store) newTrial(cur *visibleState, snap snapshot, now registry.Millis) *applier {
+func (s *Store) newDryRun(cur *visibleState, snap snapshot, now registry.Millis) *applier {
 	return &applier{
 		Store:   &Store{counters: cur.counters},
 		w:       &writer{db: &bloomReader{db: snap.Snapshot}, scan: snap.Snapshot, rows: make(map[byte]map[string]*overlayRow)},

@@ -36,14 +36,14 @@ const (
 // arrivalPage is the content of an ArrivalCommand: one page of a passport's history. The page whose Last is set completes the
 // arrival.
 type arrivalPage struct {
-	_      struct{} `cbor:",toarray"`
-	ID     registry.ID
-	Name   registry.OpID // name of the arrival statement
-	Move   int           // number of the passport's earlier moves
-	Chain  merkle.Hash   // the source's hash chain; distinguishes two histories of one passport
-	From   uint64        // number of items in earlier pages
-	Pieces []historyItem
-	Last   *lastPage
+	_     struct{} `cbor:",toarray"`
+	ID    registry.ID
+	Name  registry.OpID // name of the arrival statement
+	Move  int           // number of the passport's earlier moves
+	Chain merkle.Hash   // the source's hash chain; distinguishes two histories of one passport
+	From  uint64        // number of items in earlier pages
+	Items []historyItem
+	Last  *lastPage
 }
 
 // historyItem is one element of a history: either an operation with its salt, or an earlier move. N is the operation's
@@ -129,7 +129,7 @@ func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
 		return nil, nil
 	}
 
-	return &Result{Known: true, ID: rec.id, Op: name, Seq: rec.lineage.Moves[n].Seq, Position: move.Position}, nil
+	return &Result{Duplicate: true, ID: rec.id, Op: name, Seq: rec.lineage.Moves[n].Seq, Position: move.Position}, nil
 }
 
 // loadMove reads move number n of a passport, which must exist.
@@ -301,7 +301,7 @@ func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) e
 		if err != nil || size > maxPageBytes {
 			return err
 		}
-		c.Pieces = append(c.Pieces, p)
+		c.Items = append(c.Items, p)
 	}
 
 	encoded, err := encodeRow(last)
@@ -312,7 +312,7 @@ func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) e
 }
 
 // errPartiallyStaged is the result of every page of an arrival except the last.
-var errStaged = registry.Errorf(registry.Unavailable, "the registry has stored only a part of the moving passport's history so "+
+var errPartiallyStaged = registry.Errorf(registry.Unavailable, "the registry has stored only a part of the moving passport's history so "+
 	"far: send the same request again to continue")
 
 // applyArrivalPage stages a page, and completes the arrival if it is the last one. All checks that can reject the
@@ -324,11 +324,11 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	}
 
 	if away.Staged != c.From { // a concurrent request for the same arrival has staged this page
-		return Result{More: true}, errStaged
+		return Result{MorePages: true}, errPartiallyStaged
 	}
 
 	var parsed *parsedLastPage
-	next := awayRow{Until: max(away.Until, a.now.Add(stagingTimeout)), Chain: c.Chain, Staged: c.From + uint64(len(c.Pieces))}
+	next := awayRow{Until: max(away.Until, a.now.Add(stagingTimeout)), Chain: c.Chain, Staged: c.From + uint64(len(c.Items))}
 	if c.Last != nil {
 		parsed, err = c.Last.parse(c.ID)
 		if err != nil {
@@ -348,14 +348,14 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	if err := a.setAway(of, away, next); err != nil {
 		return Result{}, err
 	}
-	for _, p := range c.Pieces {
+	for _, p := range c.Items {
 		if err := a.stage(of, p); err != nil {
 			return Result{}, err
 		}
 	}
 
 	if parsed == nil {
-		return Result{More: true}, errStaged
+		return Result{MorePages: true}, errPartiallyStaged
 	}
 	return a.arrive(of, c.Last, parsed)
 }

@@ -15,7 +15,7 @@ import (
 // A copy of registry xa that has never seen the passport must reject its return from xb. Otherwise the arrival would stage
 // history pages, the same identifier could then be created in that registry, and purging the staged pages would destroy the new
 // record.
-func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
+func TestReturningPassportIsRejectedIfItNeverLeft(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)
 	alice := n.xa.createPassport()
@@ -67,7 +67,7 @@ func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 
 // A passport returns to a country whose log has an outdated acceptance of its strand. The strand resolves as not
 // accepted.
-func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
+func TestOldAcceptanceIsIgnoredAfterPassportMovesBack(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.createProvider("Coffre")
 	d := n.xa.newStrand("purchases", vault.id)

@@ -77,14 +77,14 @@ type Result struct {
 	Index uint64
 
 	// Duplicate means that the object was already stored. ID, Op, Seq and Position then describe the original.
-	Known bool
+	Duplicate bool
 
 	// If either of these is true, Err is set, and the leader must check the request and propose it again.
 	//
 	// PinChanged means that a Pin failed, so nothing was applied. MorePages means that the command stored one page of the history
 	// of a passport that arrives from another country, and that other pages remain.
-	Moved bool
-	More  bool
+	PinChanged bool
+	MorePages  bool
 
 	// BadSignature means that the command's signature does not verify. Below cluster version 8, the command is applied regardless.
 	BadSignature bool
@@ -96,7 +96,7 @@ type Result struct {
 
 	// TimelineNumber identifies the timeline to which Index and Position belong. It changes when the cluster is restored from a
 	// backup. It is 0 at cluster version 1.
-	Epoch uint64
+	TimelineNumber uint64
 }
 
 // Entry is a committed Raft entry. Data is an encoded Batch or, if Configuration is set, an encoded Raft

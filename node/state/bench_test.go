@@ -135,7 +135,7 @@ func benchRows(b *testing.B, def int) int {
 	if n, err := strconv.Atoi(os.Getenv("DCANN_BENCH_PASSPORTS")); err == nil {
 		return n
 	}
-	return testkit.Size(def, 1000)
+	return testkit.BenchSize(def, 1000)
 }
 
 // BenchmarkApplyCreates measures creates in a nearly empty store on disk, without seals.
@@ -234,7 +234,7 @@ func BenchmarkDisk(b *testing.B) {
 
 // BenchmarkOpenAndBundle measures the time to open a state whose published checkpoint is one seal behind, and the cost of
 // building a random passport's bundle.
-func BenchmarkPublished(b *testing.B) {
+func BenchmarkOpenAndBundle(b *testing.B) {
 	dir := filepath.Join(b.TempDir(), "state")
 	s, err := Open(dir, Options{})
 	must(b, err)
@@ -306,7 +306,7 @@ func BenchmarkRecord(b *testing.B) {
 		must(b, err)
 
 		for b.Loop() {
-			if !s.Current(v.Stamp) {
+			if !s.IsCurrent(v.Stamp) {
 				b.Fatal("the view is out of date without a write")
 			}
 		}

@@ -82,7 +82,7 @@ type prover struct {
 // published meanwhile, it starts again.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
-		next := l.NextPublished()
+		next := l.NotifyPublished()
 		pub := l.Published()
 		if pub == nil || pub.subjects == nil {
 			return nil, ErrUnpublished
@@ -135,9 +135,9 @@ func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error)
 }
 
 // readLogRow reads the log entry at position, which must exist.
-func (p *prover) journal(position uint64) (row journalRow, err error) {
-	found, err := p.view(journalKey(position), func(v []byte) (err error) {
-		row, err = decodeJournal(position, v)
+func (p *prover) readLogRow(position uint64) (row logEntryRow, err error) {
+	found, err := p.view(logEntryKey(position), func(v []byte) (err error) {
+		row, err = decodeLogEntry(position, v)
 		return err
 	})
 	if err == nil && !found {
@@ -148,7 +148,7 @@ func (p *prover) journal(position uint64) (row journalRow, err error) {
 
 // entry pairs a signed object (compact) with the time and the salt of its log entry at position.
 func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
-	row, err := p.journal(position)
+	row, err := p.readLogRow(position)
 	if err == nil && row.entry.Salt == nil {
 		err = fmt.Errorf("log entry %d has no stored salt, which its proof needs", position)
 	}
@@ -385,7 +385,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 			if err != nil {
 				return err
 			}
-			chain, err := trees.Chain(p, subject, opening.Count-1)
+			chain, err := trees.StrandChain(p, subject, opening.Count-1)
 			if err != nil {
 				return err
 			}

@@ -111,9 +111,9 @@ func (w *historyCursor) back(p *prover, rec *record) error {
 // secondLeaf returns the salt of an operation's second log entry, or nil if there is none. An operation has a second entry only
 // if it changed its organisation's status.
 func (p *prover) secondLeaf(rec *record, seq uint64, op *operationRow) (salt *proof.Bytes32, err error) {
-	var second journalRow // stays empty if the operation is the last log entry
-	_, err = p.view(journalKey(op.Position+1), func(v []byte) (err error) {
-		second, err = decodeJournal(op.Position+1, v)
+	var second logEntryRow // stays empty if the operation is the last log entry
+	_, err = p.view(logEntryKey(op.Position+1), func(v []byte) (err error) {
+		second, err = decodeLogEntry(op.Position+1, v)
 		return err
 	})
 	if err == nil && second.object != nil && *second.object == (objectRef{ref: rec.ref, seq: seq}) {

@@ -41,7 +41,7 @@ func (fx *fixture) checkpointCommand(c proof.Checkpoint) Command {
 // unpublished returns the checkpoint of the last seal, which must not be published yet.
 func (fx *fixture) unpublished() proof.Checkpoint {
 	fx.t.Helper()
-	c, ok := fx.store.Log().Unpublished("registry.example")
+	c, ok := fx.store.Log().UnpublishedCheckpoint("registry.example")
 	if !ok {
 		fx.t.Fatalf("there is nothing to publish")
 	}
@@ -154,7 +154,7 @@ func auditLog(s *Store) error {
 }
 
 // The bundles of a published checkpoint are unchanged by later writes, seals and restarts.
-func TestBundlesStayAtPublishedSeal(t *testing.T) {
+func TestBundlesAreUnchangedUntilNextCheckpoint(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
@@ -231,21 +231,21 @@ func TestCorruptHashIsDetectedBeforeSigning(t *testing.T) {
 	fx.createPassport()
 	fx.seal()
 	c := fx.unpublished()
-	must(t, fx.store.Log().Holds(c.Size, c.Root))
-	if err := fx.store.Log().Holds(c.Size, merkle.Hash{1}); !errors.Is(err, proof.ErrOtherRoot) {
-		t.Errorf("Holds with another root: got %v, want ErrOtherRoot", err)
+	must(t, fx.store.Log().CheckRoot(c.Size, c.Root))
+	if err := fx.store.Log().CheckRoot(c.Size, merkle.Hash{1}); !errors.Is(err, proof.ErrOtherRoot) {
+		t.Errorf("CheckRoot with another root: got %v, want ErrOtherRoot", err)
 	}
 
 	fx.flipBit("lL", 0) // a tile of the log
-	if err := fx.store.Log().Holds(c.Size, c.Root); err == nil || errors.Is(err, proof.ErrOtherRoot) {
-		t.Errorf("Holds with a corrupt tile: got %v, want an error other than ErrOtherRoot", err)
+	if err := fx.store.Log().CheckRoot(c.Size, c.Root); err == nil || errors.Is(err, proof.ErrOtherRoot) {
+		t.Errorf("CheckRoot with a corrupt tile: got %v, want an error other than ErrOtherRoot", err)
 	}
 
 	fx.createPassport()
-	must(t, fx.store.TrySeal())
+	must(t, fx.store.DryRunSeal())
 	fx.flipBit("lM", 30) // a row of the map
-	if err := fx.store.TrySeal(); !errors.Is(err, merkle.Damaged) {
-		t.Errorf("TrySeal with a corrupt map: got %v, want merkle.Damaged", err)
+	if err := fx.store.DryRunSeal(); !errors.Is(err, merkle.Damaged) {
+		t.Errorf("DryRunSeal with a corrupt map: got %v, want merkle.Damaged", err)
 	}
 }
 
@@ -269,7 +269,7 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	forged.Bytes = bytes.Replace(forged.Bytes, []byte("\n3\n"), []byte("\n2\n"), 1)
 	c.Root[0] ^= 1
 
-	for want, command := range map[string]Command{IfRootDiffers: fx.checkpointCommand(c), "invalid signature": forged} {
+	for want, command := range map[string]Command{RootMismatchAdvice: fx.checkpointCommand(c), "invalid signature": forged} {
 		data, err := (&Batch{Time: fx.now, Commands: []Command{command}}).Encode()
 		must(t, err)
 		if _, err := fx.store.ApplyBatch([]Entry{{Index: fx.index + 1, Term: 1, Data: data}}); err == nil ||
@@ -295,10 +295,10 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 	fx.wantRefused(registry.Conflict, fx.propose(late)[0].Err)
 
 	for range 2 { // the second time after reloading from disk
-		_, due := fx.store.Log().Unpublished("registry.example")
-		if log := fx.store.Log(); due || log.Published() != nil || !slices.Equal(log.Former(), []string{old.Note}) {
+		_, due := fx.store.Log().UnpublishedCheckpoint("registry.example")
+		if log := fx.store.Log(); due || log.Published() != nil || !slices.Equal(log.FormerCheckpoints(), []string{old.Note}) {
 			t.Fatalf("due %v, published %v, former %q, want only the old checkpoint, as a former one",
-				due, log.Published(), log.Former())
+				due, log.Published(), log.FormerCheckpoints())
 		}
 		must(t, fx.store.load())
 	}
@@ -311,7 +311,7 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 }
 
 // Even if no newer checkpoint is published, the old checkpoint does not keep an erased record's data in the files.
-func TestOldSnapshotDoesNotDelayErasure(t *testing.T) {
+func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	alice := fx.createPassport(fx.newStrand("purchases", fx.createProvider("Vault").id))
@@ -338,7 +338,7 @@ func TestOldSnapshotDoesNotDelayErasure(t *testing.T) {
 }
 
 // A history of more than proof.MaxEntries entries is served in pages, which together prove the record's head.
-func TestLongHistoriesHavePages(t *testing.T) {
+func TestLongHistoriesArePaginated(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	vault := fx.createProvider("Vault")
@@ -375,7 +375,7 @@ func TestLongHistoriesHavePages(t *testing.T) {
 
 // A page of an organisation's history is the same whether the cursor seeks from the start or from the end. A page near the end
 // reads only the last entries.
-func TestOrganisationBundleFromEachEntry(t *testing.T) {
+func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	vault := fx.createProvider("Vault")
@@ -423,7 +423,7 @@ func TestOrganisationBundleFromEachEntry(t *testing.T) {
 }
 
 // A passport can be proved whatever records its strands name as providers. Private strands are omitted from its bundle.
-func TestStrandsInBundles(t *testing.T) {
+func TestBundleOmitsPrivateStrandsAndToleratesOddProviders(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	alice := fx.createPassport()

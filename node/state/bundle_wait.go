@@ -9,7 +9,7 @@ import (
 // It considers only the entries that the bundle depends on: the policy, the record, and the acceptances and local providers of
 // the strands shown. It considers a private strand only if q discloses it, because otherwise the wait for publication would
 // reveal the strand's changes.
-func (l Log) SizeFor(id registry.ID, q proof.Query) (uint64, error) {
+func (l Log) RequiredSize(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
 	r := committed{snap.Snapshot}

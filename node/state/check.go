@@ -38,7 +38,7 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	}
 
 	known.Index = row.Index
-	known.Epoch = cur.timelines.Present().Epoch
+	known.TimelineNumber = cur.timelines.Current().Number
 	return known, nil
 }
 
@@ -72,7 +72,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	}
 
 	in := inputs{checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
-		zone: s.rootZone, epoch: cur.timelines.Present().Epoch, keyring: s.Keyring, proved: &s.proved}
+		zone: s.rootZone, timelineNumber: cur.timelines.Current().Number, keyring: s.Keyring, proved: &s.proved}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create {
 		// The record usually does not exist, which Bloom filters can show without a disk read.
 		r := &bloomReader{db: s.db}
@@ -125,5 +125,5 @@ func (s *Store) ClusterVersionProposal(clusterVersion uint32) (Proposal, error) 
 	return Proposal{Command{Type: ClusterVersionCommand, Bytes: clusterVersionBytes(clusterVersion)}}, nil
 }
 
-// TickProposal returns an empty proposal. Its Raft entry triggers the scheduled work that is due (Store.DueTick).
+// TickProposal returns an empty proposal. Its Raft entry triggers the scheduled work that is due (Store.IsTickDue).
 func TickProposal() Proposal { return Proposal{Command{Type: TickCommand}} }

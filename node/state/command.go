@@ -45,7 +45,7 @@ func specOf(t CommandType) *commandSpec {
 }
 
 // CommandForTyp returns the type of command that carries signed objects with this JWS typ header, or 0 if there is none.
-func CommandOf(typ string) CommandType {
+func CommandForTyp(typ string) CommandType {
 	i := slices.IndexFunc(commands, func(r commandSpec) bool { return r.typ == typ && typ != "" })
 	if i < 0 {
 		return 0
@@ -61,7 +61,7 @@ func CommandFor(o registry.Signed) CommandType {
 	case *Approval:
 		return ApprovalRequest
 	}
-	return CommandOf(o.Message().Header().Typ)
+	return CommandForTyp(o.Message().Header().Typ)
 }
 
 // applyClusterVersion raises the cluster version, and runs the migration of each version that it passes.
@@ -75,7 +75,7 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	case clusterVersion > MaxClusterVersion:
 		return Result{}, &UnknownVersionError{"cluster version", uint64(clusterVersion), MaxClusterVersion}
 	case clusterVersion <= a.counters.ClusterVersion:
-		return Result{Known: true, Seq: uint64(a.counters.ClusterVersion)}, nil
+		return Result{Duplicate: true, Seq: uint64(a.counters.ClusterVersion)}, nil
 	}
 
 	before := a.counters.ClusterVersion

@@ -11,7 +11,7 @@ import (
 // counts_passports.go and counts_organisations.go keep them up to date.
 
 // RecordCounts holds a registry's record counts. The caller must not modify its maps.
-type Counts struct {
+type RecordCounts struct {
 	// Passports is the number of passports by status. It is nil until all passports are counted.
 	Passports map[registry.Status]int64
 
@@ -27,8 +27,8 @@ type Counts struct {
 }
 
 // Counts returns the record counts from memory. The organisation counts are as of the last call to UpdateCounts.
-func (s *Store) Counts() Counts {
-	var counts Counts
+func (s *Store) Counts() RecordCounts {
+	var counts RecordCounts
 	if published := s.orgCounts.published.Load(); published != nil {
 		counts = *published
 	}

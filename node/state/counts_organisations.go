@@ -22,7 +22,7 @@ const organisationsPerStep = 64
 // whenever it changes. This runs outside ApplyBatch, because finding out whether an organisation awaits the operator requires
 // parsing two versions of its record.
 type organisationCounter struct {
-	published atomic.Pointer[Counts] // nil until each organisation was read once
+	published atomic.Pointer[RecordCounts] // nil until each organisation was read once
 
 	mu      sync.Mutex
 	changed map[ref]struct{} // organisations written since queue was filled; nil before the first update
@@ -142,7 +142,7 @@ func (c *organisationCounter) count(r reader, of ref) error {
 }
 
 func (c *organisationCounter) publish() {
-	counts := &Counts{Organisations: maps.Clone(c.totals), Applications: int64(len(c.waiting))}
+	counts := &RecordCounts{Organisations: maps.Clone(c.totals), Applications: int64(len(c.waiting))}
 	for _, since := range c.waiting {
 		if counts.OldestApplication == 0 || since < counts.OldestApplication {
 			counts.OldestApplication = since

@@ -14,7 +14,7 @@ import (
 )
 
 // checkCounts runs UpdateCounts to completion, and compares the result with a count of the decoded rows.
-func checkCounts(t failer, s *Store) Counts {
+func checkCounts(t failer, s *Store) RecordCounts {
 	t.Helper()
 	for more := true; more; {
 		var err error
@@ -50,7 +50,7 @@ func checkCounts(t failer, s *Store) Counts {
 
 // The store keeps a tally of passports by status. If an earlier release has written records without updating the tally, the store
 // recounts in steps, and reports no counts until it has finished.
-func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
+func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
 	defer func() { must(t, fx.store.Close()) }()
@@ -105,7 +105,7 @@ func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
 }
 
 // classOf reads the kind and status from a stored row. That must also work for a row with a list of moves.
-func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
+func TestClassOfDecodesMovedPassportRow(t *testing.T) {
 	lineage := lineageRow{
 		Kind:   codeOf(kindCodes, registry.Passport),
 		Status: codeOf(statusCodes, registry.Moved),
@@ -121,7 +121,7 @@ func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
 }
 
 // An application is an organisation that waits for a decision on its accreditation.
-func TestCountsOfApplications(t *testing.T) {
+func TestCountsTrackPendingAccreditationApplications(t *testing.T) {
 	fx := newFixture(t)
 
 	// expect checks the number of applications and the time of the oldest, and lets a minute pass.

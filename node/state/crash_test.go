@@ -74,7 +74,7 @@ func TestCrashRecoveryReachesSameState(t *testing.T) {
 }
 
 // A crash during CompactErased loses nothing, and the erasure is resumed.
-func TestCrashWhileErasing(t *testing.T) {
+func TestErasureScrubResumesAfterCrash(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewCrashableMem()
 	s := openMem(t, fs)
@@ -132,7 +132,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				default:
 				}
 
-				if v == nil || !fx.store.Current(v.Stamp) {
+				if v == nil || !fx.store.IsCurrent(v.Stamp) {
 					var err error
 					if v, err = fx.store.Record(id); err != nil {
 						t.Errorf("Record: %v", err)
@@ -145,7 +145,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 
 				// These reads only have to run without a data race or a panic.
 				_, _, _ = fx.store.History(id, nil, 5)
-				_, _ = fx.store.Journal(0, 10)
+				_, _ = fx.store.LogEntries(0, 10)
 				_, _, _ = fx.store.Organisations(OrganisationQuery{Name: "va"})
 				_, _ = fx.store.RecordAtTime(id, fx.store.LastTime())
 			}
@@ -174,7 +174,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 }
 
 // A snapshot is a complete copy of the state at the moment when it was taken. It can be opened read-only.
-func TestSnapshot(t *testing.T) {
+func TestSnapshotIsCompleteAndOpensReadOnly(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
@@ -206,7 +206,7 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-func TestClose(t *testing.T) {
+func TestCloseMakesStateDurable(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewCrashableMem()
 	s := openMem(t, fs)

@@ -139,7 +139,7 @@ func (a *applier) closeIfFinal(due []byte, of ref) error {
 
 // appendMoveEntry appends the log entry for a passport's closing or arrival.
 func (a *applier) appendMoveEntry(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
-	return a.appendRow(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
+	return a.appendRow(logEntryRow{entry: LogEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
 		Commitment: commitment(salt, m)}})
 }
 
@@ -167,7 +167,7 @@ func (c *departure) loadClosed(r reader) (*record, Result, error) {
 
 	away, err := loadAway(r, rec.ref)
 	known := rec.Op == nil || away.Until != 0
-	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: known}, err
+	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Duplicate: known}, err
 }
 
 // checkDeparture validates a proof of arrival on the leader. It returns the command's content, or the result of a
@@ -175,7 +175,7 @@ func (c *departure) loadClosed(r reader) (*record, Result, error) {
 func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (*departure, *Result, error) {
 	c := &departure{ID: arrival.Sub, Name: arrival.Name}
 	rec, res, err := c.loadClosed(in)
-	if err != nil || res.Known {
+	if err != nil || res.Duplicate {
 		return nil, &res, err
 	}
 
@@ -204,7 +204,7 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 // applyDeparture schedules the purge of the passport.
 func (a *applier) applyDeparture(c *departure) (Result, error) {
 	rec, res, err := c.loadClosed(a.w)
-	if err != nil || res.Known {
+	if err != nil || res.Duplicate {
 		return res, err
 	}
 	return res, a.setAway(rec.ref, awayRow{}, awayRow{Until: a.now.Add(keptAfterArrival)})

@@ -59,9 +59,9 @@ func TestSnapshotFailsOnFullDisk(t *testing.T) {
 
 // If the disk is full, the store continues in memory and reports the error, and Flush does not block. When there is space again,
 // the store recovers without losing anything.
-func TestDiskFull(t *testing.T) {
+func TestStoreContinuesInMemoryWhileDiskIsFull(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var disk fullDisk
 		mem := vfs.NewCrashableMem()
 		reported := make(chan error, 100)
@@ -108,9 +108,9 @@ func TestDiskFull(t *testing.T) {
 }
 
 // ApplyBatch blocks while the memtables are full and cannot be flushed to the full disk. It resumes when there is space.
-func TestApplyWaitsForSpace(t *testing.T) {
+func TestApplyBlocksUntilDiskHasSpace(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var disk fullDisk
 		s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20})
 		must(t, err)
@@ -144,9 +144,9 @@ func TestApplyWaitsForSpace(t *testing.T) {
 }
 
 // A write error other than a full disk is reported. Writes are retried with pauses, and closing does not hang.
-func TestDiskBroken(t *testing.T) {
+func TestDiskWriteErrorIsReportedAndRetriedWithPauses(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		broken := errors.New("input/output error")
 		var failing atomic.Bool
 		var failures atomic.Int64

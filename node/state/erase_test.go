@@ -45,7 +45,7 @@ func (fx *fixture) createDeactivatedPassport(o *org) (*person, []registry.Disclo
 
 // Erasing a passport deletes its operations, strands and salts. The passport here has four operations (seq 0 to 3) and two
 // acceptances, so with the erasure it has 7 log entries.
-func TestErase(t *testing.T) {
+func TestEraseLeavesOnlyTombstoneAndRemovesSalts(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -91,8 +91,8 @@ func TestErase(t *testing.T) {
 
 	// The erasure itself can be repeated. Everything else about the passport is gone.
 	switch again := fx.mustSucceed(fx.submitOp(erase)); {
-	case !again.Known:
-		t.Error("second erasure: Known = false, want true")
+	case !again.Duplicate:
+		t.Error("second erasure: Duplicate = false, want true")
 	case again.Position != done.Position:
 		t.Errorf("second erasure: Position = %v, want %v", again.Position, done.Position)
 	}
@@ -100,7 +100,7 @@ func TestErase(t *testing.T) {
 	for _, op := range ops {
 		_, err := fx.submitOp(op)
 		fx.wantRefused(registry.Gone, err)
-		if r := fx.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; r.Known {
+		if r := fx.propose(Command{Type: OperationCommand, Bytes: op.Bytes()})[0]; r.Duplicate {
 			t.Errorf("the erased %s is still known", op.Act)
 		}
 	}
@@ -114,7 +114,7 @@ func TestErase(t *testing.T) {
 	}
 
 	// The log keeps all commitments, but the passport's entries lose their salts.
-	entries, err := fx.store.Journal(0, 100)
+	entries, err := fx.store.LogEntries(0, 100)
 	must(t, err)
 	salts := 0
 
@@ -134,7 +134,7 @@ func TestErase(t *testing.T) {
 }
 
 // An organisation cannot be erased, even after the recovery window of its deactivation has passed.
-func TestOrganisationsAreNotErased(t *testing.T) {
+func TestOrganisationCannotBeErased(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -144,7 +144,7 @@ func TestOrganisationsAreNotErased(t *testing.T) {
 }
 
 // A long history is erased in bounded steps. Meanwhile no reader can see any of it.
-func TestEraseALongHistory(t *testing.T) {
+func TestLongHistoryIsErasedInBoundedSteps(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := fx.createPassport()
@@ -156,7 +156,7 @@ func TestEraseALongHistory(t *testing.T) {
 	fx.mustDeactivate(p)
 	fx.now += window + 10
 	fx.mustErase(p)
-	if fx.countRows(spaceOperation)+fx.countRows(spaceVersion) == 0 || !fx.store.DueTick(fx.now) {
+	if fx.countRows(spaceOperation)+fx.countRows(spaceVersion) == 0 || !fx.store.IsTickDue(fx.now) {
 		t.Fatal("the erasure finished in one step: the test needs a longer history")
 	}
 
@@ -164,7 +164,7 @@ func TestEraseALongHistory(t *testing.T) {
 	fx.wantRefused(registry.Gone, err)
 
 	// Each tick deletes some more rows.
-	for i := 0; fx.store.DueTick(fx.now); i++ {
+	for i := 0; fx.store.IsTickDue(fx.now); i++ {
 		if i > 5 {
 			t.Fatalf("a tick is still due after %d ticks", i)
 		}
@@ -175,7 +175,7 @@ func TestEraseALongHistory(t *testing.T) {
 		t.Errorf("%d rows are left, want 0", n)
 	}
 
-	entries, err := fx.store.Journal(0, 1000)
+	entries, err := fx.store.LogEntries(0, 1000)
 	must(t, err)
 	for _, e := range entries {
 		if e.Salt != nil && e.Type != registry.EntryPolicy {
@@ -189,7 +189,7 @@ func TestEraseALongHistory(t *testing.T) {
 
 // After CompactErased, no file of the store holds an erased or dropped disclosure, salt or operation, either in its wire form or
 // in an SSTable row. That holds even if a snapshot was open during the erasure.
-func TestErasedBytesLeaveTheFiles(t *testing.T) {
+func TestErasureScrubWipesErasedDataFromDisk(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
 	defer s.Close()
@@ -202,7 +202,7 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	q := fx.createPassport(dropped)
 
 	// Collect the bytes that must disappear, and check that the files have them now.
-	entries, err := s.Journal(0, 100)
+	entries, err := s.LogEntries(0, 100)
 	must(t, err)
 
 	secrets := map[string][]byte{
@@ -260,7 +260,7 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 
 // The erasure scrub also wipes a disclosure that expired without the passport being erased, and the old versions of its record's
 // row.
-func TestDroppedBytesLeaveTheFiles(t *testing.T) {
+func TestErasureScrubWipesExpiredDisclosuresFromDisk(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
 	defer s.Close()
@@ -405,5 +405,5 @@ func (s *Store) CompactErased(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.DequeueErasures(ctx, s.ScrubStatus().Clean)
+	return s.DequeueErasures(ctx, s.ScrubStatus().ScrubbedIndex)
 }

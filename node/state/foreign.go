@@ -16,7 +16,7 @@ import (
 // log). It does no I/O.
 //
 // The error's kind is Forbidden if the country is not in the zone or is suspended, and Unavailable while there is no valid zone.
-type Zone func(registry.Country) (*proof.Trust, error)
+type TrustFunc func(registry.Country) (*proof.Trust, error)
 
 // noZone is the TrustFunc of a registry that follows no root zone.
 func noZone(country registry.Country) (*proof.Trust, error) {
@@ -24,8 +24,8 @@ func noZone(country registry.Country) (*proof.Trust, error) {
 		"so it cannot verify proofs from country %s", country)
 }
 
-// Federated reports whether the registry currently accepts arrivals and statements of foreign providers.
-func (s *Store) Federated() bool {
+// IsFederated reports whether the registry currently accepts arrivals and statements of foreign providers.
+func (s *Store) IsFederated() bool {
 	if s.ClusterVersion() < versionWithFederation || s.Policy() == nil {
 		return false
 	}
@@ -229,7 +229,7 @@ func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 // signed a policy here.
 func isSuccessor(in inputs, p *registry.SignedPolicy) (bool, error) {
 	trust, err := in.zone(in.policy.Country)
-	if err != nil || in.counters.ClusterVersion < versionWithFederation || !trust.Succeeds(in.policy.Country, p.Signer, in.epoch) {
+	if err != nil || in.counters.ClusterVersion < versionWithFederation || !trust.Succeeds(in.policy.Country, p.Signer, in.timelineNumber) {
 		return false, nil
 	}
 

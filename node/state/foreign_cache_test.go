@@ -8,19 +8,19 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func TestForeignBundleServesLaterStatements(t *testing.T) {
-	endings := map[string]func(*placedStrand){
-		"the proof expires": func(s *placedStrand) { s.advance(proof.MaxAge) },
-		"the trust changes": func(s *placedStrand) {
+func TestForeignProviderProofIsCachedUntilInvalidated(t *testing.T) {
+	endings := map[string]func(*strandScenario){
+		"the proof expires": func(s *strandScenario) { s.advance(proof.MaxAge) },
+		"the trust changes": func(s *strandScenario) {
 			s.setZone("# the next zone\n")
 		},
-		"another key signs":  func(s *placedStrand) { s.xb.replaceKey(s.vault) },
-		"another node leads": func(s *placedStrand) { s.xa = s.fork(s.xa) },
+		"another key signs":  func(s *strandScenario) { s.xb.replaceKey(s.vault) },
+		"another node leads": func(s *strandScenario) { s.xa = s.fork(s.xa) },
 	}
 	for name, end := range endings {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
-			s := placeStrand(n, n.xb)
+			s := newStrandScenario(n, n.xb)
 			unknown := errorOf(s.sendBare(s.vault))
 			n.xa.mustSucceed(s.send(false))
 			n.xa.mustSucceed(s.sendBare(s.vault))
@@ -34,9 +34,9 @@ func TestForeignBundleServesLaterStatements(t *testing.T) {
 	}
 }
 
-func TestOlderForeignBundleDoesNotRestoreAKey(t *testing.T) {
+func TestStaleForeignBundleCannotReinstateReplacedKey(t *testing.T) {
 	n := newNetwork(t)
-	s := placeStrand(n, n.xb)
+	s := newStrandScenario(n, n.xb)
 	former := *s.vault
 	_, older := n.xb.publishBundle(s.vault.id, proof.Query{})
 	n.xb.replaceKey(s.vault)

@@ -34,8 +34,8 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	n.wantRefused(registry.NotFound, "must attach its bundle", errorOf(n.xa.submitAcceptance(vault, alice.id, d.Digest, true)))
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
 	wantWithheld(registry.ProviderForeign) // accepted, but only xb knows the endpoint
-	if !n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Known {
-		t.Error("the same acceptance again: Known = false, want true")
+	if !n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Duplicate {
+		t.Error("the same acceptance again: Duplicate = false, want true")
 	}
 
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false))
@@ -88,12 +88,12 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 
 // The board can hand a registry to a new operator, by naming a successor key for its log in the root zone. That key may sign one
 // policy without the old operator's consent.
-func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
+func TestSuccessorNamedInRootZoneCanTakeOverOnlyOnce(t *testing.T) {
 	n := newNetwork(t)
 	fx := n.xa
 	successor := testkit.Key()
 	alice := fx.createPassport()
-	timeline := fx.store.Timelines().Present().Epoch
+	timeline := fx.store.Timelines().Current().Number
 
 	// submitNextPolicy submits a new policy version, signed with the key "by", that sets the accreditation key to "to".
 	submitNextPolicy := func(by, to jws.PrivateKey) (Result, error) {

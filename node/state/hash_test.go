@@ -98,7 +98,7 @@ func TestHashAtEvictsOldestEntries(t *testing.T) {
 }
 
 // An entry that fails to apply has no hash. Earlier entries in the same ApplyBatch call have a hash only if they were applied.
-func TestHashAtAfterFailure(t *testing.T) {
+func TestHashAtOmitsEntriesOfFailedBatch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	index, hash := fx.store.StateHash()
@@ -150,7 +150,7 @@ func TestHashAtDuringApply(t *testing.T) {
 
 // Result.Index is the Raft index at which the result holds: the index of the command's entry or, if Check finds a duplicate, the
 // store's applied index.
-func TestResultIndex(t *testing.T) {
+func TestResultReportsRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := newPerson(t)
@@ -171,7 +171,7 @@ func TestResultIndex(t *testing.T) {
 		Command{Type: OperationCommand, Bytes: late.Bytes()},
 	)
 	for _, r := range results[:2] {
-		if !r.Known || r.Index != fx.index {
+		if !r.Duplicate || r.Index != fx.index {
 			t.Errorf("repeated operation: got %+v, want it known at index %d", r, fx.index)
 		}
 	}
@@ -198,7 +198,7 @@ func TestResultIndex(t *testing.T) {
 	for name, check := range cases {
 		_, known, err := check()
 		must(t, err)
-		if known == nil || !known.Known || known.Index != fx.index {
+		if known == nil || !known.Duplicate || known.Index != fx.index {
 			t.Errorf("%s: got %+v, want it known at index %d", name, known, fx.index)
 		}
 	}
@@ -220,7 +220,7 @@ func (fx *fixture) policyText() []byte {
 }
 
 // The result for a duplicate status statement has the store's current index.
-func TestKnownStatusIndex(t *testing.T) {
+func TestDuplicateStatusReportsCurrentRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createOrganisation("Vault")
@@ -247,7 +247,7 @@ func TestKnownStatusIndex(t *testing.T) {
 }
 
 // VerifyContent detects altered, missing and added rows in a snapshot, and does not modify the snapshot.
-func TestVerifySnapshot(t *testing.T) {
+func TestVerifyContentDetectsChangedSnapshotRows(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s := openMem(t, fs)
@@ -298,7 +298,7 @@ func TestVerifySnapshot(t *testing.T) {
 }
 
 // VerifyContent detects a flipped bit in a snapshot's SSTable. It returns an error and does not end the process.
-func TestVerifySnapshotFiles(t *testing.T) {
+func TestVerifyContentDetectsCorruptSnapshotFiles(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s := openMem(t, fs)

@@ -222,7 +222,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 
 	// Play the steps. Each must succeed or be refused as the file says.
 	for i, st := range h.Steps {
-		if s.DueTick(st.Time) {
+		if s.IsTickDue(st.Time) {
 			if _, err := p.submit(st.Time, TickProposal(), nil, nil); err != nil {
 				t.Fatal(err)
 			}
@@ -230,8 +230,8 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 
 		r, err := p.step(st)
 		if st.Error == "" {
-			if err != nil || r.Known != st.Known {
-				t.Fatalf("step %d: known %v, %v, want known %v", i, r.Known, err, st.Known)
+			if err != nil || r.Duplicate != st.Known {
+				t.Fatalf("step %d: known %v, %v, want known %v", i, r.Duplicate, err, st.Known)
 			}
 			continue
 		}
@@ -273,7 +273,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 }
 
 // A release that knows only cluster version 6 cannot read these records, and would stop if one were committed.
-func TestBoundsAndLocalhostAreRefusedBelowVersion7(t *testing.T) {
+func TestUseBoundsAndLocalhostURLsNeedClusterVersion7(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {
 		h := readHistory(t, filepath.Join("..", "..", "registry", "testdata", "histories", name))

@@ -93,7 +93,7 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	}
 
 	// The statement may have been signed with a key that was later reported stolen or undone.
-	counts, err := lastStatementCounts(r, s.Policy().Country, passport, strand, provider.keys.ring)
+	counts, err := lastStatementIsValid(r, s.Policy().Country, passport, strand, provider.keys.ring)
 	if !counts {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 
 // lastStatementIsValid reports whether a strand's last statement is still valid under its provider's keyring. The strand must
 // have a statement.
-func lastStatementCounts(r reader, here registry.Country, passport *record, strand *strandRow, ring registry.Keyring) (bool, error) {
+func lastStatementIsValid(r reader, here registry.Country, passport *record, strand *strandRow, ring registry.Keyring) (bool, error) {
 	last := strand.Accepted
 	if last.fromEarlierStay() {
 		return false, nil

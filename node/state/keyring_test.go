@@ -244,7 +244,7 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 }
 
 // Undone operations count towards the quota below cluster version 7 (versionWithGrants), as they do on nodes of earlier releases.
-func TestUndoneOperationsCountBelowVersion7(t *testing.T) {
+func TestUndoneOperationsUseQuotaBelowClusterVersion7(t *testing.T) {
 	t.Parallel()
 	for _, clusterVersion := range []uint32{versionWithGrants - 1, versionWithGrants} {
 		s := openMem(t, vfs.NewMem())

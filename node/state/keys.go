@@ -18,7 +18,7 @@ const (
 	spaceSalt       = 'c' // ref ‖ seq 8: salt of a change that another country accepted; seq numbers a record's changes
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
-	spaceJournal    = 'j' // position 8: an entry of the registry's log
+	spaceLog        = 'j' // position 8: an entry of the registry's log
 	spaceStatement  = 'k' // hash 32: the result of an accepted statement (see 'a' and 's'), to detect duplicates
 	spaceLocal      = 'l' // local to this node, and left out when nodes compare their states; also used by package trees
 	spaceMeta       = 'm' // a name: counters, policies, checkpoints and other registry-wide rows
@@ -90,8 +90,8 @@ func (r ref) acceptance(d [32]byte, count uint64) []byte {
 	return r.keyIn(spaceAcceptance, d[:], be64(count))
 }
 
-func journalKey(position uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{spaceJournal}, position)
+func logEntryKey(position uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{spaceLog}, position)
 }
 
 func statementKey(name registry.OpID) []byte {

@@ -79,7 +79,7 @@ func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
 
 // storedDisclosure returns the record's disclosure with digest d, or nil if it is not stored. A disclosure of an older version
 // expires, and is then treated as missing even if its row has not been deleted yet.
-func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*strandRow, error) {
+func storedDisclosure(r reader, rec *record, d registry.Digest, now registry.Millis) (*strandRow, error) {
 	if s := rec.strand(d); s != nil {
 		return s, nil
 	}

@@ -37,7 +37,7 @@ const logChunk = 4096
 // NextSealTime returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
 // sealEntries entries are unsealed, or there has been no seal since the cluster was bootstrapped or last restored. ok is false if
 // no seal is possible, because the log is empty or the cluster version is too low.
-func (s *Store) SealDue() (due time.Time, ok bool) {
+func (s *Store) NextSealTime() (due time.Time, ok bool) {
 	cur := s.visible.Load()
 	sealed := uint64(cur.trees.Log.Size())
 	next := cur.counters.NextPosition
@@ -74,7 +74,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 		return Result{}, err
 	}
 
-	timeline := a.pending.timelines.Present().Epoch
+	timeline := a.pending.timelines.Current().Number
 	a.w.trees = a.db.NewBatch()
 	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, timeline, int64(a.now))
 	if err != nil {
@@ -83,7 +83,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 
 	a.pending.trees = &next
 	a.pending.lastLeaf = seal
-	position := a.appendRow(journalRow{entry: JournalEntry{
+	position := a.appendRow(logEntryRow{entry: LogEntry{
 		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: timeline, Time: a.now,
 	}})
 	return Result{Seq: timeline, Position: position}, nil
@@ -95,7 +95,7 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
 	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
 		batch := a.db.NewBatch()
-		next, err := a.follow(a.pending.trees, committed, batch)
+		next, err := a.extendTrees(a.pending.trees, committed, batch)
 		if err == nil {
 			err = batch.Commit(pebble.NoSync)
 		}
@@ -108,7 +108,7 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	// Read the committed entries from Pebble, and the newer ones from the writer.
 	leaves, err := readLeaves(a.db, uint64(a.pending.trees.Log.Size()), committed)
 	for position := committed; position < a.counters.NextPosition && err == nil; position++ {
-		_, err = a.w.view(journalKey(position), func(v []byte) error {
+		_, err = a.w.view(logEntryKey(position), func(v []byte) error {
 			leaf, err := decodeLeaf(position, v)
 			leaves = append(leaves, leaf)
 			return err
@@ -119,18 +119,18 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 
 // BackfillTrees adds the next chunk of log entries to the Merkle trees. It does nothing once the cluster version supports seals.
 // Call it again as long as more is true. A million entries take half a minute.
-func (s *Store) FollowLog() (more bool, err error) {
-	return s.followFrom(s.visible.Load())
+func (s *Store) BackfillTrees() (more bool, err error) {
+	return s.backfillFrom(s.visible.Load())
 }
 
 // backfillFrom implements BackfillTrees, starting from the state cur.
-func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
+func (s *Store) backfillFrom(cur *visibleState) (more bool, err error) {
 	if cur.counters.ClusterVersion >= VersionWithLog || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
 		return false, nil
 	}
 
 	batch := s.db.NewBatch()
-	next, err := s.follow(cur.trees, cur.counters.NextPosition, batch)
+	next, err := s.extendTrees(cur.trees, cur.counters.NextPosition, batch)
 	if err == nil {
 		err = s.commitTrees(cur.trees, next, batch)
 	}
@@ -143,7 +143,7 @@ func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 
 // DryRunSeal does the work of a seal and discards the result. It detects a damaged file before the cluster commits a seal that
 // needs the file.
-func (s *Store) TrySeal() error {
+func (s *Store) DryRunSeal() error {
 	cur := s.visible.Load()
 	leaves, err := readLeaves(s.db, uint64(cur.trees.Log.Size()), cur.counters.NextPosition)
 	if err != nil {
@@ -154,7 +154,7 @@ func (s *Store) TrySeal() error {
 	_, err = cur.trees.Append(s.db, batch, leaves)
 	err = errors.Join(err, batch.Close())
 	if errors.Is(err, merkle.Damaged) && s.treesChanged(cur) {
-		return s.TrySeal()
+		return s.DryRunSeal()
 	}
 	return err
 }
@@ -168,7 +168,7 @@ func (s *Store) treesChanged(cur *visibleState) bool {
 }
 
 // extendTrees returns t extended by up to s.chunk log entries before position end. It adds the changed rows to batch.
-func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.Trees, error) {
+func (s *Store) extendTrees(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.Trees, error) {
 	from := uint64(t.Log.Size())
 	leaves, err := readLeaves(s.db, from, min(end, from+s.chunk))
 	if err != nil {
@@ -202,7 +202,7 @@ func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size
 
 // PendingBackfill returns how many log entries BackfillTrees still has to add to the Merkle trees. From VersionWithLog on it
 // returns 0, because the next seal adds them.
-func (s *Store) Unlogged() uint64 {
+func (s *Store) PendingBackfill() uint64 {
 	cur := s.visible.Load()
 	if cur.counters.ClusterVersion >= VersionWithLog {
 		return 0
@@ -245,7 +245,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	if from >= end {
 		return nil, nil
 	}
-	it, err := r.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(end)})
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: logEntryKey(from), UpperBound: logEntryKey(end)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
@@ -269,7 +269,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 
 // decodeLeaf converts the stored row of a log entry to its Merkle leaf.
 func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
-	row, err := decodeJournal(position, value)
+	row, err := decodeLogEntry(position, value)
 	if err != nil {
 		return merkle.Leaf{}, err
 	}

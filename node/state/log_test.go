@@ -58,7 +58,7 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 
 // Below VersionWithLog, BackfillTrees builds the Merkle log and map in the background. After the upgrade, the trees must be the
 // same whether a node backfilled them fully, partly or not at all, or crashed meanwhile.
-func TestFollowLog(t *testing.T) {
+func TestTreesMatchAfterFullPartialOrNoBackfill(t *testing.T) {
 	t.Parallel()
 	open := func(fs vfs.FS) *Store {
 		s := openMem(t, fs)
@@ -73,18 +73,18 @@ func TestFollowLog(t *testing.T) {
 	fx.createProvider("Vault")
 
 	fx.applySyntheticCreates(5)
-	if left := fx.store.Unlogged(); left != fx.store.NextPosition() {
-		t.Errorf("before FollowLog: Unlogged() = %d, want %d", left, fx.store.NextPosition())
+	if left := fx.store.PendingBackfill(); left != fx.store.NextPosition() {
+		t.Errorf("before BackfillTrees: PendingBackfill() = %d, want %d", left, fx.store.NextPosition())
 	}
 
 	// The first node backfills its trees completely, while writes continue.
-	stop := follow(t, fx.store)
+	stop := startBackfill(t, fx.store)
 	fx.applySyntheticCreates(5)
 	stop()
-	must(t, followAll(fx.store))
-	if size := uint64(fx.store.visible.Load().trees.Log.Size()); size != fx.store.NextPosition() || fx.store.Unlogged() != 0 {
-		t.Errorf("after FollowLog: the log has %d of %d entries and Unlogged() = %d, want all and 0",
-			size, fx.store.NextPosition(), fx.store.Unlogged())
+	must(t, backfillAll(fx.store))
+	if size := uint64(fx.store.visible.Load().trees.Log.Size()); size != fx.store.NextPosition() || fx.store.PendingBackfill() != 0 {
+		t.Errorf("after BackfillTrees: the log has %d of %d entries and PendingBackfill() = %d, want all and 0",
+			size, fx.store.NextPosition(), fx.store.PendingBackfill())
 	}
 
 	fx.checkIntegrity()
@@ -108,7 +108,7 @@ func TestFollowLog(t *testing.T) {
 		must(t, err)
 		stop := func() {}
 		if following {
-			stop = follow(t, other)
+			stop = startBackfill(t, other)
 		}
 
 		_, err = other.ApplyBatch(fx.log[before:])
@@ -134,23 +134,23 @@ func TestFollowLog(t *testing.T) {
 }
 
 // backfillAll calls BackfillTrees until no work remains.
-func followAll(s *Store) error {
+func backfillAll(s *Store) error {
 	for {
-		if more, err := s.FollowLog(); !more || err != nil {
+		if more, err := s.BackfillTrees(); !more || err != nil {
 			return err
 		}
 	}
 }
 
 // startBackfill runs backfillAll in the background after each append to the log, until stop is called.
-func follow(t *testing.T, s *Store) (stop func()) {
+func startBackfill(t *testing.T, s *Store) (stop func()) {
 	done := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
 		for {
-			grown := s.Grown(false)
-			if err := followAll(s); err != nil {
-				t.Errorf("FollowLog: %v", err)
+			grown := s.NotifyAppend(false)
+			if err := backfillAll(s); err != nil {
+				t.Errorf("BackfillTrees: %v", err)
 			}
 
 			select {
@@ -169,7 +169,7 @@ func follow(t *testing.T, s *Store) (stop func()) {
 
 // From VersionWithLog on, a seal is due one minute after the previous seal, or one second after it if there was a write since. A
 // seal is due at once if the log has none yet, or if sealEntries entries are unsealed.
-func TestSealDue(t *testing.T) {
+func TestNextSealTime(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
@@ -177,7 +177,7 @@ func TestSealDue(t *testing.T) {
 	// wantDue checks NextSealTime. A zero want with wantOK true means that a seal is due at once.
 	wantDue := func(what string, want time.Time, wantOK bool) {
 		t.Helper()
-		if at, ok := s.SealDue(); !at.Equal(want) || ok != wantOK {
+		if at, ok := s.NextSealTime(); !at.Equal(want) || ok != wantOK {
 			t.Errorf("%s: a seal is due at %v, %v, want %v, %v", what, at, ok, want, wantOK)
 		}
 	}
@@ -212,16 +212,16 @@ func TestSealIsDueWhenClusterVersionRises(t *testing.T) {
 	fx := fixtureAtVersion1(t, s, testkit.Key())
 	fx.raiseTo(VersionWithLog - 1)
 	fx.createPassport()
-	must(t, followAll(s))
+	must(t, backfillAll(s))
 
 	fx.raiseToMaxClusterVersion()
-	if wantDue, ok := s.SealDue(); !ok || wantDue.After(start.Time()) {
+	if wantDue, ok := s.NextSealTime(); !ok || wantDue.After(start.Time()) {
 		t.Errorf("due at %v, %v, want at once", wantDue, ok)
 	}
 }
 
 // A seal adds one log entry, whose subject is the map's root. A Raft entry may contain only one seal.
-func TestSealCommand(t *testing.T) {
+func TestSealCommandAppendsMapRootToLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.createPassport()
@@ -233,8 +233,8 @@ func TestSealCommand(t *testing.T) {
 		t.Errorf("first seal: r[0].Err = %v, want nil", r[0].Err)
 	case r[0].Position != next:
 		t.Errorf("first seal: r[0].Position = %v, want %v", r[0].Position, next)
-	case r[0].Seq != fx.store.Timelines().Present().Epoch:
-		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, fx.store.Timelines().Present().Epoch)
+	case r[0].Seq != fx.store.Timelines().Current().Number:
+		t.Errorf("first seal: r[0].Seq = %v, want %v", r[0].Seq, fx.store.Timelines().Current().Number)
 	}
 
 	switch {
@@ -244,7 +244,7 @@ func TestSealCommand(t *testing.T) {
 		t.Errorf("second seal in the same entry: NextPosition() = %v, want %v", fx.store.NextPosition(), next+1)
 	}
 
-	entries, err := fx.store.Journal(next, 2)
+	entries, err := fx.store.LogEntries(next, 2)
 	must(t, err)
 	switch {
 	case len(entries) != 1:
@@ -264,7 +264,7 @@ func TestSealCommand(t *testing.T) {
 }
 
 // Any log entry closes the channel from NotifyAppend(true). The channel from NotifyAppend(false) ignores seals.
-func TestSealWakesOnlySealWatchers(t *testing.T) {
+func TestNotifyAppendIgnoresSealsUnlessRequested(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	wantWoken := func(what string, grown <-chan struct{}, want bool) {
@@ -281,19 +281,19 @@ func TestSealWakesOnlySealWatchers(t *testing.T) {
 		}
 	}
 
-	entries, all := fx.store.Grown(false), fx.store.Grown(true)
+	entries, all := fx.store.NotifyAppend(false), fx.store.NotifyAppend(true)
 	fx.seal()
 	wantWoken("a seal", entries, false)
 	wantWoken("a seal", all, true)
 
-	all = fx.store.Grown(true)
+	all = fx.store.NotifyAppend(true)
 	fx.createPassport()
 	wantWoken("a passport", entries, true)
 	wantWoken("a passport", all, true)
 }
 
 // Every named entry type is produced by some command, except the reserved types for credentials.
-func TestEveryEntryTypeHasProducer(t *testing.T) {
+func TestEveryLogEntryTypeIsProducedBySomeCommand(t *testing.T) {
 	t.Parallel()
 	made := []registry.EntryType{registry.EntryPolicy, registry.EntrySeal, registry.EntryZone, registry.EntryMoved,
 		registry.EntryArrived}
@@ -324,7 +324,7 @@ func TestEveryEntryTypeHasProducer(t *testing.T) {
 }
 
 // VerifyContent detects a flipped bit in the Merkle log or map, and its error says which tree is corrupt.
-func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
+func TestVerifyContentDetectsCorruptLogOrMap(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
@@ -406,7 +406,7 @@ func TestSealsDoNotDelayErasure(t *testing.T) {
 		secrets["disclosure "+d.Strand.ID] = []byte(d.Text)
 	}
 
-	entries, err := s.Journal(0, 100)
+	entries, err := s.LogEntries(0, 100)
 	must(t, err)
 	for i, e := range entries {
 		if e.Subject == p.id.Subject() || e.Subject == ds[0].Subject(p.id) || e.Subject == ds[1].Subject(p.id) {
@@ -459,7 +459,7 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 
 // The first policy in the log is the one in force when the cluster version is raised, whatever the policy's version. If the
 // registry has no policy at that time, the log starts with its first policy.
-func TestPoliciesInTheJournal(t *testing.T) {
+func TestLogStartsWithPolicyInForceAtUpgrade(t *testing.T) {
 	t.Parallel()
 	for _, before := range []uint64{0, 1, 3} { // the number of policies before the upgrade
 		s := openMem(t, vfs.NewMem())
@@ -479,7 +479,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 		}
 
 		fx.seal()
-		entries, err := s.Journal(0, 10)
+		entries, err := s.LogEntries(0, 10)
 		must(t, err)
 		first := max(before, 1)
 		if want := p.Version - first + 1; uint64(len(entries)) != want { // the extra entry is the seal
@@ -512,24 +512,24 @@ func TestPoliciesInTheJournal(t *testing.T) {
 
 // BackfillTrees may start from a view of the state that a concurrent seal has since replaced. It must not report the changed rows
 // as corruption.
-func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
+func TestBackfillTreesToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer fx.store.Close()
 	alice := fx.createPassport()
-	must(t, followAll(fx.store))
+	must(t, backfillAll(fx.store))
 	fx.mustUpdate(alice, firstKey, alice.record())
 	before := fx.store.visible.Load()
 	fx.raiseToMaxClusterVersion()
 	fx.seal()
-	_, err := fx.store.followFrom(before)
+	_, err := fx.store.backfillFrom(before)
 	must(t, err)
 	fx.checkIntegrity()
 }
 
 // Two restores of one backup must get different timeline numbers, even if registry time is ahead of the clock and therefore not
 // advancing.
-func TestEpochsDifferWhileRegistryTimeIsAhead(t *testing.T) {
+func TestTimelineNumbersDifferWhileRegistryTimeIsAhead(t *testing.T) {
 	t.Parallel()
 	var epochs [2]uint64
 	for i := range epochs {

@@ -8,6 +8,6 @@ import (
 
 // TestMain limits each property test to 6 random cases.
 func TestMain(m *testing.M) {
-	testkit.Sample(6)
+	testkit.UseFixedRapidSample(6)
 	m.Run()
 }

@@ -24,6 +24,6 @@ func (s *Store) Metrics() Metrics {
 
 // MapMemoryBytes returns the approximate memory use of the Merkle map, the only structure in memory that grows with the state.
 // The call takes longer as the map grows.
-func (s *Store) MapBytes() int64 { return s.visible.Load().trees.Map.MemoryBytes() }
+func (s *Store) MapMemoryBytes() int64 { return s.visible.Load().trees.Map.MemoryBytes() }
 
 func (s *Store) usage() (vfs.DiskUsage, error) { return s.fs.GetDiskUsage(s.dir) }

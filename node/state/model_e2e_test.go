@@ -12,19 +12,19 @@ import (
 
 // This runs the two property tests with 60 random histories each.
 func TestModelAndCrashLargeSample(t *testing.T) {
-	testkit.LargeSample(t, 60)
+	testkit.SetRapidChecks(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
 	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)
 }
 
 // Every history in registry/testdata produces its recorded results at each cluster version that supports it.
-func TestEveryHistoryAtEveryVersion(t *testing.T) {
+func TestAllSampleHistoriesAtEveryClusterVersion(t *testing.T) {
 	t.Parallel()
 	playHistories(t, 1) // every history
 }
 
 // A passport survives four moves among three countries, on each of the 16 possible routes.
-func TestFourMovesOnAllRoutes(t *testing.T) {
+func TestPassportSurvivesFourMovesOnAllRoutes(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 1) // every route
 }

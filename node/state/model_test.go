@@ -227,7 +227,7 @@ func (m *model) compare(t failer, s *Store) {
 		}
 	}
 
-	entries, err := s.Journal(0, len(m.entries)+1)
+	entries, err := s.LogEntries(0, len(m.entries)+1)
 	must(t, err)
 	var types []registry.EntryType
 	for _, e := range entries {
@@ -242,7 +242,7 @@ func (m *model) compare(t failer, s *Store) {
 
 // compareSeals checks that each seal holds the root of a map rebuilt from the log entries before it. It also checks each
 // subject's sequence numbers.
-func compareSeals(t failer, entries []JournalEntry) {
+func compareSeals(t failer, entries []LogEntry) {
 	t.Helper()
 	type counted struct {
 		subject   registry.SubjectKey

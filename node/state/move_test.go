@@ -60,7 +60,7 @@ func (fx *fixture) readAsHolder(p *person) (*view.Record, error) {
 	must(fx.t, err)
 	ask, err := registry.ParseAsk([]byte(m.Compact()))
 	must(fx.t, err)
-	return fx.store.Private(ask, fx.now)
+	return fx.store.PrivateView(ask, fx.now)
 }
 
 // transferAndClose submits a transfer, and waits until the old country has closed the record.
@@ -117,8 +117,8 @@ func (fx *fixture) countTraces(p *person) (n int) {
 
 	for it.First(); it.Valid(); it.Next() {
 		switch space := it.Key()[0]; {
-		case space == spaceJournal:
-			if row, _ := decodeJournal(0, it.Value()); row.entry.Subject == p.id.Subject() && row.entry.Salt != nil {
+		case space == spaceLog:
+			if row, _ := decodeLogEntry(0, it.Value()); row.entry.Subject == p.id.Subject() && row.entry.Salt != nil {
 				n++
 			}
 		case bytes.Contains(it.Value(), []byte(p.keys[0].Public().Multikey())),
@@ -325,8 +325,8 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	first := to.mustSucceed(arrive(good))
 	n.advance(time.Hour)
 	switch again := to.mustSucceed(arrive(good)); {
-	case !again.Known:
-		t.Error("the same arrival again: Known = false, want true")
+	case !again.Duplicate:
+		t.Error("the same arrival again: Duplicate = false, want true")
 	case again.Position != first.Position:
 		t.Errorf("the same arrival again: Position = %v, want %v", again.Position, first.Position)
 	}
@@ -395,7 +395,7 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 			t.Errorf("got a page of %d bytes, want at most %d", len(p.command.Bytes), maxPageBytes+256)
 		}
 
-		more = to.propose(p.Command())[0].More
+		more = to.propose(p.Command())[0].MorePages
 		to.propose(p.Command()) // a retry, as after a lost response
 		*to = *n.fork(to)
 	}
@@ -407,7 +407,7 @@ func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 
 // A passport moves four times among three countries, including back to countries where it was registered before. Along the way,
 // its provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
-func TestFourMovesOnSampledRoutes(t *testing.T) {
+func TestPassportSurvivesFourMovesOnSampledRoutes(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 5) // every fifth of the 16 routes
 }

@@ -39,7 +39,7 @@ func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 			return err
 		}
 	}
-	return refusedText("record.name", record.Name, problem)
+	return invalidTextError("record.name", record.Name, problem)
 }
 
 // checkStatusTexts rejects a status statement if its reason has invisible characters, or if it activates an
@@ -49,7 +49,7 @@ func checkStatusTexts(clusterVersion uint32, st *registry.StatusStatement, org *
 		return nil
 	}
 	if err := names.CheckText(st.Reason); err != nil {
-		return refusedText("reason", st.Reason, err)
+		return invalidTextError("reason", st.Reason, err)
 	}
 
 	if st.Status != registry.OrgActive {
@@ -60,13 +60,13 @@ func checkStatusTexts(clusterVersion uint32, st *registry.StatusStatement, org *
 		return err
 	}
 	if err := names.Check(record.Name); err != nil {
-		return refusedText("the organisation has to change its name first, before it can become active: record.name",
+		return invalidTextError("the organisation has to change its name first, before it can become active: record.name",
 			record.Name, err)
 	}
 	return nil
 }
 
-func refusedText(where, text string, why error) error {
+func invalidTextError(where, text string, why error) error {
 	return registry.Errorf(registry.Invalid, "%s %q: %v", where, text, why)
 }
 

@@ -40,7 +40,7 @@ func (fx *fixture) searchByName(name string) []string {
 
 // From cluster version 3 on, names with invisible or look-alike characters are refused. Existing ones stay
 // readable.
-func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
+func TestDeceptiveNamesAreRefusedFromClusterVersion3(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	t.Cleanup(func() { _ = s.Close() })
@@ -60,7 +60,7 @@ func TestDeceptiveNamesAreRefusedFromVersion3(t *testing.T) {
 	if !strings.Contains(err.Error(), `record.name "Pay\u200bPal": character 4, U+200B`) {
 		t.Errorf("got %v, want it to name the character", err)
 	}
-	if again := fx.mustSucceed(fx.submitOp(create)); !again.Known {
+	if again := fx.mustSucceed(fx.submitOp(create)); !again.Duplicate {
 		t.Error("the operation of cluster version 2 is not known any more")
 	}
 	if v := fx.record(old.id); v.Organisation.Record.Name != deceptive ||
@@ -144,7 +144,7 @@ func TestUpgradeMigratesNameIndex(t *testing.T) {
 		bank.name = "Bank Łódzki" // the migration may not have reached the old name yet
 		fx.mustUpdate(&bank.person, firstKey, bank.orgRecord())
 
-		for s.DueTick(fx.now) {
+		for s.IsTickDue(fx.now) {
 			fx.propose(TickProposal().Command())
 		}
 

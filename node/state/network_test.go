@@ -141,7 +141,7 @@ func (fx *fixture) submitOnePage(t CommandType, raw []byte) (Result, error) {
 func (fx *fixture) submitAllPages(t CommandType, raw []byte) (Result, error) {
 	for {
 		r, err := fx.submitOnePage(t, raw)
-		if !r.More {
+		if !r.MorePages {
 			return r, err
 		}
 	}

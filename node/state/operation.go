@@ -85,7 +85,7 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 	}
 
 	if op.Record.Kind == registry.Passport {
-		if err := a.placeStrands(valid, next); err != nil {
+		if err := a.fillStrands(valid, next); err != nil {
 			return err
 		}
 	} else if err := a.organisationChanged(valid, next); err != nil {
@@ -124,7 +124,7 @@ func (a *applier) markUndone(before *record, undone []registry.EffectiveOperatio
 
 // fillStrands fills next.Strands with the disclosures for the digests in the new record. Each disclosure either came with the
 // operation or is stored already. fillStrands then decides which of the other stored disclosures to keep.
-func (a *applier) placeStrands(valid validatedOp, next *record) error {
+func (a *applier) fillStrands(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	before := valid.before
 	if before != nil {

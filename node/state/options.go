@@ -28,7 +28,7 @@ type Options struct {
 
 	// Zone looks up countries in the root zone, the signed list of all registries. Only Check uses it. If it is nil, Check
 	// rejects transfers and everything that comes from another country.
-	Zone Zone
+	Zone TrustFunc
 
 	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.
 	CacheBytes int64

@@ -10,8 +10,8 @@ import (
 
 // The dimensions of organisationCache. An entry usually takes a few hundred bytes.
 const (
-	organisationSets   = 1 << 10
-	organisationPlaces = 8
+	organisationSets = 1 << 10
+	organisationWays = 8
 )
 
 // organisationCache is a lock-free, set-associative cache of organisations. It serves lookups of passports, which need
@@ -21,7 +21,7 @@ const (
 // Each record has a version counter in Store.versions, which every change of the record increments. A cache entry is
 // valid while that counter is unchanged, so writes need not touch the cache. When a set is full, a random entry is
 // evicted.
-type organisationCache [organisationSets][organisationPlaces]atomic.Pointer[organisation]
+type organisationCache [organisationSets][organisationWays]atomic.Pointer[organisation]
 
 func newOrganisationCache() *organisationCache { return new(organisationCache) }
 

@@ -17,9 +17,9 @@ import (
 
 // Limits of a search for organisations.
 const (
-	DefaultOrganisations = 100  // default size of a page
-	MaxOrganisations     = 1000 // maximum size of a page
-	LookedAt             = 32   // maximum number of organisations that one call examines
+	DefaultOrganisationPageSize = 100  // default size of a page
+	MaxOrganisationPageSize     = 1000 // maximum size of a page
+	MaxOrganisationsScanned     = 32   // maximum number of organisations that one call examines
 )
 
 // OrganisationQuery selects organisations. An empty field does not restrict the selection.
@@ -30,7 +30,7 @@ type OrganisationQuery struct {
 	Status      registry.OrgStatus
 	ByName      bool   // sort by name even if Name is empty
 	After       string // cursor: the result "next" of the previous call
-	Limit       int    // at most MaxOrganisations; 0 is DefaultOrganisations
+	Limit       int    // at most MaxOrganisationPageSize; 0 is DefaultOrganisationPageSize
 
 	fold func(string) string // normalises case and accents as the index does
 }
@@ -51,9 +51,9 @@ func foldingIn(r reader) (func(string) string, error) {
 // set, because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a bad q.After.
 func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next string, err error) {
 	if q.Limit <= 0 {
-		q.Limit = DefaultOrganisations
+		q.Limit = DefaultOrganisationPageSize
 	}
-	q.Limit = min(q.Limit, MaxOrganisations)
+	q.Limit = min(q.Limit, MaxOrganisationPageSize)
 
 	snap := s.snapshot()
 	defer snap.close()
@@ -82,7 +82,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next s
 	examined := 0
 	ok := it.First()
 	for ; ok && err == nil; ok = it.Next() {
-		if len(views) >= q.Limit || examined >= LookedAt {
+		if len(views) >= q.Limit || examined >= MaxOrganisationsScanned {
 			break
 		}
 		last = append(last[:0], it.Key()...)

@@ -104,10 +104,10 @@ func TestOrganisationSearch(t *testing.T) {
 }
 
 // If a filter matches nothing, a query scans a bounded number of organisations and returns a cursor to continue from.
-func TestOrganisationSearchIsBounded(t *testing.T) {
+func TestOrganisationSearchLimitsRowsScannedPerPage(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	for range LookedAt + 1 {
+	for range MaxOrganisationsScanned + 1 {
 		fx.createOrganisation("Pending")
 	}
 
@@ -125,7 +125,7 @@ func TestOrganisationSearchIsBounded(t *testing.T) {
 }
 
 // A new policy invalidates every cached view, because it may change the recovery window.
-func TestNewPolicyInvalidatesViews(t *testing.T) {
+func TestNewPolicyInvalidatesCachedViews(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := fx.createPassport()
@@ -133,17 +133,17 @@ func TestNewPolicyInvalidatesViews(t *testing.T) {
 	next := *fx.store.Policy()
 	next.Version = 2
 	fx.mustSucceed(fx.submitPolicy(next, fx.accreditationKey))
-	if fx.store.Current(v.Stamp) {
+	if fx.store.IsCurrent(v.Stamp) {
 		t.Error("a view from before the policy is current")
 	}
-	if fx.store.Current(view.Stamp{}) {
+	if fx.store.IsCurrent(view.Stamp{}) {
 		t.Error("Current(zero stamp) = true, want false")
 	}
 }
 
 // A view's stamp tracks the records that the view depends on. A change to any one of 12 providers must invalidate the view, even
 // though a stamp cannot hold that many inline.
-func TestStampOfManyProviders(t *testing.T) {
+func TestChangeToAnyOfManyProvidersInvalidatesView(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	var orgs []*org
@@ -157,13 +157,13 @@ func TestStampOfManyProviders(t *testing.T) {
 	fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record(registry.PadStrands(digests(ds))...), ds...))
 	for _, o := range orgs {
 		v := fx.record(p.id)
-		if !fx.store.Current(v.Stamp) {
+		if !fx.store.IsCurrent(v.Stamp) {
 			t.Fatal("a fresh view is out of date")
 		}
 
 		fx.now += 1000
 		fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgSuspended, 1))
-		if fx.store.Current(v.Stamp) {
+		if fx.store.IsCurrent(v.Stamp) {
 			t.Errorf("%s was suspended, and the view is current", o.id)
 		}
 	}

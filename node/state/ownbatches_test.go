@@ -11,12 +11,12 @@ import (
 
 // A store caches the batches that it has encoded, so that the leader need not decode them again. The cache matches
 // only the identical slice, returns a batch once, and is bounded.
-func TestOwnBatchIsRecognisedOnce(t *testing.T) {
+func TestEncodedBatchCacheReturnsEachBatchOnce(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	encode := func(time registry.Millis) (*Batch, []byte) {
 		b := &Batch{Time: time, Commands: []Command{TickProposal().Command()}}
-		data, err := s.Encode(b)
+		data, err := s.EncodeAndCache(b)
 		must(t, err)
 		return b, data
 	}

@@ -26,7 +26,7 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 			if in.proposing {
 				err = p.CheckAgain(in.counters.Policy)
 			}
-			return outcome{known: &Result{Known: true, Op: p.Name, Seq: p.Version}}, err
+			return outcome{known: &Result{Duplicate: true, Op: p.Name, Seq: p.Version}}, err
 		}
 	}
 

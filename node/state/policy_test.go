@@ -13,7 +13,7 @@ import (
 
 // Policies form a chain, in which each version is authorised by the previous one. The fixture begins with version 1. Version 2
 // names a new accreditation key, and allows one operation an hour.
-func TestPolicyChain(t *testing.T) {
+func TestEachPolicyMustBeAuthorisedByPreviousOne(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	next := *fx.store.Policy()
@@ -36,8 +36,8 @@ func TestPolicyChain(t *testing.T) {
 		t.Errorf("policy 2: Policy().PerHour = %v, want 1", fx.store.Policy().PerHour)
 	}
 	switch again := fx.mustSucceed(fx.submit(checkPolicy(fx.store, []byte(msg.Compact())))); {
-	case !again.Known:
-		t.Error("policy 2 again: Known = false, want true")
+	case !again.Duplicate:
+		t.Error("policy 2 again: Duplicate = false, want true")
 	case again.Seq != 2:
 		t.Errorf("policy 2 again: Seq = %v, want 2", again.Seq)
 	}
@@ -56,7 +56,7 @@ func TestPolicyChain(t *testing.T) {
 }
 
 // A resubmitted policy is reported as a duplicate only if it is the policy in force and its signature is valid.
-func TestKnownPolicy(t *testing.T) {
+func TestOnlyCurrentPolicyIsReportedAsDuplicate(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	signed := func(p registry.Policy) (text, forged []byte) {
@@ -78,8 +78,8 @@ func TestKnownPolicy(t *testing.T) {
 	switch {
 	case known == nil:
 		t.Error("the policy in force again: known is not set")
-	case !known.Known:
-		t.Error("the policy in force again: Known = false, want true")
+	case !known.Duplicate:
+		t.Error("the policy in force again: Duplicate = false, want true")
 	case known.Seq != 2:
 		t.Errorf("the policy in force again: Seq = %v, want 2", known.Seq)
 	case known.Index != fx.index:

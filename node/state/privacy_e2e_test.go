@@ -43,12 +43,12 @@ func wantSameTiming(t *testing.T, what string, prepare func() [2]func()) {
 
 // A passport's public record hides the digests of private strands among decoys. Rejecting an acceptance must take as long for a
 // private strand as for a decoy.
-func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
+func TestRejectionTimingDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
 	stranger := fx.createProvider("Stranger")
-	p, granted := fx.createPaddedPassport(o, registry.Granted)
+	p, granted := fx.createPassportWithDecoys(o, registry.Granted)
 	digests := p.last.Record.Strands
 	decoy := digests[0]
 	if decoy == granted.Digest {

@@ -14,7 +14,7 @@ import (
 // These tests check that nothing public distinguishes a private strand's digest from a decoy.
 
 // createPassportWithDecoys creates a passport that has decoys and one strand at provider o.
-func (fx *fixture) createPaddedPassport(o *org, visibility registry.Visibility) (*person, registry.Disclosure) {
+func (fx *fixture) createPassportWithDecoys(o *org, visibility registry.Visibility) (*person, registry.Disclosure) {
 	fx.t.Helper()
 	s := fx.newStrand("purchases", o.id).Strand
 	s.Visibility = visibility
@@ -27,12 +27,12 @@ func (fx *fixture) createPaddedPassport(o *org, visibility registry.Visibility) 
 
 // A change to a private strand or to its provider must not affect the public record. A new log position would reveal the strand.
 // So would a cache miss, because rebuilding the response takes longer.
-func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
+func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
 		fx := newFixture(t)
 		o := fx.createProvider("Vault")
-		p, d := fx.createPaddedPassport(o, visibility)
+		p, d := fx.createPassportWithDecoys(o, visibility)
 		isPublic := visibility == registry.Public
 
 		for _, event := range []struct {
@@ -63,7 +63,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 			event.do()
 
 			// A cached view must stay current if the strand is private, and become stale if it is public.
-			if current := fx.store.Current(before.Stamp); current == isPublic {
+			if current := fx.store.IsCurrent(before.Stamp); current == isPublic {
 				t.Errorf("%s strand: Current(earlier view) = %t after %s, want %t", visibility, current, event.name, !current)
 			}
 			if moved := fx.record(p.id).Position != before.Position; moved != (isPublic && event.moves) {
@@ -79,7 +79,7 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 		if fx.countRows(spaceDisclosure) != 0 {
 			t.Fatal("the disclosure was not dropped")
 		}
-		if current := fx.store.Current(before.Stamp); current == isPublic {
+		if current := fx.store.IsCurrent(before.Stamp); current == isPublic {
 			t.Errorf("%s strand: Current(earlier view) = %t after its disclosure was dropped, want %t",
 				visibility, current, !current)
 		}
@@ -92,12 +92,12 @@ func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 //
 // Counting provider lookups is enough, because Store.Record otherwise reads exactly one row, whatever the strands are. Each
 // lookup of a changed provider leaves a new entry in the organisation cache.
-func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
+func TestProviderLookupDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
 		fx := newFixture(t)
 		o := fx.createProvider("Vault")
-		p, d := fx.createPaddedPassport(o, visibility)
+		p, d := fx.createPassportWithDecoys(o, visibility)
 		fx.mustAccept(o, p.id, d.Digest)
 		fx.record(p.id)
 		o.url = "https://moved.example/"
@@ -107,7 +107,7 @@ func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 		ref, _ := refOf(o.id)
 		set := &fx.store.orgs[slotOf(ref)%organisationSets]
 
-		cached := func() (all [organisationPlaces]*organisation) {
+		cached := func() (all [organisationWays]*organisation) {
 			for i := range set {
 				all[i] = set[i].Load()
 			}
@@ -133,14 +133,14 @@ func withBadSignature(t failer, a *registry.Acceptance) *registry.Acceptance {
 }
 
 // Digests are public, so anybody can guess the content of a provider's acceptance. The registry must not confirm a correct guess.
-func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
+func TestForgedAcceptanceDoesNotRevealThatRealOneExists(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
-	p, d := fx.createPaddedPassport(o, registry.Granted)
+	p, d := fx.createPassportWithDecoys(o, registry.Granted)
 	signed := fx.signAcceptance(o, p.id, d.Digest, true)
 	fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now)))
-	if again := fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now))); !again.Known {
+	if again := fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now))); !again.Duplicate {
 		t.Error("the provider's own acceptance is not known")
 	}
 
@@ -167,10 +167,10 @@ func (r *countingReader) NewIter(o *pebble.IterOptions) (*pebble.Iterator, error
 
 // The registry retains a removed disclosure as long as a recover can restore it. Reading a record's history must take the same
 // number of database reads whether a private strand or a decoy was removed.
-func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
+func TestHistoryReadCountDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	with, granted := fx.createPaddedPassport(fx.createProvider("Vault"), registry.Granted)
+	with, granted := fx.createPassportWithDecoys(fx.createProvider("Vault"), registry.Granted)
 	without := newPerson(t)
 	fx.mustApply(without, fx.signOp(without, registry.Create, firstKey, noUndo, without.record(registry.PadStrands(nil)...)))
 
@@ -208,7 +208,7 @@ func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 	original, copied := fx.createPassport(d), fx.createPassport(d)
 	first := fx.mustSucceed(fx.submitAcceptance(o, original.id, d.Digest, true))
 	second := fx.mustSucceed(fx.submitAcceptance(o, copied.id, d.Digest, false))
-	entries, err := fx.store.Journal(first.Position, 2)
+	entries, err := fx.store.LogEntries(first.Position, 2)
 	must(t, err)
 	if len(entries) != 2 || entries[0].Subject == entries[1].Subject || first.Seq != 0 || second.Seq != 0 {
 		t.Errorf("two passports share a strand's log: %+v, %+v", first, second)
@@ -217,7 +217,7 @@ func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 
 // A leader with a fast clock leaves registry time ahead of the real time. Statements with a correct iat are still accepted,
 // because iat is compared with the leader's clock and not with registry time.
-func TestRegistryTimeAheadOfTheClock(t *testing.T) {
+func TestWritesAreAcceptedWhileRegistryTimeIsAheadOfClock(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")

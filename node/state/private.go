@@ -20,7 +20,7 @@ const maxEarlier = 512
 // deactivated one. The view must not be cached or shown to anyone else.
 //
 // The error's kind is NotFound, Misdirected, Gone, or a kind that Ask.Check lists.
-func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*view.Record, error) {
+func (s *Store) PrivateView(ask *registry.Ask, now registry.Millis) (*view.Record, error) {
 	policy := s.Policy()
 	rec, err := loadRecord(committed{s.db}, ask.Iss)
 	switch {

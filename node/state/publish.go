@@ -94,13 +94,13 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	}
 	if p.Root != t.Log.Root() {
 		return Result{}, fmt.Errorf("the log of this node has the root hash %s at size %d, but a majority of the voters has %s: %s",
-			t.Log.Root(), p.Size, p.Root, IfRootDiffers)
+			t.Log.Root(), p.Size, p.Root, RootMismatchAdvice)
 	}
 
 	if err := a.addSealProof(p); err != nil {
 		return Result{}, err
 	}
-	t.Kept = p.Size // later seals must preserve the map of this size, because proofs are built against it
+	t.PublishedSize = p.Size // later seals must preserve the map of this size, because proofs are built against it
 	p.subjects = &t.Map
 	a.pending.trees = &t
 	a.pending.publication = p
@@ -109,7 +109,7 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 }
 
 // RootMismatchAdvice tells the operator what to do with a node whose log root differs from the majority's.
-const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: " +
+const RootMismatchAdvice = "keep a copy of its data directory to find out why, empty it, and start the node again: " +
 	"it gets the state of the others"
 
 // addSealProof fills in the checkpoint's seal and the proof that the seal is the log's last leaf.
@@ -131,7 +131,7 @@ func (s *Store) addSealProof(p *Publication) error {
 func (s *Store) loadPublications(into *visibleState) error {
 	for _, i := range into.timelines {
 		var row checkpointRow
-		found, err := committed{s.db}.view(checkpointKey(i.Epoch), func(v []byte) error { return decodeRow(v, &row) })
+		found, err := committed{s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
 		// The checkpoint of the previous timeline, if there was one, becomes a former checkpoint.
 		into.endPublication()
 		if found && err == nil {
@@ -158,8 +158,8 @@ func (s *Store) loadPublications(into *visibleState) error {
 	if err != nil {
 		return err
 	}
-	t.Kept = p.Size
-	m, err := t.KeptMap(s.db, since)
+	t.PublishedSize = p.Size
+	m, err := t.PublishedMap(s.db, since)
 	if err == nil && m.Root() != merkle.Hash(p.seal.Root) {
 		err = errors.New("the Merkle map's stored rows do not match the root hash recorded in the log")
 	}
@@ -182,7 +182,7 @@ func (cur *visibleState) endPublication() {
 // sealed reports whether the log's Merkle tree ends in a seal of the current timeline.
 func (cur *visibleState) sealed() bool {
 	_, timeline, ok := cur.lastLeaf.Seal()
-	return ok && timeline == cur.timelines.Present().Epoch
+	return ok && timeline == cur.timelines.Current().Number
 }
 
 // Log gives signers and readers access to the log's Merkle tree, checkpoints and proofs. It is safe for concurrent use.
@@ -200,15 +200,15 @@ func (l Log) Head() (size int64, root merkle.Hash) {
 // Published returns the newest checkpoint, or nil if none was published in the current timeline.
 func (l Log) Published() *Publication { return l.s.visible.Load().publication }
 
-// Latest returns the newest checkpoint of any timeline, or nil if there is none.
-func (l Log) Latest() (*Publication, error) {
+// LatestCheckpoint returns the newest checkpoint of any timeline, or nil if there is none.
+func (l Log) LatestCheckpoint() (*Publication, error) {
 	if p := l.Published(); p != nil {
 		return p, nil
 	}
 
 	for _, i := range slices.Backward(l.s.Timelines()) {
 		var row checkpointRow
-		found, err := committed{l.s.db}.view(checkpointKey(i.Epoch), func(v []byte) error { return decodeRow(v, &row) })
+		found, err := committed{l.s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
 		if err != nil {
 			return nil, err
 		}
@@ -227,7 +227,7 @@ func (l Log) Latest() (*Publication, error) {
 
 // NotifyPublished returns a channel that is closed when the next checkpoint is published. To miss none, get the channel before
 // calling Published.
-func (l Log) NextPublished() <-chan struct{} {
+func (l Log) NotifyPublished() <-chan struct{} {
 	l.s.notifier.mu.Lock()
 	defer l.s.notifier.mu.Unlock()
 	return l.s.notifier.published
@@ -235,27 +235,27 @@ func (l Log) NextPublished() <-chan struct{} {
 
 // FormerCheckpoints returns the last stored checkpoint of each earlier timeline, as signed notes, oldest first. The caller must
 // not modify the list.
-func (l Log) Former() []string { return l.s.visible.Load().former }
+func (l Log) FormerCheckpoints() []string { return l.s.visible.Load().former }
 
-// Unpublished returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
+// UnpublishedCheckpoint returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
 // origin. ok is false if the newest seal is published already, or belongs to an earlier timeline.
-func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
+func (l Log) UnpublishedCheckpoint(host string) (c proof.Checkpoint, ok bool) {
 	cur := l.s.visible.Load()
 	log := cur.trees.Log
-	present := cur.timelines.Present()
+	present := cur.timelines.Current()
 	if !cur.sealed() || cur.publication != nil && cur.publication.Size == log.Size() {
 		return c, false
 	}
 
 	// The origin ends in the timeline number, unless the registry was certainly never restored. That is certain only if the first
 	// timeline began with an empty log, because cluster version 1 did not record restores.
-	suffix := present.Epoch
+	suffix := present.Number
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0
 	}
 	return proof.Checkpoint{
 		Origin: proof.Origin(host, cur.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
-		Epoch: present.Epoch, Time: registry.Millis(cur.lastLeaf.Time()).Time(),
+		Epoch: present.Number, Time: registry.Millis(cur.lastLeaf.Time()).Time(),
 	}, true
 }
 
@@ -263,7 +263,7 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 //
 // The error wraps proof.ErrOtherRoot only if the head of the log proves a different root. A failed read or a damaged tile never
 // causes that error.
-func (l Log) Holds(size int64, root merkle.Hash) error {
+func (l Log) CheckRoot(size int64, root merkle.Hash) error {
 	_, _, err := l.proveSeal(size, root)
 	if err == nil {
 		return nil
@@ -324,7 +324,7 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 // Tile returns a tile (a block of up to 256 hashes or entries) as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind
 // is NotFound if the published log does not have the whole tile.
 func (l Log) Tile(t merkle.Tile) ([]byte, error) {
-	if p := l.Published(); p == nil || !t.In(p.Size) {
+	if p := l.Published(); p == nil || !t.ExistsAtSize(p.Size) {
 		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint gives the log's current size",
 			t.Path())
 	}
@@ -334,13 +334,13 @@ func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 // PendingTile is like Tile, but serves the log up to its newest seal, even if that is not published yet. An auditor needs these
 // leaves before it cosigns them.
 func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
-	if cur := l.s.visible.Load(); !cur.sealed() || !t.In(cur.trees.Log.Size()) {
+	if cur := l.s.visible.Load(); !cur.sealed() || !t.ExistsAtSize(cur.trees.Log.Size()) {
 		return nil, registry.Errorf(registry.NotFound, "%s is not available yet: "+
 			"that part of the log is not covered by a checkpoint",
 			t.Path())
 	}
 
-	if t.Level == merkle.Entries {
+	if t.Level == merkle.EntriesLevel {
 		from := uint64(t.Index) * 256
 		leaves, err := readLeaves(l.s.db, from, from+uint64(t.Width))
 		entries := make([]byte, 0, len(leaves)*(2+merkle.LeafSize))

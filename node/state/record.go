@@ -27,8 +27,8 @@ var (
 // codeOf returns the code of v, which is its index in codes, or 0 if it has none.
 func codeOf[T comparable](codes []T, v T) uint8 { return uint8(max(0, slices.Index(codes[1:], v)+1)) }
 
-// ofCode is the inverse of codeOf.
-func ofCode[T comparable](codes []T, c uint8) (v T, err error) {
+// fromCode is the inverse of codeOf.
+func fromCode[T comparable](codes []T, c uint8) (v T, err error) {
 	if c == 0 || int(c) >= len(codes) {
 		return v, fmt.Errorf("a database row is damaged: it has the unknown code %d for a value of type %T", c, v)
 	}
@@ -83,11 +83,11 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 	}
 
 	var err error
-	l.Kind, err = ofCode(kindCodes, row.Kind)
+	l.Kind, err = fromCode(kindCodes, row.Kind)
 	if err != nil {
 		return nil, err
 	}
-	l.Status, err = ofCode(statusCodes, row.Status)
+	l.Status, err = fromCode(statusCodes, row.Status)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 		if err != nil {
 			return nil, err
 		}
-		op.Act, err = ofCode(actCodes, s.Act)
+		op.Act, err = fromCode(actCodes, s.Act)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +113,7 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 
 	for _, c := range row.Recent {
 		counted := registry.Counted{Time: c.Time, Undone: c.Act&undoneBit != 0}
-		counted.Act, err = ofCode(actCodes, c.Act&^undoneBit)
+		counted.Act, err = fromCode(actCodes, c.Act&^undoneBit)
 		if err != nil {
 			return nil, err
 		}
@@ -285,13 +285,13 @@ func newStrandRow(d registry.Disclosure) (strandRow, error) {
 }
 
 func (s *strandRow) disclosure() registry.Disclosure {
-	text := s.appendText(make([]byte, 0, usualDisclosure))
+	text := s.appendText(make([]byte, 0, typicalDisclosureBytes))
 	return registry.Disclosure{Text: string(text), Digest: digestOf(text), Strand: *s.Strand.strand()}
 }
 
 // typicalDisclosureBytes is a buffer size that fits most disclosures. A buffer of constant size stays on the stack, which avoids
 // a heap allocation.
-const usualDisclosure = 512
+const typicalDisclosureBytes = 512
 
 func (s *strandRow) appendText(dst []byte) []byte {
 	return base64.RawURLEncoding.AppendEncode(dst, s.Plain)

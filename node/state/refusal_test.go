@@ -13,7 +13,7 @@ import (
 // These tests cover commands and Raft entries that the store must not apply.
 
 // Each kind of invalid operation is rejected with the matching error kind.
-func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
+func TestInvalidOperationsGetMatchingErrorKind(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := fx.createPassport()
@@ -99,8 +99,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 		t.Errorf("operation b: Err = %v, want %v", got[1].Err, registry.Conflict)
 	case got[2].Err != nil:
 		t.Errorf("operation a again: Err = %v, want nil", got[2].Err)
-	case !got[2].Known:
-		t.Error("operation a again: Known = false, want true")
+	case !got[2].Duplicate:
+		t.Error("operation a again: Duplicate = false, want true")
 	case got[2].Position != got[0].Position:
 		t.Errorf("operation a again: Position = %v, want %v", got[2].Position, got[0].Position)
 	}
@@ -120,7 +120,7 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	must(t, err)
 
 	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
-	if r := fx.propose(prop.Command())[0]; !r.Moved || r.Err == nil || r.Known {
+	if r := fx.propose(prop.Command())[0]; !r.PinChanged || r.Err == nil || r.Duplicate {
 		t.Errorf("got %+v, want a refusal with Moved set", r)
 	}
 	if fx.record(p.id).Strands[0].Acceptance != nil {
@@ -132,8 +132,8 @@ func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	first := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
 	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
 	switch {
-	case !again.Known:
-		t.Error("second submission: Known = false, want true")
+	case !again.Duplicate:
+		t.Error("second submission: Duplicate = false, want true")
 	case again.Position != first.Position:
 		t.Errorf("second submission: Position = %v, want %v", again.Position, first.Position)
 	case again.ID != p.id:

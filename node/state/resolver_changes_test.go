@@ -18,9 +18,9 @@ import (
 // A company caches records in a table with the algorithm of docs/recipes/customers.py, using two resolvers, through outages and
 // lost responses. Each row that it considers usable must match what the registries published at or after the row's as-of time.
 // The SEED environment variable selects the random history.
-func TestChangesKeepTableFresh(t *testing.T) {
+func TestChangeFeedKeepsCompanyCacheUpToDate(t *testing.T) {
 	useCompressorOutsideBubble(t)
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := &company{rows: map[registry.ID]*customerRow{}, truth: map[registry.ID][]truth{}, asOf: map[registry.Country]wire.Time{}}
 		c.followedHistory = newFollowedHistory(t, func(*followedHistory) {})
 		defer c.turn.Unlock()

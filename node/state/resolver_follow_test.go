@@ -22,9 +22,9 @@ import (
 
 // A resolver follows the logs of three countries through a random history. After each step, all its results, including their
 // proofs, must equal those of a resolver that fetches every time. The SEED environment variable selects the history.
-func TestFollowingResolverAnswersLikeFreshOne(t *testing.T) {
+func TestResolverThatFollowsLogsMatchesFreshLookups(t *testing.T) {
 	useCompressorOutsideBubble(t)
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		h := newFollowedHistory(t, (*followedHistory).compareAnswers)
 		defer h.turn.Unlock()
 

@@ -18,13 +18,13 @@ import (
 // One long-lived resolver caches record histories. After each step of a random history, its results must equal those of a newly
 // created resolver. The new resolvers share one cache, because only the counts stored there let them detect a restore or a fork.
 // The SEED environment variable selects the history.
-func TestRememberingResolverAnswersLikeNewOne(t *testing.T) {
+func TestResolverWithCachedHistoriesMatchesNewResolver(t *testing.T) {
 	h := &rememberedHistory{network: newNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)),
 		counts: resolver.NewMemory(100), outcomes: map[resolver.Kind]int{}}
 	h.remembering = resolver.New(h, resolver.Options{Now: h.clock})
 	defer h.remembering.Close()
 	h.provider = h.xa.createProvider("Vault")
-	h.holders = []*travelling{h.newHolder(), h.newHolder()}
+	h.holders = []*mobileHolder{h.newHolder(), h.newHolder()}
 	h.check()
 
 	steps := slices.Repeat([]func(){h.update, h.undo, h.move, h.wait}, 3)
@@ -49,9 +49,9 @@ type rememberedHistory struct {
 	*network
 	random     *rand.Rand
 	provider   *org
-	holders    []*travelling // the passports that the steps choose from
-	ids        []registry.ID // every ID that the test looks up
-	formerLogs string        // trust file lines for the logs of earlier timelines
+	holders    []*mobileHolder // the passports that the steps choose from
+	ids        []registry.ID   // every ID that the test looks up
+	formerLogs string          // trust file lines for the logs of earlier timelines
 
 	remembering                    *resolver.Resolver
 	counts                         resolver.Cache // the cache that all new resolvers share
@@ -60,19 +60,21 @@ type rememberedHistory struct {
 }
 
 // mobileHolder is a holder whose passport moves between countries. As in a wallet, its everyday key is not the strongest.
-type travelling struct {
+type mobileHolder struct {
 	*person
 	country int // index in network.all
 }
 
 func (h *rememberedHistory) clock() time.Time { return h.xa.now.Time() }
 
-func (h *rememberedHistory) home(p *travelling) *fixture { return h.all()[p.country] }
+func (h *rememberedHistory) home(p *mobileHolder) *fixture { return h.all()[p.country] }
 
-func (h *rememberedHistory) anyHolder() *travelling { return h.holders[h.random.IntN(len(h.holders))] }
+func (h *rememberedHistory) anyHolder() *mobileHolder {
+	return h.holders[h.random.IntN(len(h.holders))]
+}
 
-func (h *rememberedHistory) newHolder() *travelling {
-	p := &travelling{person: h.xa.createPassport()}
+func (h *rememberedHistory) newHolder() *mobileHolder {
+	p := &mobileHolder{person: h.xa.createPassport()}
 	for range 5 {
 		h.change(p)
 	}
@@ -81,7 +83,7 @@ func (h *rememberedHistory) newHolder() *travelling {
 }
 
 // change replaces a passport's grant key and its strand.
-func (h *rememberedHistory) change(p *travelling) {
+func (h *rememberedHistory) change(p *mobileHolder) {
 	p.grantKey = testkit.Key()
 	strand := h.xa.newStrand("s"+strconv.FormatUint(p.seq, 10), h.provider.id)
 	h.home(p).mustUpdate(p.person, secondKey, p.record(strand.Digest), strand)

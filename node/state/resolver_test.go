@@ -151,7 +151,7 @@ func (n *network) resolve(r *resolver.Resolver, p *person, want resolver.Kind) (
 
 // The passport is in xa and its provider in xb. A resolver shows the strand's endpoint only if xb proves that the provider is
 // active.
-func TestResolverProvesForeignProviders(t *testing.T) {
+func TestResolverVerifiesStatusOfForeignProvider(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
@@ -260,7 +260,7 @@ func TestResolverFollowsMoves(t *testing.T) {
 
 // The old country proves that the passport has moved, and then serves a fork of its log in which the passport never moved. The
 // resolver must reject the second response, and return evidence that an auditor accepts.
-func TestResolverDetectsForkAboutMove(t *testing.T) {
+func TestResolverDetectsForkThatHidesMove(t *testing.T) {
 	n := newNetwork(t)
 	alice := n.xa.createPassport()
 	r := n.newResolver()
@@ -309,7 +309,7 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 
 // A passport moves from xc to xb, xc and xa, and then leaves for xb again. Until it arrives, xb still has the forwarding pointer
 // to xc from the first stay. The resolver must not follow that pointer, whether xb has kept or purged the passport's rows.
-func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
+func TestResolverIgnoresForwardingPointerOfEarlierMove(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
@@ -340,7 +340,7 @@ func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 
 // When xa leaves the federation, a resolver searches the other countries for passports that were created in xa. It finds
 // those that have moved out, and reports the others as suspended.
-func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
+func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 	n := newNetwork(t)
 	movedOut := n.xa.createPassport()
 	stayed := n.xa.createPassport()
@@ -401,7 +401,7 @@ func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 
 // The resolver last saw two passports in xb, which then leaves the federation. The resolver still finds the passport that has
 // moved back to xa.
-func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
+func TestReturnedPassportResolvesAfterInterimCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
 	back := n.xa.createPassport()
 	stayed := n.xa.createPassport()

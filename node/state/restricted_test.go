@@ -17,7 +17,7 @@ func (fx *fixture) nextPolicy(accreditation []jws.Multikey, service ...jws.Multi
 	return p
 }
 
-func TestRestrictedKeyOnlyApprovesAndSuspends(t *testing.T) {
+func TestRestrictedAccreditationKeyCanOnlyApproveAndSuspend(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	safe := fx.accreditationKey
@@ -60,7 +60,7 @@ func TestRestrictedKeyOnlyApprovesAndSuspends(t *testing.T) {
 	fx.mustSucceed(fx.submit(fx.store.Check(st, fx.now)))
 }
 
-func TestRestrictedKeyIsJudgedByPolicyInForce(t *testing.T) {
+func TestCurrentPolicyDecidesWhetherKeyIsRestricted(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	daily := testkit.Key()

@@ -87,7 +87,7 @@ func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 }
 
 // A removal by the strongest key cannot be undone, so the disclosure is dropped at once.
-func TestStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
+func TestRemovalByStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)
@@ -173,7 +173,7 @@ func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 }
 
 // If a dropped disclosure is sent again, the strand keeps its acceptance, and the sequence numbers of its log entries continue.
-func TestResentDisclosureContinuesStrandLog(t *testing.T) {
+func TestResentDisclosureKeepsAcceptanceAndSequence(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -226,8 +226,8 @@ func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	if fx.countRows(spaceDisclosure) != 0 || fx.countRows(spaceDue) != 0 {
 		t.Error("rows of a kept disclosure are left over")
 	}
-	if fx.store.DueTick(fx.now + 2*window) {
-		t.Error("DueTick = true with nothing retained, want false")
+	if fx.store.IsTickDue(fx.now + 2*window) {
+		t.Error("IsTickDue = true with nothing retained, want false")
 	}
 
 	fx.checkIntegrity()
@@ -245,7 +245,7 @@ func TestReplayedOperationStoresNothing(t *testing.T) {
 	must(t, err)
 
 	before := dump(t, fx.store)
-	if r := fx.propose(Command{Type: OperationCommand, Bytes: open.Bytes()})[0]; !r.Known {
+	if r := fx.propose(Command{Type: OperationCommand, Bytes: open.Bytes()})[0]; !r.Duplicate {
 		t.Errorf("got %+v, want a known result", r)
 	}
 
@@ -256,7 +256,7 @@ func TestReplayedOperationStoresNothing(t *testing.T) {
 
 // A new strand cannot have the same id as an existing strand, even if the update does not resend the existing strand's
 // disclosure.
-func TestNewStrandCannotReuseHeldID(t *testing.T) {
+func TestNewStrandCannotReuseIDOfExistingStrand(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -270,7 +270,7 @@ func TestNewStrandCannotReuseHeldID(t *testing.T) {
 }
 
 // One Raft entry drops only a bounded number of disclosures, however many have expired. Later ticks drop the rest.
-func TestSweepIsBounded(t *testing.T) {
+func TestSweepDropsBoundedNumberOfDisclosuresPerEntry(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -291,21 +291,21 @@ func TestSweepIsBounded(t *testing.T) {
 		fx.mustUpdate(p, secondKey, p.record())
 	}
 
-	if fx.store.DueTick(fx.now) || fx.countRows(spaceDisclosure) != 360 {
+	if fx.store.IsTickDue(fx.now) || fx.countRows(spaceDisclosure) != 360 {
 		t.Fatalf("%d disclosures are kept, want 360 and no tick due", fx.countRows(spaceDisclosure))
 	}
 	fx.now += window + 100
-	if !fx.store.DueTick(fx.now) {
-		t.Fatal("DueTick = false after the recovery window, want true")
+	if !fx.store.IsTickDue(fx.now) {
+		t.Fatal("IsTickDue = false after the recovery window, want true")
 	}
 
 	fx.propose(TickProposal().Command())
-	if n := fx.countRows(spaceDisclosure); n != 360-maxSweep || !fx.store.DueTick(fx.now) {
+	if n := fx.countRows(spaceDisclosure); n != 360-maxSweep || !fx.store.IsTickDue(fx.now) {
 		t.Errorf("%d disclosures are left after one tick, want %d and another tick due", n, 360-maxSweep)
 	}
 
 	fx.propose(TickProposal().Command())
-	if n := fx.countRows(spaceDisclosure); n != 0 || fx.store.DueTick(fx.now+window) {
+	if n := fx.countRows(spaceDisclosure); n != 0 || fx.store.IsTickDue(fx.now+window) {
 		t.Errorf("%d disclosures are left after two ticks, want 0 and no tick due", n)
 	}
 
@@ -315,7 +315,7 @@ func TestSweepIsBounded(t *testing.T) {
 
 // Once the strongest key has signed an operation after a weaker key's operation, the earlier operation can no longer be undone.
 // The disclosures retained for that undo are dropped.
-func TestUpdateByStrongestKeyEndsRetention(t *testing.T) {
+func TestUpdateByStrongestKeyDropsRetainedDisclosures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)
@@ -349,7 +349,7 @@ func (fx *fixture) checkReplay() {
 }
 
 // If two disclosures are removed at different times, each is dropped at the end of its own recovery window.
-func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
+func TestSweepDropsOnlyExpiredDisclosures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -365,10 +365,10 @@ func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
 		t.Errorf("%d disclosures are kept, want one", n)
 	}
 	switch {
-	case fx.store.DueTick(fx.now):
-		t.Error("at the end of the second window: DueTick(now) = true, want false")
-	case !fx.store.DueTick(fx.now + 1):
-		t.Error("at the end of the second window: DueTick(now+1) = false, want true")
+	case fx.store.IsTickDue(fx.now):
+		t.Error("at the end of the second window: IsTickDue(now) = true, want false")
+	case !fx.store.IsTickDue(fx.now + 1):
+		t.Error("at the end of the second window: IsTickDue(now+1) = false, want true")
 	}
 }
 

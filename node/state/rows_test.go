@@ -171,7 +171,7 @@ func FuzzRows(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(byte(spaceRecord), []byte{1, 0x80})
-	f.Add(byte(spaceJournal), bytes.Repeat([]byte{1}, 115))
+	f.Add(byte(spaceLog), bytes.Repeat([]byte{1}, 115))
 	f.Add(byte(spaceDue), bytes.Repeat([]byte{2}, 44))
 
 	f.Fuzz(func(t *testing.T, space byte, data []byte) {
@@ -185,8 +185,8 @@ func FuzzRows(f *testing.F) {
 					rec.Op.recordJSON()
 				}
 			}
-		case spaceJournal:
-			if row, err := decodeJournal(1, data); err == nil && !bytes.Equal(row.encode(), data) {
+		case spaceLog:
+			if row, err := decodeLogEntry(1, data); err == nil && !bytes.Equal(row.encode(), data) {
 				t.Fatalf("the journal row %x encodes again as %x", data, row.encode())
 			}
 		case spaceDue:

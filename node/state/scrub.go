@@ -49,10 +49,10 @@ type tableScrub struct {
 
 // ScrubStatus is the progress of the erasure scrub, which wipes erased data from the database files.
 type ScrubStatus struct {
-	Clean    uint64          // data erased up to this Raft index is gone from all tables
-	Running  bool            // a pass has begun, and needs more calls of ScrubStep
-	Began    registry.Millis // when the latest pass began; 0 if there was none
-	Progress float64         // approximate completed fraction of the running pass; 1 if none is running
+	ScrubbedIndex uint64          // data erased up to this Raft index is gone from all tables
+	Running       bool            // a pass has begun, and needs more calls of ScrubStep
+	Began         registry.Millis // when the latest pass began; 0 if there was none
+	Progress      float64         // approximate completed fraction of the running pass; 1 if none is running
 
 	// These fields cover the compactions that ended during a scrub step, since the store was opened.
 	CompactedBytes    uint64 // total bytes written
@@ -65,7 +65,7 @@ const rewriteShare = 0.1
 // ScrubStatus returns the progress of the erasure scrub. It does not wait for a running step.
 func (s *Store) ScrubStatus() ScrubStatus {
 	pass := s.scrub.pass.Load()
-	status := ScrubStatus{Clean: pass.Clean, Running: pass.Clean < pass.Through, Began: pass.Began, Progress: 1}
+	status := ScrubStatus{ScrubbedIndex: pass.Clean, Running: pass.Clean < pass.Through, Began: pass.Began, Progress: 1}
 	if status.Running {
 		rewritten := float64(pass.Rewritten-pass.Clean) / float64(pass.Through-pass.Clean)
 		status.Progress = rewriteShare*rewritten + (1-rewriteShare)*pass.compacted

@@ -190,7 +190,7 @@ func TestScrubTakesBoundedStepsAndResumesAfterCrashes(t *testing.T) {
 
 // A pass of the erasure scrub covers only the erasures made before it started. Here erasure 1 precedes the pass, so only erasure
 // 2 stays queued.
-func TestErasureDuringPassStaysQueued(t *testing.T) {
+func TestErasureDuringScrubIsQueuedForNextScrub(t *testing.T) {
 	t.Parallel()
 	s := newScaledStore(t, vfs.NewMem())
 	keys := s.write(1, "secret")
@@ -225,7 +225,7 @@ func TestScrubFailsUntilOldTableIsDeleted(t *testing.T) {
 
 		failing.Store(true)
 		s.erase(keys)
-		if err := s.CompactErased(t.Context()); !errors.Is(err, syscall.EPERM) || s.ScrubStatus().Clean != 0 {
+		if err := s.CompactErased(t.Context()); !errors.Is(err, syscall.EPERM) || s.ScrubStatus().ScrubbedIndex != 0 {
 			t.Fatalf("got %v and %+v, want the error of the deletion and no progress", err, s.ScrubStatus())
 		}
 
@@ -259,7 +259,7 @@ func TestRepeatedScrubStillWaitsForOldReader(t *testing.T) {
 }
 
 // One compaction is stuck on slow reads. A hundred flushes must still not run into Pebble's write stall.
-func TestSlowCompactionStopsNoWrites(t *testing.T) {
+func TestSlowCompactionDoesNotStallWrites(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var oldTables atomic.Pointer[[]string]

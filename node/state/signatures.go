@@ -66,7 +66,7 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	// If an entry was damaged after this node encoded it, it can stop all other nodes. This node then applies the batch that it
 	// proposed, so that one node survives for a recovery.
 	for i, own := range changed {
-		if own != nil && s.stopsNodes(batches[i]) {
+		if own != nil && s.isFatalToApply(batches[i]) {
 			batches[i] = own
 		}
 	}
@@ -75,7 +75,7 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 
 // isFatalToApply reports whether the batch b is so damaged that a node would stop rather than apply it. b is nil if it could not
 // be decoded.
-func (s *Store) stopsNodes(b *Batch) bool {
+func (s *Store) isFatalToApply(b *Batch) bool {
 	if b == nil {
 		return true
 	}

@@ -34,7 +34,7 @@ func (fx *fixture) foreignEntry(commands ...Command) Entry {
 }
 
 // applyAsFollower applies a command that another node has proposed.
-func (fx *fixture) follow(c Command) Result {
+func (fx *fixture) applyAsFollower(c Command) Result {
 	fx.t.Helper()
 	results, err := fx.store.ApplyBatch([]Entry{fx.foreignEntry(c)})
 	must(fx.t, err)
@@ -96,7 +96,7 @@ func TestBadSignatureIsRejected(t *testing.T) {
 
 	for i, c := range fx.commandOfEachType() {
 		position := fx.store.NextPosition()
-		r := fx.follow(withSpoiledSignature(c))
+		r := fx.applyAsFollower(withSpoiledSignature(c))
 		if !r.BadSignature || !errors.Is(r.Err, registry.Unavailable) || fx.store.NextPosition() != position {
 			t.Errorf("%s with a bad signature: got %+v, want a rejection that writes nothing", c.Type, r)
 		}
@@ -104,7 +104,7 @@ func TestBadSignatureIsRejected(t *testing.T) {
 			t.Fatalf("%s at index %d: the reports are %+v", c.Type, fx.index, reported)
 		}
 
-		if r := fx.follow(c); r.Err != nil || r.Known || r.BadSignature {
+		if r := fx.applyAsFollower(c); r.Err != nil || r.Duplicate || r.BadSignature {
 			t.Errorf("%s with a valid signature: got %+v, want it applied", c.Type, r)
 		}
 	}
@@ -112,14 +112,14 @@ func TestBadSignatureIsRejected(t *testing.T) {
 
 // Below cluster version 8, a command with a bad signature is reported but still applied, unless it is a policy. This matches
 // release 0.19.0 and stored Raft logs.
-func TestBadSignatureIsOnlyReportedBelowVersion8(t *testing.T) {
+func TestBadSignatureIsReportedButAppliedBelowClusterVersion8(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)
 	var reported []BadSignature
 	fx.store.onBadSignature = func(bad BadSignature) { reported = append(reported, bad) }
 
 	for i, c := range fx.commandOfEachType() {
-		r := fx.follow(withSpoiledSignature(c))
+		r := fx.applyAsFollower(withSpoiledSignature(c))
 		if !r.BadSignature || (r.Err != nil) != (c.Type == PolicyCommand) || len(reported) != i+1 || reported[i].Rejected {
 			t.Errorf("%s with a bad signature: got %+v and the reports %+v", c.Type, r, reported)
 		}
@@ -157,7 +157,7 @@ func TestAcceptanceIsVerifiedWithPinnedKey(t *testing.T) {
 }
 
 // If any byte of a signed object is corrupted after encoding, the leader rejects the command, as its followers do.
-func TestObjectDamagedAfterEncodingStopsNoNode(t *testing.T) {
+func TestLeaderRejectsCommandCorruptedAfterEncoding(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	strand := fx.newStrand("purchases", fx.createProvider("Vault").id)
@@ -168,7 +168,7 @@ func TestObjectDamagedAfterEncodingStopsNoNode(t *testing.T) {
 		if offset%7 != 0 && !strings.ContainsRune(".~", rune(c.Bytes[offset])) {
 			continue
 		}
-		data, err := fx.store.Encode(&Batch{Time: fx.now, Commands: []Command{c}})
+		data, err := fx.store.EncodeAndCache(&Batch{Time: fx.now, Commands: []Command{c}})
 		must(t, err)
 		data[bytes.Index(data, c.Bytes)+offset] ^= 1 << (offset % 8)
 
@@ -182,14 +182,14 @@ func TestObjectDamagedAfterEncodingStopsNoNode(t *testing.T) {
 
 // If a corrupt entry stops the followers, their error reports corruption and does not advise an upgrade. The leader keeps
 // running, so that dcann cluster recover can use it.
-func TestLeaderSurvivesDamageThatStopsFollowers(t *testing.T) {
+func TestLeaderSurvivesCorruptEntryThatStopsFollowers(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)
 
 	for name, offset := range map[string]int{"the payload": 200, "the framing": -3} {
 		holder := newPerson(t)
 		c := fx.checkedCommand(fx.signOp(holder, registry.Create, firstKey, noUndo, holder.record()))
-		data, err := fx.store.Encode(&Batch{Time: fx.now, Commands: []Command{c}})
+		data, err := fx.store.EncodeAndCache(&Batch{Time: fx.now, Commands: []Command{c}})
 		must(t, err)
 		data[bytes.Index(data, c.Bytes)+offset] = 0xff
 
@@ -221,7 +221,7 @@ func TestSignatureVectors(t *testing.T) {
 	fx := newFixture(t)
 	var accepted []jws.Algorithm
 	for _, v := range vectors {
-		r := fx.follow(Command{Type: OperationCommand, Bytes: []byte(v.Operation)})
+		r := fx.applyAsFollower(Command{Type: OperationCommand, Bytes: []byte(v.Operation)})
 		if r.BadSignature == v.Valid || (r.Err == nil) != v.Valid {
 			t.Errorf("%s: got %+v, want valid: %t", v.Note, r, v.Valid)
 		}

@@ -81,9 +81,9 @@ type inputs struct {
 	// proposing is true in Store.Check, and false in ApplyBatch. Some rules, such as those for names, apply only when
 	// proposing. So does validation's check of the signature with the issuer's key; ApplyBatch has its own (signatures.go).
 	// The leader pins the issuer's record: the command is rejected if the record has changed when the command is applied.
-	proposing bool
-	zone      Zone   // the keys of other countries' registries; set only when proposing
-	epoch     uint64 // the current Timeline.Number; set only when proposing
+	proposing      bool
+	zone           TrustFunc // the keys of other countries' registries; set only when proposing
+	timelineNumber uint64    // the current Timeline.Number; set only when proposing
 
 	// The leader's caches of providers, local and foreign; set only when proposing.
 	keyring func(registry.ID) (registry.Keyring, error)

@@ -32,6 +32,6 @@ func (t *versionTable) read(slot uint32) view.Version {
 	return view.Version{Slot: slot, Value: t[slot].Load()}
 }
 
-// Current reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
+// IsCurrent reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
 // or allocations.
-func (s *Store) Current(st view.Stamp) bool { return st.Current(s.versions[:]) }
+func (s *Store) IsCurrent(st view.Stamp) bool { return st.IsCurrent(s.versions[:]) }

@@ -25,7 +25,7 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 	if err != nil || rec == nil || rec.lineage.Status == registry.Erased { // erased, but the row is not purged yet
 		return nil, err
 	}
-	return &Result{Known: true, ID: row.ID.id(), Op: name, Seq: row.Seq, Position: row.Position}, nil
+	return &Result{Duplicate: true, ID: row.ID.id(), Op: name, Seq: row.Seq, Position: row.Position}, nil
 }
 
 // addStatement stores an accepted statement at key, and appends its log entry e. It also stores the result for knownStatement.

@@ -50,10 +50,10 @@ func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
 // removeSalt removes the salt from a log entry. The entry stays public, and contains a salted hash of a signed object. Without
 // the salt, nobody can test a guessed object against that hash.
 func (a *applier) removeSalt(position uint64) error {
-	key := journalKey(position)
-	var row journalRow
+	key := logEntryKey(position)
+	var row logEntryRow
 	_, err := a.w.view(key, func(v []byte) (err error) {
-		row, err = decodeJournal(position, v)
+		row, err = decodeLogEntry(position, v)
 		return err
 	})
 	if err != nil || row.entry.Salt == nil {
@@ -80,7 +80,7 @@ func (a *applier) sweep() error {
 			if a.budget <= 0 {
 				return nil
 			}
-			done, err := a.doDue(key, a.budget)
+			done, err := a.runTask(key, a.budget)
 			if err != nil {
 				return err
 			}
@@ -90,8 +90,8 @@ func (a *applier) sweep() error {
 	return nil
 }
 
-// doDue runs the task with this key. It returns the budget used, which is at least 1.
-func (a *applier) doDue(key []byte, budget int) (int, error) {
+// runTask runs the task with this key. It returns the budget used, which is at least 1.
+func (a *applier) runTask(key []byte, budget int) (int, error) {
 	until, what, ref, strand, ok := dueParts(key)
 	switch {
 	case !ok:

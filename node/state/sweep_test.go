@@ -84,7 +84,7 @@ func (b *backlog) accept(accepted bool) Result {
 // sweepAll proposes ticks, as a leader does, until nothing is due.
 func (fx *fixture) sweepAll() {
 	fx.t.Helper()
-	for fx.store.DueTick(fx.now) {
+	for fx.store.IsTickDue(fx.now) {
 		fx.propose(TickProposal().Command())
 	}
 }
@@ -114,11 +114,11 @@ func fixedKey(name string) jws.PrivateKey {
 
 // A disclosure is resent while it is queued for the sweep. Its strand must return unchanged: accepted, and with its acceptance
 // count. Otherwise a log entry would repeat a sequence number, and a row would be overwritten.
-func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
+func TestDisclosureResentBeforeSweepKeepsAcceptance(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, MaxClusterVersion)
 	b.sendAgain()
-	if !b.store.DueTick(b.now) {
+	if !b.store.IsTickDue(b.now) {
 		t.Fatal("nothing waits for the sweep: the test needs more rows")
 	}
 	if a := b.record(b.holder.id).Strands[0].Acceptance; a == nil || !a.Accepted {
@@ -170,7 +170,7 @@ func TestVersion1StateHashIsUnchanged(t *testing.T) {
 
 // At cluster version 1, a registry could lose the count of a strand's acceptances. After the upgrade it must recover the count,
 // so that new acceptances do not overwrite the stored ones.
-func TestCountLostAtVersion1IsFoundAgain(t *testing.T) {
+func TestUpgradeRecoversAcceptanceCountLostAtClusterVersion1(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
 	b.sendAgain()
@@ -192,7 +192,7 @@ func TestCountLostAtVersion1IsFoundAgain(t *testing.T) {
 }
 
 // Resubmitting an acceptance for an erased passport returns Gone at once, although the passport's rows are purged in steps.
-func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
+func TestAcceptanceForErasedPassportReturnsGoneBeforePurge(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.store.writer.sweeps = 1
@@ -214,7 +214,7 @@ func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 
 // After a policy lengthens the recovery window, a holder can undo an operation whose removed disclosures have already expired.
 // Those disclosures are not restored, whether or not the sweep has deleted them yet.
-func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
+func TestLongerRecoveryWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 	t.Parallel()
 	for _, sweeps := range []int{1, maxSweep} {
 		t.Run(fmt.Sprintf("%d rows an entry", sweeps), func(t *testing.T) {
@@ -249,14 +249,14 @@ func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 }
 
 // Open fails if the log does not end at the position that the counters record. Otherwise new entries would overwrite old ones.
-func TestJournalEndIsChecked(t *testing.T) {
+func TestOpenFailsIfLogLengthDiffersFromCounters(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	fx := fixtureOn(t, openMem(t, fs))
 	fx.createPassport()
 
 	// Add a log entry directly, without updating the counters.
-	must(t, fx.store.db.Set(journalKey(fx.store.NextPosition()), []byte{}, pebble.NoSync))
+	must(t, fx.store.db.Set(logEntryKey(fx.store.NextPosition()), []byte{}, pebble.NoSync))
 	must(t, fx.store.Close())
 
 	_, err := Open("state", Options{FS: fs})

@@ -19,18 +19,18 @@ import (
 //
 // The first timeline begins when the cluster version is raised to 2. At version 1 there is none.
 type Timeline struct {
-	Epoch    uint64   // rises with each timeline
-	Name     [16]byte // random
-	Position uint64   // log entries before this position are shared with the previous timeline
-	Index    uint64   // Raft entries up to this index are shared with the previous timeline
-	Began    uint64   // Raft index of the entry that began this timeline
+	Number     uint64   // rises with each timeline
+	Name       [16]byte // random
+	Position   uint64   // log entries before this position are shared with the previous timeline
+	Index      uint64   // Raft entries up to this index are shared with the previous timeline
+	StartIndex uint64   // Raft index of the entry that began this timeline
 }
 
 // Timelines lists all timelines of a registry, oldest first. It must not be modified.
 type Timelines []Timeline
 
 // Current returns the newest timeline. At cluster version 1 this is the zero Timeline, whose Number is 0.
-func (l Timelines) Present() Timeline {
+func (l Timelines) Current() Timeline {
 	if len(l) == 0 {
 		return Timeline{}
 	}
@@ -40,7 +40,7 @@ func (l Timelines) Present() Timeline {
 // SharedPrefix returns the history that the timeline with this number shares with the current timeline: the log entries before
 // position, and the Raft entries up to index. For the current timeline, both are math.MaxUint64. Number 0 also means the current
 // timeline. known is false if there is no timeline with this number.
-func (l Timelines) Shared(number uint64) (position, index uint64, known bool) {
+func (l Timelines) SharedPrefix(number uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
 	if number == 0 {
@@ -48,7 +48,7 @@ func (l Timelines) Shared(number uint64) (position, index uint64, known bool) {
 	}
 
 	for _, i := range slices.Backward(l) {
-		if i.Epoch == number {
+		if i.Number == number {
 			return position, index, true
 		}
 		position = min(position, i.Position)
@@ -62,7 +62,7 @@ func (s *Store) Timelines() Timelines { return s.visible.Load().timelines }
 
 // RegistryID returns the registry's random ID, which is the Name of its first timeline. It is the same on all nodes and in all
 // backups, and never changes. ok is false at cluster version 1.
-func (s *Store) Registry() (name [16]byte, ok bool) {
+func (s *Store) RegistryID() (name [16]byte, ok bool) {
 	l := s.Timelines()
 	if len(l) == 0 {
 		return name, false
@@ -101,21 +101,21 @@ func (a *applier) applyTimeline(c *Command) (Result, error) {
 func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 	salt := a.salt(0) // random bytes that are the same on all nodes
 	i := Timeline{
-		Epoch: max(a.pending.timelines.Present().Epoch+1, uint64(a.now)), Name: [16]byte(salt[:16]),
-		Position: position, Index: index, Began: a.w.applied.Index,
+		Number: max(a.pending.timelines.Current().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
+		Position: position, Index: index, StartIndex: a.w.applied.Index,
 	}
 
 	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. The number
 	// is part of the name under which the Merkle log is signed, so two restores of that backup would sign different
 	// logs under one name. A random offset prevents that.
-	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.timelines) > 0 && i.Epoch > uint64(a.batch.Time) {
-		i.Epoch += uint64(binary.BigEndian.Uint32(salt[16:]))
+	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.timelines) > 0 && i.Number > uint64(a.batch.Time) {
+		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}
 
 	a.pending.endPublication() // the last signed root of the log belongs to the old timeline
 	a.pending.timelines = append(slices.Clip(a.pending.timelines), i)
-	return Result{Seq: i.Epoch}, a.w.setRow(timelineKey(i.Epoch), &timelineRow{
-		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.Began})
+	return Result{Seq: i.Number}, a.w.setRow(timelineKey(i.Number), &timelineRow{
+		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.StartIndex})
 }
 
 // loadTimelines reads all timelines. There are few: the first, and one for each restore or recovery.
@@ -129,8 +129,8 @@ func loadTimelines(db *pebble.DB) (l Timelines, err error) {
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		var row timelineRow
 		err = decodeRow(it.Value(), &row)
-		l = append(l, Timeline{Epoch: binary.BigEndian.Uint64(it.Key()[len(prefix):]),
-			Name: row.Name, Position: row.Position, Index: row.Index, Began: row.Began})
+		l = append(l, Timeline{Number: binary.BigEndian.Uint64(it.Key()[len(prefix):]),
+			Name: row.Name, Position: row.Position, Index: row.Index, StartIndex: row.Began})
 	}
 	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries: %w", err)

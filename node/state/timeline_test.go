@@ -16,32 +16,32 @@ import (
 
 // A registry gets its name and its first timeline when its cluster version rises above 1. Each write then
 // reports the timeline in which it was made.
-func TestFirstTimelineBeginsAtVersion2(t *testing.T) {
+func TestFirstTimelineBeginsAtClusterVersion2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	fx := fixtureAtVersion1(t, openMem(t, fs), testkit.Key())
 	fx.createPassport()
-	if _, ok := fx.store.Registry(); ok || len(fx.store.Timelines()) != 0 {
+	if _, ok := fx.store.RegistryID(); ok || len(fx.store.Timelines()) != 0 {
 		t.Fatalf("at cluster version 1 there is a timeline: %+v", fx.store.Timelines())
 	}
 
 	p := newPerson(t)
-	if r := fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record())); r.Epoch != 0 {
-		t.Errorf("a write at cluster version 1 has epoch %d, want 0", r.Epoch)
+	if r := fx.mustApply(p, fx.signOp(p, registry.Create, firstKey, noUndo, p.record())); r.TimelineNumber != 0 {
+		t.Errorf("a write at cluster version 1 has epoch %d, want 0", r.TimelineNumber)
 	}
 
 	fx.raiseToMaxClusterVersion()
-	name, ok := fx.store.Registry()
-	first := fx.store.Timelines().Present()
+	name, ok := fx.store.RegistryID()
+	first := fx.store.Timelines().Current()
 	if !ok || name == [16]byte{} {
 		t.Errorf("Registry() = %x, %t, want a name", name, ok)
 	}
-	if first.Epoch < uint64(fx.now) {
-		t.Errorf("first timeline: Epoch = %d, want at least the time, %d", first.Epoch, fx.now)
+	if first.Number < uint64(fx.now) {
+		t.Errorf("first timeline: Epoch = %d, want at least the time, %d", first.Number, fx.now)
 	}
 
 	// Position is 2, because the log held the two passports' entries when the cluster version rose.
-	wantFirst := Timeline{Epoch: first.Epoch, Name: name, Position: 2, Index: fx.index, Began: fx.index}
+	wantFirst := Timeline{Number: first.Number, Name: name, Position: 2, Index: fx.index, StartIndex: fx.index}
 	if first != wantFirst {
 		t.Errorf("first timeline: got %+v, want %+v", first, wantFirst)
 	}
@@ -49,33 +49,33 @@ func TestFirstTimelineBeginsAtVersion2(t *testing.T) {
 	// A restore to position 1 and Raft index 2 begins a second timeline. Its timeline number is higher, although the clock has
 	// not advanced.
 	r := fx.mustSucceed(fx.submit(TimelineProposal(1, 2), nil, nil))
-	second := fx.store.Timelines().Present()
+	second := fx.store.Timelines().Current()
 	switch {
-	case r.Seq != second.Epoch:
-		t.Errorf("second timeline: Seq = %v, want %v", r.Seq, second.Epoch)
-	case second.Epoch <= first.Epoch:
-		t.Errorf("second timeline: Epoch = %v, want more than %v", second.Epoch, first.Epoch)
+	case r.Seq != second.Number:
+		t.Errorf("second timeline: Seq = %v, want %v", r.Seq, second.Number)
+	case second.Number <= first.Number:
+		t.Errorf("second timeline: Epoch = %v, want more than %v", second.Number, first.Number)
 	case second.Name == first.Name:
 		t.Errorf("second timeline: Name = %v, want anything but %v", second.Name, first.Name)
 	case second.Position != 1:
 		t.Errorf("second timeline: Position = %v, want 1", second.Position)
 	case second.Index != 2:
 		t.Errorf("second timeline: Index = %v, want 2", second.Index)
-	case second.Began != fx.index:
-		t.Errorf("second timeline: Began = %v, want %v", second.Began, fx.index)
+	case second.StartIndex != fx.index:
+		t.Errorf("second timeline: Began = %v, want %v", second.StartIndex, fx.index)
 	}
 
-	if again, _ := fx.store.Registry(); again != name {
+	if again, _ := fx.store.RegistryID(); again != name {
 		t.Errorf("the registry's name has changed from %x to %x", name, again)
 	}
 
 	p = newPerson(t)
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
-	if r := fx.mustApply(p, op); r.Epoch != second.Epoch {
-		t.Errorf("a write has epoch %d, want %d", r.Epoch, second.Epoch)
+	if r := fx.mustApply(p, op); r.TimelineNumber != second.Number {
+		t.Errorf("a write has epoch %d, want %d", r.TimelineNumber, second.Number)
 	}
-	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.Epoch != second.Epoch {
-		t.Errorf("known write: got %+v, %v, want epoch %d", known, err, second.Epoch)
+	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.TimelineNumber != second.Number {
+		t.Errorf("known write: got %+v, %v, want epoch %d", known, err, second.Number)
 	}
 
 	// Timelines survive a restart, and another node derives the same ones from the Raft log.
@@ -120,7 +120,7 @@ func TestTimelineAtFuturePositionIsRefused(t *testing.T) {
 }
 
 // At cluster version 1, the timeline command is unreadable, as it is for a release that predates it.
-func TestTimelineNeedsVersion2(t *testing.T) {
+func TestTimelineCommandNeedsClusterVersion2(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer fx.store.Close()
@@ -134,15 +134,15 @@ func TestTimelineNeedsVersion2(t *testing.T) {
 	}
 }
 
-// Timelines.Shared returns how much of an earlier timeline's history is still part of the current timeline.
-func TestSharedHistory(t *testing.T) {
+// Timelines.SharedPrefix returns how much of an earlier timeline's history is still part of the current timeline.
+func TestTimelinesReportHistorySharedWithCurrentOne(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
 	l := Timelines{
-		{Epoch: 10, Position: 2, Index: 9},
-		{Epoch: 20, Position: 7, Index: 30},
-		{Epoch: 30, Position: 3, Index: 12},
-		{Epoch: 40, Position: 5, Index: 20},
+		{Number: 10, Position: 2, Index: 9},
+		{Number: 20, Position: 7, Index: 30},
+		{Number: 30, Position: 3, Index: 12},
+		{Number: 40, Position: 5, Index: 20},
 	}
 
 	// The keys are timeline numbers. Timelines 11 and 50 never existed.
@@ -160,12 +160,12 @@ func TestSharedHistory(t *testing.T) {
 	}
 
 	for number, want := range cases {
-		if position, index, known := l.Shared(number); position != want.position || index != want.index || known != want.known {
+		if position, index, known := l.SharedPrefix(number); position != want.position || index != want.index || known != want.known {
 			t.Errorf("Shared(%d) = %d, %d, %t, want %+v", number, position, index, known, want)
 		}
 	}
 
-	if position, _, known := Timelines(nil).Shared(0); position != all || !known {
+	if position, _, known := Timelines(nil).SharedPrefix(0); position != all || !known {
 		t.Errorf("without timelines: Shared(0) = %d, %t, want everything and true", position, known)
 	}
 }

@@ -50,7 +50,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 		if rec == nil {
 			return registry.Disclosure{}, false
 		}
-		s, err := heldAt(in, rec, d, in.now)
+		s, err := storedDisclosure(in, rec, d, in.now)
 		if err != nil || s == nil {
 			storeErr = err
 			return registry.Disclosure{}, false
@@ -107,7 +107,7 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 		return nil, nil
 	}
 
-	known := &Result{Known: true, ID: op.ID, Op: op.Name, Seq: op.Seq, Position: rec.Position}
+	known := &Result{Duplicate: true, ID: op.ID, Op: op.Name, Seq: op.Seq, Position: rec.Position}
 	if rec.lineage.Status == registry.Erased {
 		if op.Name != rec.lineage.Head {
 			return nil, nil

@@ -81,7 +81,7 @@ func TestVerifyHistoriesFindsBadSignatures(t *testing.T) {
 	fx.wantHistories(t, wire.HistoryCheck{Verified: 2, Unverifiable: 2, FirstBadEntry: first})
 }
 
-func TestVerifyHistoriesBesideWrites(t *testing.T) {
+func TestVerifyHistoriesToleratesConcurrentWrites(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for range 3 {

@@ -110,7 +110,7 @@ func (fx *fixture) anyAcceptance() string {
 }
 
 // An object that uses a new feature is rejected until the cluster version that introduces the feature is reached.
-func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
+func TestFeatureIsRejectedBelowItsClusterVersion(t *testing.T) {
 	t.Parallel()
 
 	// An invented feature that needs cluster version 3.
@@ -159,7 +159,7 @@ func TestFeatureOfHigherVersionIsNotProposed(t *testing.T) {
 
 // FuzzClientPayloadNeverStopsNode signs arbitrary payloads, as a hostile client can. If a payload passes the leader's parsers,
 // ApplyBatch must return a result for it and not fail, because a failure would stop every node.
-func FuzzWhatIsProposedIsApplied(f *testing.F) {
+func FuzzClientPayloadNeverStopsNode(f *testing.F) {
 	s := openMem(f, vfs.NewMem())
 	f.Cleanup(func() { _ = s.Close() })
 	fx := fixtureOn(f, s)

@@ -82,7 +82,7 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 	}
 
 	var salt [32]byte
-	row := journalRow{object: &objectRef{seq: count}, entry: JournalEntry{
+	row := logEntryRow{object: &objectRef{seq: count}, entry: LogEntry{
 		Type: registry.EntryZone, Subject: registry.SubjectKey(merkle.ZoneKey()), Seq: count, Time: a.now,
 		Salt: &salt, Commitment: sha256.Sum256(append(salt[:], c.Bytes...)),
 	}}

@@ -16,7 +16,7 @@ import (
 
 // trustFileOf returns a trust file that names only the log of r.
 func trustFileOf(r *rogue.Registry) *proof.Trust {
-	return rogue.Must(proof.ParseLogs([]byte("log " + r.Key())))
+	return rogue.Must(proof.ParseLogs([]byte("log " + r.VerifierKey())))
 }
 
 // ruleEvidence returns an evidence file which claims that the log in v breaks a rule.
@@ -60,9 +60,9 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 
 	// erase deactivates Alice's passport, and erases it after the given time. The rules require 72 hours.
 	erase := func(r R, after time.Duration) {
-		r.Deactivate()
+		r.DeactivateAlice()
 		r.Skew += after
-		r.Erase()
+		r.EraseAlice()
 	}
 
 	cases := map[string]struct {
@@ -70,35 +70,35 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 		want  string
 	}{
 		"a valid history": {func(r R) {
-			r.Update()
-			r.Accept(false)
+			r.UpdateAlice()
+			r.SetAcceptance(false)
 			r.MoveVault("https://a.example/")
 			erase(r, 73*time.Hour)
 		}, ""},
 		"a recovery": {func(r R) {
-			r.Deactivate()
+			r.DeactivateAlice()
 			r.Append(merkle.TypeRecover, keyOf(r.Alice), 2, "")
 		}, ""},
 		"a restore": {func(r R) {
 			r.Origin += "/5"
-			r.Epoch = 5
+			r.TimelineNumber = 5
 		}, ""},
 		"a reserved leaf type": {func(r R) { r.Append(merkle.TypeCredentialValid, merkle.Key{}, 0, "") }, ""},
 		"a wrong map": {func(r R) {
 			f := r.Fork()
-			r.Update()
-			r.TakeMap(f)
+			r.UpdateAlice()
+			r.ReplaceMap(f)
 		}, "seals a wrong map"},
-		"an erase of an active record": {R.Erase, "was not deactivated"},
+		"an erase of an active record": {R.EraseAlice, "was not deactivated"},
 		"an early erase":               {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
 		"an update after an erase": {func(r R) {
 			erase(r, 73*time.Hour)
-			r.Update()
+			r.UpdateAlice()
 		}, "was already erased"},
 		"an erased organisation": {func(r R) { r.Append(merkle.TypeErase, keyOf(r.Vault), 1, "") }, "erases an organisation"},
 		"an update after deactivation": {func(r R) {
-			r.Deactivate()
-			r.Update()
+			r.DeactivateAlice()
+			r.UpdateAlice()
 		}, "follows a deactivation"},
 		"a second create": {func(r R) { r.Append(merkle.TypeCreate, keyOf(r.Alice), 1, "") }, "follows 1 earlier entries"},
 		"no create":       {func(r R) { r.Append(merkle.TypeUpdate, merkle.Key{}, 0, "") }, "follows 0 earlier entries"},
@@ -119,11 +119,11 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 			func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") },
 			"not filed under the policy",
 		},
-		"the old origin":         {func(r R) { r.Epoch++ }, "under its old origin"},
+		"the old origin":         {func(r R) { r.TimelineNumber++ }, "under its old origin"},
 		"another epoch's origin": {func(r R) { r.Origin += "/5" }, "a seal of timeline 1"},
 		"a revocation taken back": {func(r R) {
-			r.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
-			r.SetStatus(merkle.TypeActive, registry.OrgActive)
+			r.SetVaultStatus(merkle.TypeRevoked, registry.OrgRevoked)
+			r.SetVaultStatus(merkle.TypeActive, registry.OrgActive)
 		}, "revoked organisation"},
 	}
 
@@ -140,10 +140,10 @@ func TestCheckProvesEachRuleViolation(t *testing.T) {
 	// Two malformed logs: one without its final seal, and one whose time goes back.
 	r := rogue.New()
 	v := r.Seal()
-	wantViolation(t, r, ruleEvidence(v.With(v.Leaves[:v.Size-1])), "does not end in a seal")
+	wantViolation(t, r, ruleEvidence(v.WithLeaves(v.Leaves[:v.Size-1])), "does not end in a seal")
 
 	backdated := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))
-	wantViolation(t, r, ruleEvidence(v.With(append(v.Leaves, backdated))), "ms before")
+	wantViolation(t, r, ruleEvidence(v.WithLeaves(append(v.Leaves, backdated))), "ms before")
 }
 
 // falseEvidence returns an honest registry and false evidence against it. The evidence mixes checkpoints that the
@@ -152,8 +152,8 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	r = rogue.New()
 	small := r.Seal()
 	forged := r.Fork()
-	forged.Erase()
-	r.Update()
+	forged.EraseAlice()
+	r.UpdateAlice()
 
 	large := r.Seal()
 	unsigned := forged.Seal()
@@ -205,9 +205,9 @@ func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
-	r.Deactivate()
+	r.DeactivateAlice()
 	r.Skew = time.Hour
-	r.Erase()
+	r.EraseAlice()
 
 	view := r.Seal()
 	foreignPolicy := rogue.New().Seal().Bundle("", proof.Query{}).Policy.Entries
@@ -225,20 +225,20 @@ func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	leaves := other.Seal().Leaves
 
 	for n := int64(1); n <= v.Size; n++ {
-		large := v.With(v.Leaves[:n])
+		large := v.WithLeaves(v.Leaves[:n])
 		tiles := func(proof.Checkpoint) merkle.Tiles { return large }
 		for m := int64(1); m <= n; m++ {
-			honest := v.With(v.Leaves[:m])
+			honest := v.WithLeaves(v.Leaves[:m])
 			if err := Compare(large.Checkpoint, honest.Checkpoint, tiles); err != nil {
 				t.Fatalf("honest log at sizes %d and %d: got %v, want no error", m, n, err)
 			}
 
 			powerOfTwo := m&(m-1) == 0 // then the consistency proof omits the old root
-			if m < n && !powerOfTwo && merkle.GrownFrom(large.Request(m).ConsistencyProof, n, m) != honest.Root {
+			if m < n && !powerOfTwo && merkle.ClaimedOldRoot(large.WitnessRequest(m).ConsistencyProof, n, m) != honest.Root {
 				t.Errorf("the proof from size %d to %d claims another root", m, n)
 			}
 
-			forked := v.With(leaves[:m])
+			forked := v.WithLeaves(leaves[:m])
 			misbehaviour := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*MisbehaviourError)
 			wantViolation(t, r, misbehaviour.Evidence.Line(), "has forked")
 		}

@@ -33,10 +33,10 @@ type Position struct {
 // Checker checks the leaves of one log in order. It must not be used after an error. A caller can try leaves on a copy, and then
 // continue with either the copy or the original.
 type Checker struct {
-	origin  string
-	country registry.Country
-	epoch   uint64 // timeline number in origin; 0 if origin has none
-	at      Position
+	origin         string
+	country        registry.Country
+	timelineNumber uint64 // timeline number in origin; 0 if origin has none
+	at             Position
 
 	offered map[[32]byte]proof.Entry // policies passed to Learn, by commitment
 	policy  []proof.Entry            // the policy that set window, if any
@@ -51,7 +51,7 @@ var ErrUnknownType = errors.New("this release has no rules for this type of log 
 // NewChecker returns a Checker that resumes at the given position. It knows no policies until Learn is called.
 func NewChecker(origin string, at Position) Checker {
 	c := Checker{origin: origin, at: at, window: registry.DefaultRecoveryWindow}
-	c.country, c.epoch = proof.SplitOrigin(origin)
+	c.country, c.timelineNumber = proof.SplitOrigin(origin)
 	if c.country.UserAssigned() {
 		c.window = time.Second
 	}
@@ -144,7 +144,7 @@ func (c *Checker) End() error {
 		return fmt.Errorf("the checkpoint of the log %s at size %d does not end in a seal, "+
 			"the entry that must close each checkpoint",
 			c.origin, c.at.Size)
-	case c.epoch != 0 && timeline != c.epoch:
+	case c.timelineNumber != 0 && timeline != c.timelineNumber:
 		return fmt.Errorf("the checkpoint of the log %s at size %d is invalid: it ends in a seal of timeline %d, "+
 			"which is not this log's timeline (the number in the log's name)", c.origin, c.at.Size, timeline)
 	}
@@ -157,7 +157,7 @@ func (c *Checker) addSeal(l merkle.Leaf) error {
 	_, timeline, _ := l.Seal()
 	_, before, hasSeal := c.at.Seal.Seal()
 	changed := hasSeal && timeline != before
-	if changed && (timeline < before || timeline > c.epoch) {
+	if changed && (timeline < before || timeline > c.timelineNumber) {
 		return fmt.Errorf("a seal (map-root entry) of timeline %d follows one of timeline %d: "+
 			"the log was restarted under its old origin (log name), "+
 			"but a restarted log needs a new one", timeline, before)

@@ -24,17 +24,17 @@ func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
 		err = errors.New("the log entry is invalid: its subject (a record, " +
 			"a strand or the policy) has earlier entries of a different kind")
 	case n.class == record:
-		err = c.judgeRecord(l, *opening, n)
+		err = c.checkRecordLeaf(l, *opening, n)
 	case n.class == policy && l.Subject() != merkle.PolicyKey(string(c.country)):
 		err = fmt.Errorf("the log entry records a policy, but is not filed under the policy of country %s", c.country)
 	case n.class == zone && l.Subject() != merkle.ZoneKey():
 		err = errors.New("the log entry records a zone version, but its subject (map key) is not the root zone")
 	case n.class == policy:
 		c.addPolicy(l)
-		err = n.count(l)
+		err = n.advanceSeq(l)
 	case n.early && l.Seq() <= opening.Count: // cluster version 1 could lose a strand's sequence number
 	default:
-		err = n.count(l)
+		err = n.advanceSeq(l)
 	}
 
 	*opening = opening.Next(l)
@@ -42,7 +42,7 @@ func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
 }
 
 // advanceSeq checks that l has the subject's next sequence number, and increments that number.
-func (n *SubjectState) count(l merkle.Leaf) error {
+func (n *SubjectState) advanceSeq(l merkle.Leaf) error {
 	n.next++
 	return checkSeq(l, uint64(n.next-1))
 }
@@ -55,7 +55,7 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 }
 
 // checkRecordLeaf checks a record's leaf against those rules that can be verified from leaves alone.
-func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
+func (c *Checker) checkRecordLeaf(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	t := l.Type()
 	status := o.Status.Record()
 	orgStatus := o.Status.Organisation()
@@ -64,7 +64,7 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 	case status == merkle.Erased:
 		return errors.New("the log entry is about a record that was already erased, but no entry may follow an erasure")
 	case t == merkle.TypeMoved || t == merkle.TypeArrived || status == merkle.Moved:
-		return c.judgeMove(l, o, n)
+		return c.checkMoveLeaf(l, o, n)
 	case n.leaving && t != merkle.TypeRecover:
 		return errors.New("the log entry follows a transfer of the passport to another country: " +
 			"only a recovery or the entry that marks the passport as moved may follow")
@@ -90,12 +90,12 @@ func (c *Checker) judgeRecord(l merkle.Leaf, o merkle.Opening, n *SubjectState) 
 
 	n.changed = l.Time()
 	n.leaving = t == merkle.TypeTransfer
-	return n.count(l)
+	return n.advanceSeq(l)
 }
 
 // checkMoveLeaf checks the rules for moving a passport between countries, as far as they can be verified from leaves. A moved
 // leaf and an arrived leaf both repeat the sequence number of their transfer operation.
-func (c *Checker) judgeMove(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
+func (c *Checker) checkMoveLeaf(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	arrives := l.Type() == merkle.TypeArrived
 	away := o.Count == 0 || o.Status == merkle.Moved
 	switch {

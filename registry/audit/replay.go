@@ -13,7 +13,7 @@ import (
 // 140 bytes of memory per subject. It is not safe for concurrent use, and must not be used after an error.
 type Replay struct {
 	rules    Checker
-	subjects merkle.WholeMap[SubjectState]
+	subjects merkle.InMemoryMap[SubjectState]
 }
 
 // NewReplay returns a Replay at the start of a log. origin is <host>/<country> or <host>/<country>/<timeline number>.

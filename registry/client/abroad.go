@@ -49,7 +49,7 @@ func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
 
 // followReferral returns a line of a batch response unchanged, unless the line refers to another country. In that case it returns
 // that country's response.
-func (c *Client) followed(ctx context.Context, l wire.ResolveLine) wire.ResolveLine {
+func (c *Client) followReferral(ctx context.Context, l wire.ResolveLine) wire.ResolveLine {
 	var next *Client
 	switch {
 	case l.Problem != nil:

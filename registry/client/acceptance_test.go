@@ -29,7 +29,7 @@ func (d *distantRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Header.Get("Content-Type") == wire.TypeJSON {
 		d.bundles.Add(1)
 	} else if !d.remembers || d.bundles.Load() == 0 {
-		rogue.Refuse(w, registry.NotFound)
+		rogue.WriteProblem(w, registry.NotFound)
 		return
 	}
 
@@ -38,7 +38,7 @@ func (d *distantRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, `{"op":"stored"}`)
 }
 
-func TestConcurrentStatementsShareABundle(t *testing.T) {
+func TestAcceptanceSenderSharesBundleAcrossSubmissions(t *testing.T) {
 	const statements = 20
 	for remembers, want := range map[bool]int64{true: 1, false: statements} {
 		synctest.Test(t, func(t *testing.T) {

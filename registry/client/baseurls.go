@@ -17,8 +17,8 @@ import (
 
 // baseURLs holds the URLs of one registry's nodes. preferred is the index of the node that the next call tries first.
 type baseURLs struct {
-	urls []string // without trailing slash
-	good atomic.Uint32
+	urls      []string // without trailing slash
+	preferred atomic.Uint32
 }
 
 // parseBases parses one URL, or several separated by commas. The error's kind is Invalid.
@@ -30,7 +30,7 @@ func parseBases(list string) ([]string, error) {
 		if err != nil || !isBaseURL(u) {
 			return nil, registry.Errorf(registry.Invalid, "registry %q: expected http://host or https://host, without query; "+
 				"or several separated by commas",
-				outbound.Shown(base))
+				outbound.RedactURL(base))
 		}
 		urls = append(urls, strings.TrimSuffix(base, "/"))
 	}
@@ -43,10 +43,10 @@ func isBaseURL(u *url.URL) bool {
 	return isHTTP && u.Host != "" && !hasSuffix
 }
 
-func (b *baseURLs) current() string { return b.urls[b.good.Load()] }
+func (b *baseURLs) current() string { return b.urls[b.preferred.Load()] }
 
 // failover tracks one call's attempts across the registry's nodes.
-type turns struct {
+type failover struct {
 	*baseURLs
 	last   int  // index of the node whose response was used last
 	served bool // the last request succeeded
@@ -55,8 +55,8 @@ type turns struct {
 
 // request sends r to the nodes in turn, using stall.Hedge, until one returns a definitive response from the registry. That
 // response may be an error.
-func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
-	first := int(t.good.Load())
+func (t *failover) request(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
+	first := int(t.preferred.Load())
 	answers := make([]answer, len(t.urls))
 	errs := make([]error, len(t.urls))
 	winner := stall.Hedge(ctx, len(t.urls), first, func(ctx context.Context, i int, alive func()) bool {
@@ -64,7 +64,7 @@ func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call)
 		r.base = t.urls[i]
 		r.alive = alive
 		answers[i], errs[i] = try(ctx, r)
-		return errs[i] == nil || ctx.Err() == nil && !ofOneNode(errs[i])
+		return errs[i] == nil || ctx.Err() == nil && !isNodeFailure(errs[i])
 	})
 
 	for i, a := range answers {
@@ -75,26 +75,26 @@ func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call)
 
 	t.served = winner >= 0 && errs[winner] == nil
 	if winner < 0 {
-		return answer{}, reason(slices.Concat(errs[first:], errs[:first]))
+		return answer{}, combineErrors(slices.Concat(errs[first:], errs[:first]))
 	}
 	t.last = winner
-	t.good.CompareAndSwap(uint32(first), uint32(winner))
+	t.preferred.CompareAndSwap(uint32(first), uint32(winner))
 	return answers[winner], errs[winner]
 }
 
 // isNodeFailure reports whether err may be specific to one node, so that another node may succeed.
-func ofOneNode(err error) bool {
+func isNodeFailure(err error) bool {
 	return errors.Is(err, registry.Unavailable) || errors.Is(err, ErrNoRegistry)
 }
 
 // next switches to the next node if the response that request returned has failed later, as a stream can. It reports whether to
 // retry at once, which is true until every node has failed in this way. Concurrent calls that leave the same node all switch to
 // the same next node.
-func (t *turns) next(err error) (again bool) {
-	if !t.served || !ofOneNode(err) {
+func (t *failover) next(err error) (again bool) {
+	if !t.served || !isNodeFailure(err) {
 		return false
 	}
-	t.good.CompareAndSwap(uint32(t.last), uint32((t.last+1)%len(t.urls)))
+	t.preferred.CompareAndSwap(uint32(t.last), uint32((t.last+1)%len(t.urls)))
 	t.broken++
 	return t.broken%len(t.urls) != 0
 }
@@ -102,7 +102,7 @@ func (t *turns) next(err error) (again bool) {
 // combineErrors merges the errors of all nodes into one. errs is nil for a node that was not tried. An error response from a node
 // ranks first, because "no leader" matters more than that another node is down. A node that did not respond ranks next, because
 // that error is retryable.
-func reason(errs []error) error {
+func combineErrors(errs []error) error {
 	var told, unheard, foreign, last error
 	for _, err := range errs {
 		_, silent := errors.AsType[noAnswer](err)

@@ -93,7 +93,7 @@ func (c *Client) bundles(ctx context.Context, path string, ids []registry.ID) (h
 	r.method = http.MethodPost
 	r.typ = wire.TypeJSON
 	r.accept = wire.TypeNDJSON
-	r.plain = true
+	r.uncompressed = true
 	if r.body, err = wire.Encode(ids); err != nil {
 		return nil, nil, err
 	}
@@ -158,9 +158,9 @@ var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publis
 // CheckpointKey returns the log's note verifier key, as reported by the registry itself. The error is ErrNoLog, or one of those
 // common to all reads (see Record).
 func (c *Client) CheckpointKey(ctx context.Context) (string, error) {
-	about, err := c.described(ctx, func() (about wire.Registry, err error) {
-		err = c.retry(ctx, func(nodes *turns) error {
-			a, err := nodes.ask(ctx, describe(), c.once)
+	about, err := c.cachedDescription(ctx, func() (about wire.Registry, err error) {
+		err = c.retry(ctx, func(nodes *failover) error {
+			a, err := nodes.request(ctx, describe(), c.once)
 			if err == nil {
 				err = wire.Decode(a.body, &about)
 			}

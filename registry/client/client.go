@@ -71,7 +71,7 @@ type Client struct {
 	hops     int // number of referrals that were followed to reach this registry
 
 	description description
-	outages     *listretry.Windows // retry windows for the countries that a resolver cannot reach: see Resolve
+	outages     *listretry.Tracker // retry windows for the countries that a resolver cannot reach: see Resolve
 
 	// index is the highest Dcann-Index of this client's own writes, or nil if there are none. Reads send it as min_index.
 	index atomic.Pointer[wire.Cursor]
@@ -140,7 +140,7 @@ func (c *Client) Close() {
 
 // recordWrite returns the index at which a write became visible, and makes this client's later reads wait for that index. It
 // returns the zero Cursor if the response has no index.
-func (c *Client) wrote(h http.Header) wire.Cursor {
+func (c *Client) recordWrite(h http.Header) wire.Cursor {
 	index := indexOf(h)
 	if index == (wire.Cursor{}) {
 		return index

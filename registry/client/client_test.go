@@ -77,7 +77,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	}
 }
 
-func TestAnswersAreCapped(t *testing.T) {
+func TestOversizedResponseIsRejected(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeJSON)
@@ -91,7 +91,7 @@ func TestAnswersAreCapped(t *testing.T) {
 	}
 }
 
-func TestLinesAreCapped(t *testing.T) {
+func TestOversizedStreamLineIsRejected(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, strings.Repeat("x", maxLine+1))
@@ -102,7 +102,7 @@ func TestLinesAreCapped(t *testing.T) {
 	}
 }
 
-func TestRecordWithWrongIDIsRefused(t *testing.T) {
+func TestRecordWithWrongIDIsRejected(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other"}`)
@@ -114,7 +114,7 @@ func TestRecordWithWrongIDIsRefused(t *testing.T) {
 
 // The server rejects the first request, and accepts the second. The client retries only temporary errors, and only within
 // Options.Retry.
-func TestRetry(t *testing.T) {
+func TestOnlyTemporaryErrorsAreRetried(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		name     string
@@ -151,7 +151,7 @@ func TestRetry(t *testing.T) {
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				var calls atomic.Int32
 				c := clientOf(t, Options{Retry: tt.retry}, func(w http.ResponseWriter, r *http.Request) {
 					if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
@@ -181,7 +181,7 @@ func TestRetry(t *testing.T) {
 
 func TestRefusedConnectionIsUnavailable(t *testing.T) {
 	t.Parallel()
-	base := "http://" + testkit.Address(t) // reserved, so that no other server listens there
+	base := "http://" + testkit.FreeAddress(t) // reserved, so that no other server listens there
 	c, err := New(base, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -251,7 +251,7 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 // If the connection breaks in the middle of a batch, every operation still gets exactly one result.
 func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var calls atomic.Int32
 		c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			first := calls.Add(1) == 1
@@ -288,7 +288,7 @@ func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 }
 
 // A batch is split into requests of at most batchLines lines and batchBytes bytes. The results keep their order.
-func TestBatchIsSentInParts(t *testing.T) {
+func TestLargeBatchIsSplitIntoSeveralRequests(t *testing.T) {
 	t.Parallel()
 	var calls atomic.Int32
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
@@ -352,7 +352,7 @@ func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
 	}
 }
 
-func TestResolveRefusesLineWithWrongID(t *testing.T) {
+func TestResolveRejectsResultWithWrongID(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other","status":404}`+"\n")
@@ -366,7 +366,7 @@ func TestResolveRefusesLineWithWrongID(t *testing.T) {
 // The callback's error is returned unchanged, even if it looks retryable.
 func TestCallbackErrorIsNotRetried(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var calls atomic.Int32
 		c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
 			calls.Add(1)
@@ -382,7 +382,7 @@ func TestCallbackErrorIsNotRetried(t *testing.T) {
 }
 
 // An error inside a DID resolution result becomes an error of the matching kind, with the registry's message.
-func TestResolutionErrors(t *testing.T) {
+func TestResolveDIDReturnsResolutionErrorAsTypedError(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeResolution+"; charset=utf-8")

@@ -21,7 +21,7 @@ type description struct {
 
 // Registry fetches the registry's description of itself.
 func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
-	return c.described(ctx, func() (about wire.Registry, err error) {
+	return c.cachedDescription(ctx, func() (about wire.Registry, err error) {
 		_, err = c.do(ctx, describe(), &about)
 		return about, err
 	})
@@ -29,7 +29,7 @@ func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
 
 // cachedDescription returns the cached description, or else calls fetch. A description without a checkpoint key is not cached,
 // because a caller may be waiting for the log's first checkpoint.
-func (c *Client) described(ctx context.Context, fetch func() (wire.Registry, error)) (wire.Registry, error) {
+func (c *Client) cachedDescription(ctx context.Context, fetch func() (wire.Registry, error)) (wire.Registry, error) {
 	if c.options.DescriptionAge <= 0 {
 		return fetch()
 	}

@@ -41,7 +41,7 @@ type Follow struct {
 //
 // The error's kind is Unverifiable if the positions do not increase.
 func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) error) error {
-	r := reader{Follow: f, client: c, each: each, nodes: turns{baseURLs: &c.baseURLs}}
+	r := reader{Follow: f, client: c, each: each, nodes: failover{baseURLs: &c.baseURLs}}
 	r.fresh, _ = ctx.Value(freshnessKey{}).(*Freshness)
 	if r.fresh == nil {
 		r.fresh = new(Freshness)
@@ -64,7 +64,7 @@ func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) err
 			err = registry.Errorf(registry.Unavailable, "the registry ended the stream")
 		}
 
-		if r.forget(err) {
+		if r.rewind(err) {
 			continue
 		}
 		if err := r.resume(ctx, err); err != nil {
@@ -78,7 +78,7 @@ type reader struct {
 	Follow
 	client   *Client
 	each     func(wire.Event) error
-	nodes    turns
+	nodes    failover
 	fresh    *Freshness    // of the last response
 	begun    bool          // a node has responded
 	waits    bool          // the request has a min_index for this client's own writes
@@ -104,7 +104,7 @@ func (r *reader) read(ctx context.Context) error {
 	ask := r.client.read(path(r.After, limit, r.Live))
 	ask.accept = wire.TypeNDJSON
 	ask.live = r.Live
-	r.waits = ask.waits != nil
+	r.waits = ask.minIndex != nil
 	ask.opened = func() { r.begun = true }
 	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
 
@@ -149,7 +149,7 @@ func (r *reader) advance(to wire.Cursor) {
 
 // rewind moves back to the last event that is still in the log, and calls Parted. It returns false if err names no such event, or
 // if Parted is nil.
-func (r *reader) forget(err error) bool {
+func (r *reader) rewind(err error) bool {
 	refusal, _ := errors.AsType[*registry.Error](err)
 	last, ok := partedAt(refusal)
 	if !ok || r.Parted == nil {
@@ -174,7 +174,7 @@ func (r *reader) resume(ctx context.Context, err error) error {
 
 	wait := max(jitter(r.pause), min(retryAfter(err), lastPause))
 	patient := r.begun && r.Live || now().Add(wait).Before(r.deadline)
-	if !again && !(passing(err) && patient) {
+	if !again && !(isRetryable(err) && patient) {
 		return err
 	}
 

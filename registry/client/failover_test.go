@@ -107,7 +107,7 @@ func TestFailoverToNextNode(t *testing.T) {
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				nodes, c := startNodes(t, 3, Options{})
 				if c.Base() != nodes[0].URL {
 					t.Errorf("Base() = %s, want the first node, %s", c.Base(), nodes[0].URL)
@@ -142,7 +142,7 @@ func TestFailoverToNextNode(t *testing.T) {
 // If all nodes are unavailable, each is tried once. With Options.Retry, they are all tried again until one succeeds.
 func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})
 		for _, n := range nodes {
 			n.setHandler(refuseWith(registry.Unavailable))
@@ -186,7 +186,7 @@ func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f
 // When the caller's context is done, no other node is tried.
 func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer stop()
 		asked := 0
@@ -212,7 +212,7 @@ func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 // and do not skip it.
 func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		const many = 16
 		nodes, c := startNodes(t, 3, Options{})
 		var arrived sync.WaitGroup
@@ -243,7 +243,7 @@ func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 // If a node returns results for only the start of a batch, only the remaining operations are sent to the next node.
 func TestBatchResumesOnNextNode(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 
 		// answer returns a handler that breaks the connection after the given number of lines.
@@ -300,7 +300,7 @@ func TestBatchResumesOnNextNode(t *testing.T) {
 // A broken live stream resumes on another node. It also starts on another node if the first is unavailable.
 func TestEventsResumeOnNextNode(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})
 
 		// twoEventsThenAbort sends the two events after the cursor, and breaks the connection.
@@ -364,7 +364,7 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 }
 
 // Every kind of read stores its response's Freshness if the caller uses WithFreshness.
-func TestFreshness(t *testing.T) {
+func TestReadsReportFreshnessFromResponseHeaders(t *testing.T) {
 	t.Parallel()
 	var header atomic.Value
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {

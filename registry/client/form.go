@@ -35,14 +35,14 @@ func (f form) in(body []byte) bool {
 }
 
 // hasAcceptedType reports whether a response has the requested media type.
-func (r call) typed(res *http.Response) bool {
+func (r call) hasAcceptedType(res *http.Response) bool {
 	return wire.IsMediaType(res.Header.Get("Content-Type"), r.accept)
 }
 
 // succeeded reports whether a response claims success. Other responses go to Client.responseError. A DID resolution result is
 // accepted with any status, because it carries its own error.
 func (r call) succeeded(res *http.Response) bool {
-	return res.StatusCode/100 == 2 || r.accept == wire.TypeResolution && r.typed(res)
+	return res.StatusCode/100 == 2 || r.accept == wire.TypeResolution && r.hasAcceptedType(res)
 }
 
 // checkForm returns an error that wraps ErrNoRegistry if a successful response did not come from the registry. For a stream, body
@@ -52,21 +52,21 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	own := bytes.HasPrefix(text, []byte("{")) && r.form.in(text)
 	switch {
 	case r.limit == 0: // a stream can be empty, so its headers are also accepted as evidence
-		own = own || res.StatusCode == http.StatusOK && (r.typed(res) || res.Header.Get(wire.HeaderIndex) != "")
+		own = own || res.StatusCode == http.StatusOK && (r.hasAcceptedType(res) || res.Header.Get(wire.HeaderIndex) != "")
 	case r.accept == wire.TypeTile: // binary data of the wrong length is blamed on the registry, but text is not
-		own = r.typed(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
+		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
-		own = r.typed(res) && r.form.in(body)
+		own = r.hasAcceptedType(res) && r.form.in(body)
 	case slices.Equal(r.form, formBundle): // be strict, because a wrong bundle is blamed on the node
-		own = own && r.typed(res)
+		own = own && r.hasAcceptedType(res)
 	}
 	if own {
 		return nil
 	}
 
-	outbound.Reject(res)
-	if !r.typed(res) {
+	outbound.ReportWrongServer(res)
+	if !r.hasAcceptedType(res) {
 		return noRegistryf("%s", notARegistry(r, res, nil))
 	}
-	return noRegistryf("registry %s answered %.60q: this is a proxy or another web server, not a registry", outbound.Shown(r.base), text)
+	return noRegistryf("registry %s answered %.60q: this is a proxy or another web server, not a registry", outbound.RedactURL(r.base), text)
 }

@@ -84,7 +84,7 @@ func (c *Client) Tiles(ctx context.Context, of proof.Checkpoint) merkle.Tiles {
 // Leaves fetches up to 256 leaves of a checkpoint's log, starting at leaf 256·index. It does not verify them against the root.
 // The error's kind is NotFound, or one of those common to all reads (see Record).
 func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) ([]merkle.Leaf, error) {
-	raw, err := c.tile(ctx, of, merkle.Tile{Level: merkle.Entries, Index: index}, 2+merkle.LeafSize)
+	raw, err := c.tile(ctx, of, merkle.Tile{Level: merkle.EntriesLevel, Index: index}, 2+merkle.LeafSize)
 	if err != nil {
 		return nil, err
 	}

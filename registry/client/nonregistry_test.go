@@ -96,7 +96,7 @@ func fixedResponse(status int, typ, body string) http.HandlerFunc {
 // or as a reason to retry.
 func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		for i, tt := range []struct {
 			answer http.HandlerFunc
 			want   string
@@ -144,7 +144,7 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 }
 
 // A URL with the wrong scheme is an error at once, since no retry can help.
-func TestWrongScheme(t *testing.T) {
+func TestWrongURLSchemeErrorSuggestsCorrectURL(t *testing.T) {
 	t.Parallel()
 	plain := httptest.NewServer(http.HandlerFunc(acceptOperation))
 	secure := httptest.NewUnstartedServer(http.HandlerFunc(acceptOperation))
@@ -170,9 +170,9 @@ func TestWrongScheme(t *testing.T) {
 }
 
 // If the last of several nodes is down, the error message still begins with an earlier node's error response.
-func TestFailoverErrorKeepsAnswerOfEarlierNode(t *testing.T) {
+func TestFailoverErrorIncludesEarlierNodesResponse(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 3, Options{})
 		nodes[0].setHandler(abortConnection)
 		nodes[1].setHandler(func(w http.ResponseWriter, _ *http.Request) {

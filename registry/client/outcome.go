@@ -12,8 +12,8 @@ import (
 
 // writeTries counts the attempts of one write, which may run on several nodes at once.
 type writeTries struct {
-	all        atomic.Int32
-	mayBeTaken atomic.Int32 // attempts that may have stored the write
+	all         atomic.Int32
+	maybeStored atomic.Int32 // attempts that may have stored the write
 }
 
 // begin counts a new attempt. The caller must make the request with the returned context, and pass its error to record.
@@ -22,7 +22,7 @@ func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(
 	ctx, notSent := outbound.TraceSending(ctx)
 	return ctx, func(err error) {
 		if !notSent() && !provesNotStored(err) {
-			w.mayBeTaken.Add(1)
+			w.maybeStored.Add(1)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func provesNotStored(err error) bool {
 // explain sets the cause of a write's final error to "outcome-unknown" if any attempt may have stored the write. The error keeps
 // the last attempt's kind.
 func (w *writeTries) explain(err error) error {
-	if w.mayBeTaken.Load() == 0 {
+	if w.maybeStored.Load() == 0 {
 		return err
 	}
 	if e, ok := errors.AsType[*registry.Error](err); ok {

@@ -43,7 +43,7 @@ func causeCodeOf(err error) string {
 	return "no registry.Error"
 }
 
-func TestWriteThatAnyTryMayHaveStoredHasUnknownOutcome(t *testing.T) {
+func TestWriteOutcomeIsUnknownIfAnyAttemptMayHaveSucceeded(t *testing.T) {
 	noLeader := refuseBecause(registry.Unavailable, cause.NoLeader)
 	limited := refuseBecause(registry.Quota, cause.RateLimit)
 	unknown := refuseBecause(registry.Unavailable, cause.OutcomeUnknown)
@@ -68,7 +68,7 @@ func TestWriteThatAnyTryMayHaveStoredHasUnknownOutcome(t *testing.T) {
 		"no leader, then a plain error": {noLeader, refuseWith(registry.Conflict), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				_, err := answerFirstWith(t, tc.first, tc.later).Submit(t.Context(), []byte("op~"))
 				if got := causeCodeOf(err); got != tc.want {
 					t.Errorf("Submit: got %v with the cause %q, want %q", err, got, tc.want)
@@ -84,8 +84,8 @@ func TestWriteThatAnyTryMayHaveStoredHasUnknownOutcome(t *testing.T) {
 	}
 }
 
-func TestOutcomeAtOneNodeOutranksRefusalOfNext(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+func TestWriteOutcomeStaysUnknownWhenNextNodeRejectsIt(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		nodes[0].setHandler(dropConnection)
 		nodes[1].setHandler(refuseBecause(registry.Unavailable, cause.NoLeader))
@@ -98,14 +98,14 @@ func TestOutcomeAtOneNodeOutranksRefusalOfNext(t *testing.T) {
 	})
 }
 
-func TestRefusedLineOfRepeatedBatchHasUnknownOutcome(t *testing.T) {
+func TestOperationRejectedInRetriedBatchHasUnknownOutcome(t *testing.T) {
 	limited := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
 		io.WriteString(w, `{"status":429,"problem":{"type":"`+wire.ProblemBase+`quota","status":429,"cause":"creation-limit"}}`+"\n")
 	}
 
 	for want, first := range map[string]http.HandlerFunc{"outcome-unknown": dropConnection, "creation-limit": limited} {
-		testkit.Virtual(t, func(t *testing.T) {
+		testkit.InVirtualTime(t, func(t *testing.T) {
 			got := ""
 			err := answerFirstWith(t, first, limited).SubmitBatch(t.Context(), slices.Values([][]byte{[]byte("op~")}),
 				func(line wire.BatchLine) error {
@@ -120,7 +120,7 @@ func TestRefusedLineOfRepeatedBatchHasUnknownOutcome(t *testing.T) {
 }
 
 func TestCancelledWriteHasUnknownOutcome(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Millisecond, cancel)
 		_, err := answerFirstWith(t, neverAnswer, neverAnswer).Submit(ctx, []byte("op~"))
@@ -130,8 +130,8 @@ func TestCancelledWriteHasUnknownOutcome(t *testing.T) {
 	})
 }
 
-func TestWriteThatWasNeverSentKeepsItsCause(t *testing.T) {
-	c, err := New("http://"+testkit.Address(t), Options{})
+func TestUnsentWriteReportsConnectionRefused(t *testing.T) {
+	c, err := New("http://"+testkit.FreeAddress(t), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -52,11 +52,11 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 // ReplayEntries is like Client.Replay, but works offline on entries that were already fetched from a registry with the given
 // policy.
 func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.HistoryEntry) (*registry.Replay, error) {
-	history := registry.ReplayPast(id.Country(), policyOfStay(policy, id.Country(), entries))
+	history := registry.ReplayPast(id.Country(), policyUntilMove(policy, id.Country(), entries))
 	for i, entry := range withoutRepeatedDisclosures(entries) {
 		err := replay(history, id, entry)
 		if err == nil && entry.Arrival != "" {
-			err = arrive(history, entry, policyOfStay(policy, history.Lineage().LastMove().To, entries[i+1:]))
+			err = arrive(history, entry, policyUntilMove(policy, history.Lineage().LastMove().To, entries[i+1:]))
 		}
 		if err != nil {
 			return nil, registry.Errorf(registry.Unverifiable,
@@ -114,7 +114,7 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 // policyUntilMove returns the policy to apply to entries up to the passport's next move. The policy of a country that the
 // passport has left is unknown here. But its recovery window must have passed when it closed the passport, so the longest such
 // window is assumed.
-func policyOfStay(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
+func policyUntilMove(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000
 	}

@@ -167,7 +167,7 @@ func TestReplayRefusesForgedHistory(t *testing.T) {
 }
 
 // A registry serves an erased record's history without the operations' contents.
-func TestReplayOfErasedRecordIsGone(t *testing.T) {
+func TestReplayReturnsGoneForErasedRecord(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
 	h := &history{t: t}

@@ -15,20 +15,20 @@ import (
 
 // call describes one request, which may be made several times.
 type call struct {
-	base   string // the node's base URL, set for each attempt
-	alive  func() // reports progress, set for each attempt: see stall.Try
-	method string
-	path   string // with query
-	body   []byte
-	typ    string // media type of body
-	accept string
-	form   form
-	limit  int64        // maximum response size, in bytes; 0 for a stream
-	writes *writeTries  // set if the request changes the registry
-	waits  *wire.Cursor // the min_index in path, or nil
-	plain  bool         // for responses that are mostly hashes and signatures: on a fast link, compression costs more time than it saves
-	live   bool         // the stream has heartbeats
-	opened func()       // called when a stream begins, before its first line; may be nil
+	base         string // the node's base URL, set for each attempt
+	alive        func() // reports progress, set for each attempt: see stall.Attempt
+	method       string
+	path         string // with query
+	body         []byte
+	typ          string // media type of body
+	accept       string
+	form         form
+	limit        int64        // maximum response size, in bytes; 0 for a stream
+	writes       *writeTries  // set if the request changes the registry
+	minIndex     *wire.Cursor // the min_index in path, or nil
+	uncompressed bool         // for responses that are mostly hashes and signatures: on a fast link, compression costs more time than it saves
+	live         bool         // the stream has heartbeats
+	opened       func()       // called when a stream begins, before its first line; may be nil
 }
 
 func get(path string) call { return call{method: http.MethodGet, path: path, accept: wire.TypeJSON} }
@@ -61,7 +61,7 @@ func (c *Client) read(path string) call {
 	}
 
 	r := get(path)
-	r.waits = index
+	r.minIndex = index
 	return r
 }
 
@@ -91,7 +91,7 @@ func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 	}
 	defer res.Body.Close()
 	body, _ := io.ReadAll(io.LimitReader(res.Body, maxProblem))
-	return nil, c.refused(r, res, body)
+	return nil, c.responseError(r, res, body)
 }
 
 // ping polls a node's liveness endpoint, and calls alive after each success. This keeps a slow write from being hedged: all nodes
@@ -122,7 +122,7 @@ func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	if r.typ != "" {
 		req.Header.Set("Content-Type", r.typ)
 	}
-	if r.plain {
+	if r.uncompressed {
 		req.Header.Set("Accept-Encoding", "identity")
 	}
 	req.Header.Set("Accept", r.accept)
@@ -159,8 +159,8 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	switch {
 	case err != nil:
 		return answer{}, unreachable(r.base, err)
-	case int64(len(body)) > r.limit && !r.typed(res):
-		outbound.Reject(res)
+	case int64(len(body)) > r.limit && !r.hasAcceptedType(res):
+		outbound.ReportWrongServer(res)
 		return answer{}, noRegistryf("%s, and its answer is longer than %d bytes", notARegistry(r, res, nil), r.limit)
 	case int64(len(body)) > r.limit:
 		return answer{}, registry.Errorf(registry.Unverifiable, "the registry's answer is longer than %d bytes", r.limit)
@@ -181,8 +181,8 @@ func (p progress) Read(b []byte) (int, error) {
 
 // fetch makes the request, and retries it according to Options.Retry.
 func (c *Client) fetch(ctx context.Context, r call) (a answer, err error) {
-	err = c.retry(ctx, func(nodes *turns) (err error) {
-		a, err = nodes.ask(ctx, r, c.once)
+	err = c.retry(ctx, func(nodes *failover) (err error) {
+		a, err = nodes.request(ctx, r, c.once)
 		return err
 	})
 	return a, err

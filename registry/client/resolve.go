@@ -91,7 +91,7 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // results may still be buffered behind an outage if a response stalled
 		return cmp.Or(b.deliver(ctx, false), err)
 	}
-	if !passing(err) || ctx.Err() != nil {
+	if !isRetryable(err) || ctx.Err() != nil {
 		return err
 	}
 
@@ -139,7 +139,7 @@ func (b *resolveBatch) askOnce(ctx context.Context) error {
 		defer cancel()
 	}
 
-	err := b.client.retry(request, func(nodes *turns) error { return b.ask(ctx, request, nodes) })
+	err := b.client.retry(request, func(nodes *failover) error { return b.ask(ctx, request, nodes) })
 	_, isStopped := err.(stopped)
 	if !isStopped && request.Err() != nil && ctx.Err() == nil {
 		return nil
@@ -238,7 +238,7 @@ func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 }
 
 // ask sends one request for the identifiers that have no final result. The request context may end before the caller's ctx.
-func (b *resolveBatch) ask(ctx, request context.Context, nodes *turns) error {
+func (b *resolveBatch) ask(ctx, request context.Context, nodes *failover) error {
 	ids, indexes := b.unanswered()
 	body, err := wire.Encode(ids)
 	if err != nil {
@@ -255,7 +255,7 @@ func (b *resolveBatch) ask(ctx, request context.Context, nodes *turns) error {
 		if err := wire.Decode(text, &line); err != nil {
 			return err
 		}
-		if len(indexes) == 0 || !answers(line, string(b.ids[indexes[0]])) {
+		if len(indexes) == 0 || !isResultFor(line, string(b.ids[indexes[0]])) {
 			return registry.Errorf(registry.Unverifiable, "the registry's answer to a batch lookup is invalid: "+
 				"the identifier %.80q is out of order or was not asked for", line.ID)
 		}
@@ -333,7 +333,7 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 		delete(b.held, b.delivered)
 		b.heldBytes -= line.size
 		b.delivered++
-		if err := b.each(b.client.followed(ctx, line.ResolveLine)); err != nil {
+		if err := b.each(b.client.followReferral(ctx, line.ResolveLine)); err != nil {
 			return stopped{err}
 		}
 	}
@@ -358,7 +358,7 @@ func (b *resolveBatch) pendingRefusal() *registry.Error {
 }
 
 // isResultFor reports whether l is the result for id. If id is not a valid identifier, the registry echoes only a prefix of it.
-func answers(l wire.ResolveLine, id string) bool {
+func isResultFor(l wire.ResolveLine, id string) bool {
 	if l.ID == id {
 		return true
 	}

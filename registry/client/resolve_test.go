@@ -56,7 +56,7 @@ func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string,
 
 // Resolve retries only the rate-limited identifiers, and only while the wait fits into Options.Retry. The server allows d after 1
 // s and b after 40 s, and always sends a retryAfter of 20 s. asked lists the time and identifiers of each request.
-func TestResolveAsksAgainForLimitedLines(t *testing.T) {
+func TestResolveRetriesOnlyRateLimitedIDs(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		retry          time.Duration
@@ -70,7 +70,7 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 
 	for _, tt := range cases {
 		t.Run(tt.retry.String(), func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				server := &limiter{
 					began:   time.Now(),
 					allowed: map[registry.ID]time.Duration{"b": 40 * time.Second, "d": time.Second},
@@ -91,9 +91,9 @@ func TestResolveAsksAgainForLimitedLines(t *testing.T) {
 }
 
 // The context ends during the wait for b. Results are delivered in order, so c is held back and only a arrives.
-func TestResolveStopsWaitingWithItsContext(t *testing.T) {
+func TestResolveStopsRetryingWhenContextEnds(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"b": time.Hour}}
 		c := clientOf(t, Options{Retry: time.Hour}, server.serve)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -108,9 +108,9 @@ func TestResolveStopsWaitingWithItsContext(t *testing.T) {
 
 // Results behind a rate-limited line are buffered to keep their order, but only up to maxHeldBytes. The padded lines for "x" fill
 // the buffer, so "last" is dropped and requested again.
-func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
+func TestResolveBoundsResultsBufferedBehindRateLimitedID(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		const padding = maxLine - 100
 		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"first": time.Second}, padding: padding}
 		c := clientOf(t, Options{Retry: time.Minute}, server.serve)
@@ -127,9 +127,9 @@ func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
 }
 
 // The passport "moved" is in the country xa, which is down. The server's rate limit allows one other lookup per request.
-func TestDeadCountryLeavesRateLimitedLinesTheirRetries(t *testing.T) {
+func TestCountryOutageDoesNotStarveRateLimitRetries(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := clientOf(t, Options{Retry: 30 * time.Second}, func(w http.ResponseWriter, r *http.Request) {
 			var ids []registry.ID
 			body, _ := io.ReadAll(r.Body)
@@ -181,7 +181,7 @@ func (p *providerOutage) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestResolveWaitsForProviderWithinRateLimit(t *testing.T) {
+func TestResolveRetriesProviderOutageWithinRateLimit(t *testing.T) {
 	t.Parallel()
 	const rows = 100
 	var ids []registry.ID
@@ -200,7 +200,7 @@ func TestResolveWaitsForProviderWithinRateLimit(t *testing.T) {
 		{"budget runs out", time.Hour, rows + 5, registry.CountryUnreachable},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				began := time.Now()
 				server := &providerOutage{ends: began.Add(c.outage), budget: c.budget}
 				resolver := clientOf(t, Options{Retry: 30 * time.Second}, server.serve)
@@ -250,7 +250,7 @@ func scriptedBatches(script func(id registry.ID, now time.Duration) string) http
 
 // The deadline is 20 s. For the identifier "down", the server sends the line first during the first 3 s, and the line later after
 // that. All other identifiers are found.
-func TestResolveWithDeadlineDeliversAllRowsInHalfTheTime(t *testing.T) {
+func TestResolveSpendsAtMostHalfItsDeadlineOnAnOutage(t *testing.T) {
 	t.Parallel()
 	provider := registry.NewID("xa", registry.OpIDOf([32]byte{}))
 	withheldLine := `{"id":%q,"status":200,"record":{"strands":[{"provider":"` + string(provider) +
@@ -270,7 +270,7 @@ func TestResolveWithDeadlineDeliversAllRowsInHalfTheTime(t *testing.T) {
 		{"retry is rate-limited", unavailableLine, limitedLine, "down 429", 10 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, now time.Duration) string {
 					switch {
 					case id != "down":
@@ -295,7 +295,7 @@ func TestResolveWithDeadlineDeliversAllRowsInHalfTheTime(t *testing.T) {
 }
 
 // The country of the identifier "down" never recovers. The call ends after 20 s, by a deadline or a cancellation.
-func TestResolveDeliversRowsBehindOutageUnlessCancelled(t *testing.T) {
+func TestResolveDeliversBufferedResultsUnlessCancelled(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name      string
@@ -309,7 +309,7 @@ func TestResolveDeliversRowsBehindOutageUnlessCancelled(t *testing.T) {
 		{name: "cancellation", last: foundLine, cancelled: true, want: "", fails: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				options := Options{Retry: 2 * time.Minute, Timeout: time.Minute}
 				resolver := clientOf(t, options, scriptedBatches(func(id registry.ID, now time.Duration) string {
 					switch {
@@ -353,7 +353,7 @@ func unavailableIn(country string) string { return strings.Replace(unavailableLi
 
 // The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits a 2
 // s outage.
-func TestResolveRetriesShortOutageLateInItsDeadline(t *testing.T) {
+func TestResolveRetriesOutageThatStartsAfterHalfTheDeadline(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
@@ -366,7 +366,7 @@ func TestResolveRetriesShortOutageLateInItsDeadline(t *testing.T) {
 		{"beside a country that stays down", "xb", time.Hour, []string{"early"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			testkit.Virtual(t, func(t *testing.T) {
+			testkit.InVirtualTime(t, func(t *testing.T) {
 				resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, now time.Duration) string {
 					switch {
 					case id == "early" && now < c.outage:
@@ -399,7 +399,7 @@ func TestResolveRetriesShortOutageLateInItsDeadline(t *testing.T) {
 }
 
 // Each request contains one identifier from a country that stays down. The deadline is 80 s.
-func TestDeadCountriesLeaveTimeForTheOtherRows(t *testing.T) {
+func TestCountryOutagesDoNotExhaustResolveDeadline(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		countries []registry.ID
@@ -408,7 +408,7 @@ func TestDeadCountriesLeaveTimeForTheOtherRows(t *testing.T) {
 		{[]registry.ID{"xa", "xa", "xa"}, 40 * time.Second},
 		{[]registry.ID{"xa", "xb", "xc"}, 60 * time.Second},
 	} {
-		testkit.Virtual(t, func(t *testing.T) {
+		testkit.InVirtualTime(t, func(t *testing.T) {
 			resolver := clientOf(t, Options{Retry: 2 * time.Minute}, scriptedBatches(func(id registry.ID, _ time.Duration) string {
 				if id == "other" {
 					return foundLine
@@ -430,9 +430,9 @@ func TestDeadCountriesLeaveTimeForTheOtherRows(t *testing.T) {
 
 // One response takes 37 s of the 70 s deadline. Its first and last identifiers both hit an outage. The first one's retry time is
 // over before the last one arrives, and the last must still be retried.
-func TestResolveRetriesOutageLateInSlowResponse(t *testing.T) {
+func TestResolveRetriesOutageAtEndOfSlowResponse(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		options := Options{Retry: 2 * time.Minute, Timeout: time.Minute}
 		resolver := clientOf(t, options, scriptedBatches(func(id registry.ID, now time.Duration) string {
 			if id == "slow" {

@@ -46,7 +46,7 @@ func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestEventsAfterARestore(t *testing.T) {
+func TestEventsReportDivergedLogAfterRestore(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, serveRestoredEvents)
 	var got []string
@@ -83,9 +83,9 @@ func TestEventsAfterARestore(t *testing.T) {
 
 // A reader starts from a cursor without a timeline number, and receives no event before the stream ends. It must still notice
 // that the registry was restored.
-func TestBareCursorAdoptsTimelineOfFirstResponse(t *testing.T) {
+func TestCursorWithoutTimelineNumberStillDetectsRestore(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var asked []string
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			asked = append(asked, r.URL.Query().Get(wire.ParamAfter))
@@ -117,9 +117,9 @@ func TestBareCursorAdoptsTimelineOfFirstResponse(t *testing.T) {
 }
 
 // If a restore has lost the client's last write, the next read fails with a conflict. Later reads succeed.
-func TestReadsAfterARestore(t *testing.T) {
+func TestReadFailsOnceAfterRestoreLostOwnWrite(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Value
 		c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 			index := r.URL.Query().Get(wire.ParamMinIndex)

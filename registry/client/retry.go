@@ -18,10 +18,10 @@ const (
 
 // retry calls try until it succeeds, fails with an error that is not retryable, or Options.Retry has elapsed. If a node is
 // unavailable, all other nodes are tried before the next backoff.
-func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
+func (c *Client) retry(ctx context.Context, try func(*failover) error) error {
 	policy := retry.Policy{For: c.options.Retry, First: firstPause, Max: lastPause, Jitter: true,
-		If: func(err error) (bool, time.Duration) { return passing(err), retryAfter(err) }}
-	nodes := turns{baseURLs: &c.baseURLs}
+		If: func(err error) (bool, time.Duration) { return isRetryable(err), retryAfter(err) }}
+	nodes := failover{baseURLs: &c.baseURLs}
 	return retry.Run(ctx, policy, func() error {
 		err := try(&nodes)
 		for err != nil && ctx.Err() == nil && nodes.next(err) {
@@ -32,7 +32,7 @@ func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 }
 
 // isRetryable reports whether the same call may succeed later.
-func passing(err error) bool {
+func isRetryable(err error) bool {
 	return errors.Is(err, registry.Unavailable) || errors.Is(err, registry.Quota)
 }
 

@@ -97,7 +97,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	}
 
 	for scenario, tt := range cases {
-		testkit.Virtual(t, func(t *testing.T) {
+		testkit.InVirtualTime(t, func(t *testing.T) {
 			for name, call := range everyCall(t) {
 				nodes, c := startNodes(t, 3, Options{})
 				for i, n := range nodes {
@@ -120,7 +120,7 @@ func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 // the response identifies the node that sent it.
 func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		var stalls atomic.Bool
 
@@ -164,7 +164,7 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 // The first node hangs. The second sends its headers at once and its four events 10 seconds later, and all must arrive.
 func TestStreamStaysOpenAfterFailover(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		nodes[0].setHandler(delayed(time.Hour, serveRestoredEvents))
 		nodes[1].setHandler(func(w http.ResponseWriter, r *http.Request) {

@@ -18,10 +18,10 @@ import (
 
 // stream makes the request once, and passes every non-empty response line to the callback. It aborts a stream that is idle for
 // longer than Options.Timeout. For a live stream, that timeout is at least two heartbeat intervals.
-func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each func(line []byte) error) error {
+func (c *Client) stream(ctx context.Context, nodes *failover, r call, f form, each func(line []byte) error) error {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
-	res, err := nodes.ask(ctx, r, func(try context.Context, r call) (answer, error) { return c.openStream(ctx, try, r) })
+	res, err := nodes.request(ctx, r, func(try context.Context, r call) (answer, error) { return c.openStream(ctx, try, r) })
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each 
 	r.form = f
 
 	if r.writes != nil {
-		c.wrote(res.Header)
+		c.recordWrite(res.Header)
 	}
 	noteFreshness(ctx, res.Header)
 	if r.opened != nil {
@@ -43,18 +43,18 @@ func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each 
 	}
 	lines := bufio.NewReaderSize(res.Body, 64<<10)
 	next := func() ([]byte, error) {
-		timer := bound(timeout, giveUp) // time spent in the callback does not count as idle
+		timer := stallTimer(timeout, giveUp) // time spent in the callback does not count as idle
 		defer timer.Stop()
 		return lines.ReadSlice('\n')
 	}
 	err = eachLine(r, res.Response, next, each)
-	return givenUp(ctx, r, err)
+	return explainStall(ctx, r, err)
 }
 
 // openStream opens a stream that lasts until ctx ends. The context try limits only the wait for the response headers.
 func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
 	ctx, giveUp := context.WithCancelCause(ctx)
-	timer := bound(c.options.Timeout, giveUp)
+	timer := stallTimer(c.options.Timeout, giveUp)
 	defer timer.Stop()
 
 	detach := context.AfterFunc(try, func() { giveUp(try.Err()) })
@@ -63,10 +63,10 @@ func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
 		res.Body.Close()
 		return answer{}, unreachable(r.base, try.Err())
 	}
-	return answer{Response: res}, givenUp(ctx, r, err)
+	return answer{Response: res}, explainStall(ctx, r, err)
 }
 
-func bound(d time.Duration, giveUp context.CancelCauseFunc) *time.Timer {
+func stallTimer(d time.Duration, giveUp context.CancelCauseFunc) *time.Timer {
 	return time.AfterFunc(d, func() { giveUp(stall.Error(d)) })
 }
 
@@ -92,7 +92,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 			continue
 		case errors.Is(err, io.EOF):
 			if len(long)+len(part) > 0 {
-				return registry.Errorf(registry.Unavailable, "registry %s: the answer ended in the middle of a line", outbound.Shown(r.base))
+				return registry.Errorf(registry.Unavailable, "registry %s: the answer ended in the middle of a line", outbound.RedactURL(r.base))
 			}
 			return nil
 		case err != nil:
@@ -115,9 +115,9 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 }
 
 // explainStall returns a timeout error if the stream was aborted for being idle. Otherwise it returns err.
-func givenUp(ctx context.Context, r call, err error) error {
+func explainStall(ctx context.Context, r call, err error) error {
 	if silent, ok := errors.AsType[stall.Error](context.Cause(ctx)); ok && err != nil {
-		return noAnswerf(cause.Timeout, "registry %s: %v", outbound.Shown(r.base), silent)
+		return noAnswerf(cause.Timeout, "registry %s: %v", outbound.RedactURL(r.base), silent)
 	}
 	return err
 }

@@ -29,7 +29,7 @@ type Witness struct {
 // has the kind Unavailable if the witness does not respond, Unverifiable if it finds the checkpoint invalid, or Forbidden for any
 // other rejection. An Unavailable error carries the witness's Retry-After.
 func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
-	status, body, err := w.ask(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
+	status, body, err := w.request(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
 	size, sizeErr := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63)
 	if status == http.StatusConflict && sizeErr == nil {
 		return "", wire.WitnessSize(size)
@@ -40,7 +40,7 @@ func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) 
 // Latest returns the last checkpoint of a log that the witness has cosigned, or "" if the witness serves none. That endpoint is
 // optional, and servers signal its absence in many ways. The error kinds are the same as for Add.
 func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
-	status, body, err := w.ask(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
+	status, body, err := w.request(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
 	refused := status >= 300 && status != http.StatusRequestTimeout && !errors.Is(err, registry.Unavailable)
 	isWebPage := err == nil && strings.HasPrefix(strings.TrimSpace(body), "<")
 	if refused || status == http.StatusNotImplemented || isWebPage {
@@ -50,11 +50,11 @@ func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 }
 
 // request sends one request to the witness. It returns an error for any status other than 200.
-func (w Witness) ask(ctx context.Context, method, path string, content []byte) (status int, body string, err error) {
+func (w Witness) request(ctx context.Context, method, path string, content []byte) (status int, body string, err error) {
 	res, text, err := w.roundTrip(ctx, method, path, content)
 
 	kind := registry.Forbidden
-	shown := outbound.Shown(w.URL)
+	shown := outbound.RedactURL(w.URL)
 	switch {
 	case err != nil:
 		return 0, "", registry.Errorf(registry.Unavailable, "%s did not answer: %v", shown, err)
@@ -71,7 +71,7 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 	refusal := &registry.Error{
 		Kind:      kind,
 		Detail:    fmt.Sprintf("%s answered with status %d: %.300q", shown, res.StatusCode, bytes.TrimSpace(text)),
-		Cause:     cause.Among(cause.Remote(res.Header.Get(cause.Header)), cause.Status(res.StatusCode)),
+		Cause:     cause.FromArgs(cause.Remote(res.Header.Get(cause.Header)), cause.Status(res.StatusCode)),
 		RequestID: httpheader.RequestIDIn(res.Header),
 	}
 	if kind == registry.Unavailable {

@@ -41,7 +41,7 @@ func (c *Client) submit(ctx context.Context, r call) (Result, error) {
 	if err != nil {
 		return Result{Tries: done.Tries}, r.writes.explain(err)
 	}
-	done.Index = c.wrote(res.Header)
+	done.Index = c.recordWrite(res.Header)
 	done.Known = res.StatusCode == http.StatusOK
 	return done, nil
 }
@@ -93,7 +93,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 	answered := 0
 	r := post(wire.PathBatch, wire.TypeNDJSON, body)
 	r.accept = wire.TypeNDJSON
-	err := c.retry(ctx, func(nodes *turns) error {
+	err := c.retry(ctx, func(nodes *failover) error {
 		r.body = body
 		for range answered {
 			r.body = r.body[bytes.IndexByte(r.body, '\n')+1:]
@@ -108,7 +108,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 			if answered > lines {
 				return registry.Errorf(registry.Unverifiable, "batch of %d operations: the registry returned too many results", lines)
 			}
-			if result.Problem != nil && r.writes.mayBeTaken.Load() > 1 { // an earlier attempt, besides this one, may have stored it
+			if result.Problem != nil && r.writes.maybeStored.Load() > 1 { // an earlier attempt, besides this one, may have stored it
 				result.Problem.Cause = string(cause.OutcomeUnknown)
 			}
 			if err := each(result); err != nil {

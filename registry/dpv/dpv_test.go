@@ -11,7 +11,7 @@ import (
 
 // Terms of the Data Privacy Vocabulary are found by their exact IRI. Classes of personal data and purposes are separate
 // lists, and sensitive classes are marked as special.
-func TestVocabulary(t *testing.T) {
+func TestTermsAreLookedUpByExactIRI(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		iri            string
@@ -44,7 +44,7 @@ func TestVocabulary(t *testing.T) {
 // The code relies on these properties of the bundled files. Every term is there once, under its own IRI. Its
 // broader terms are in the same file or in the main vocabulary. Every term below a special category is
 // special, too.
-func TestBundledTerms(t *testing.T) {
+func TestEmbeddedVocabularyIsConsistent(t *testing.T) {
 	t.Parallel()
 	const root = "https://w3id.org/dpv#"
 	cases := map[string]struct {
@@ -83,7 +83,7 @@ func TestBundledTerms(t *testing.T) {
 }
 
 // The term lists in FORMAT.md must match the vocabulary, including the asterisks on special categories.
-func TestFormatTerms(t *testing.T) {
+func TestFormatSpecListsSameTermsAsVocabulary(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../FORMAT.md")
 	if err != nil {

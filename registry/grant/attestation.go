@@ -137,7 +137,7 @@ func (p *attestationPayload) check() error {
 		return invalid("sub: %v", err)
 	}
 
-	goodTimes := 0 < p.Iat && p.Iat < p.Exp && p.Exp <= lastTime
+	goodTimes := 0 < p.Iat && p.Iat < p.Exp && p.Exp <= maxTimestamp
 	switch n := len(p.Digests); {
 	case !goodTimes || p.Exp-p.Iat > seconds(MaxAttestationLife):
 		return invalid("the issue time (iat) is %d and the expiry (exp) %d: expected seconds since 1970, "+

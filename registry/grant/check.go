@@ -31,7 +31,7 @@ func (p *Party) active(role registry.Role) bool {
 	return p.Record != nil && p.OrgStatus == registry.OrgActive && p.Record.HasRole(role)
 }
 
-func (p *Party) notARecipient(id registry.ID) error {
+func (p *Party) inactiveCompanyError(id registry.ID) error {
 	if p.Record != nil && p.OrgStatus != "" && p.OrgStatus != registry.OrgActive {
 		return Errorf(GranteeInactive, "the organisation %s is %s: only its registry's operator can make it an active company",
 			id, p.OrgStatus)
@@ -183,7 +183,7 @@ func checkParties(g *Content, f *Facts) error {
 	switch needs := g.needs(); {
 	case g.Open():
 	case !f.Grantee.active(registry.RoleRecipient):
-		return f.Grantee.notARecipient(g.Grantee.ID)
+		return f.Grantee.inactiveCompanyError(g.Grantee.ID)
 	case f.Grantee.Epoch != g.Grantee.Epoch:
 		return Errorf(EpochChanged, "the grant is for ownership epoch %d of %s, which is in epoch %d now: "+
 			"after a sale or a merger, ask the holder for a new grant",

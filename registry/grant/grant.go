@@ -86,7 +86,7 @@ func (g *Grant) Text() string { return g.message.Compact() }
 // returns that key. It accepts a retired key, because Check decides whether the grant was deposited before
 // the key was retired. The error is KeyGone, or of kind BadSignature.
 func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
-	key, public, err := listed(g.Iss, passport, g.KeyID, registry.UseGrant)
+	key, public, err := lookupKey(g.Iss, passport, g.KeyID, registry.UseGrant)
 	if err == nil {
 		err = g.message.Verify(public)
 	}
@@ -149,7 +149,7 @@ func (c *Content) check() error {
 		return err
 	}
 	if c.LinksAlone() {
-		return c.Permission.checkAlone()
+		return c.Permission.checkLinksOnly()
 	}
 
 	if n := len(c.Paths); n == 0 || n > registry.MaxStrands {

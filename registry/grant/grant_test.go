@@ -79,7 +79,7 @@ func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 }
 
 // Accesses stores only the last few times. Its decisions must equal those made from a list of all accesses.
-func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
+func TestFrequencyLimitMatchesReferenceModel(t *testing.T) {
 	base := exampleGrant().Content
 	rapid.Check(t, func(t *rapid.T) {
 		g := base

@@ -46,7 +46,7 @@ func (a *audience) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-const lastTime = 1 << 36 // upper bound for timestamps in seconds; a larger value is probably in milliseconds
+const maxTimestamp = 1 << 36 // upper bound for timestamps in seconds; a larger value is probably in milliseconds
 
 // parseJWT decodes a JWT, and also decodes its payload into claims. It ignores unknown fields.
 func parseJWT(text string, claims any) (t jwt, _ error) {
@@ -97,7 +97,7 @@ func (t *jwt) check() (err error) {
 		return invalid("header.crit: must be absent, since no extensions are supported")
 	case len(t.signature) != jws.SignatureLen:
 		return invalid("the signature has %d bytes: expected %d", len(t.signature), jws.SignatureLen)
-	case t.Exp <= 0 || min(t.Iat, t.Nbf) < 0 || max(t.Exp, t.Iat, t.Nbf) > lastTime:
+	case t.Exp <= 0 || min(t.Iat, t.Nbf) < 0 || max(t.Exp, t.Iat, t.Nbf) > maxTimestamp:
 		return invalid("one of the JWT's times exp, iat and nbf is invalid: expected seconds since 1970; exp is required")
 	}
 
@@ -131,7 +131,7 @@ func (t *jwt) checkTime(now, life int64) error {
 
 // verify checks the signature. The record must list the signing key for this use, and the key must not be retired.
 func (t *jwt) verify(record *registry.Record, use registry.Use) (jws.Multikey, error) {
-	key, public, err := listed(t.Iss, record, t.keyID, use)
+	key, public, err := lookupKey(t.Iss, record, t.keyID, use)
 	switch {
 	case err != nil:
 		return "", err

@@ -43,7 +43,7 @@ func bankParty() grant.Party {
 
 // An attestation is a JWS followed by its disclosures, each part ending in "~". Show keeps only the named claims' disclosures.
 // The cases map a malformed attestation to a substring of its error.
-func TestParseAttestationRefusesMalformedText(t *testing.T) {
+func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	other := must(bankClaims().Sign(bank))
 	if again := must(grant.ParseAttestation(a.Text())); !reflect.DeepEqual(again.Attested, bankClaims()) {
@@ -235,7 +235,7 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 
 // The request asks for one bank link of substantial assurance, with the IBAN and optionally the name. Text discloses all
 // claims, and Show only the named ones. "<nil>" means no error.
-func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
+func TestGrantMustCarryExactlyTheRequestedIdentityLinks(t *testing.T) {
 	signed := func(edit func(*grant.Attested)) string {
 		a := bankClaims()
 		edit(&a)

@@ -8,6 +8,6 @@ import (
 
 // TestMain limits each property test to 100 random cases.
 func TestMain(m *testing.M) {
-	testkit.Sample(100)
+	testkit.UseFixedRapidSample(100)
 	m.Run()
 }

@@ -33,7 +33,7 @@ func offerWith(by grant.Signer, typ, old, new string) string {
 }
 
 // apps/FORMAT.md must show the payload and signature that the code produces for the example offer.
-func TestOfferVector(t *testing.T) {
+func TestExampleOfferMatchesFormatSpec(t *testing.T) {
 	want := fmt.Sprintf("The offer's payload:\n\n    %s\n\nThe offer's signature:\n\n    %s\n",
 		payloadOf(exampleOffer().Text()), strings.Split(exampleOffer().Text(), ".")[2])
 	if !strings.Contains(string(must(os.ReadFile("../../apps/FORMAT.md"))), want) {

@@ -87,12 +87,12 @@ func (p Permission) Covers(class []string) bool { return len(class) > 0 && subse
 // within reports whether one of the accredited uses allows p for a grant that lasts life seconds.
 func (p Permission) within(uses []registry.Purpose, life int64) bool {
 	return slices.ContainsFunc(uses, func(u registry.Purpose) bool {
-		return slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) && p.beyond(u.Max, life) == ""
+		return slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) && p.exceededBound(u.Max, life) == ""
 	})
 }
 
 // exceededBound describes the first bound in b that p exceeds, or returns "".
-func (p Permission) beyond(b *registry.Bounds, life int64) string {
+func (p Permission) exceededBound(b *registry.Bounds, life int64) string {
 	switch {
 	case b == nil:
 		return ""
@@ -101,7 +101,7 @@ func (p Permission) beyond(b *registry.Bounds, life int64) string {
 	case b.Retention != 0 && (p.Retention == 0 || p.Retention > b.Retention):
 		return "a retention of at most " + b.Retention.String()
 	case len(p.Actions) == 0: // a links-only grant has no accesses to limit
-	case !b.Frequency.IsZero() && (p.Frequency.IsZero() || mostIn(p.Frequency, b.Frequency.Per) > b.Frequency.N):
+	case !b.Frequency.IsZero() && (p.Frequency.IsZero() || maxAccessesIn(p.Frequency, b.Frequency.Per) > b.Frequency.N):
 		return "a frequency of at most " + b.Frequency.String()
 	}
 	return ""
@@ -109,14 +109,16 @@ func (p Permission) beyond(b *registry.Bounds, life int64) string {
 
 // maxAccessesIn returns the maximum number of accesses that a frequency allows within a window. Comparing average rates would be
 // wrong: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
-func mostIn(f registry.Frequency, window registry.Days) int { return f.N * int((window+f.Per-1)/f.Per) }
+func maxAccessesIn(f registry.Frequency, window registry.Days) int {
+	return f.N * int((window+f.Per-1)/f.Per)
+}
 
 // notAccredited returns an error that explains why none of the accredited uses allows p.
 func (p Permission) notAccredited(company registry.ID, uses []registry.Purpose, life int64) error {
 	for _, u := range uses {
 		if slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) {
 			return Errorf(UseNotAccredited, "the permission exceeds the company's limits: %s is accredited for this use only with %s",
-				company, p.beyond(u.Max, life))
+				company, p.exceededBound(u.Max, life))
 		}
 	}
 	use := p.Purpose
@@ -166,7 +168,7 @@ func (p Permission) check(open bool) error {
 }
 
 // checkLinksOnly validates p's format for a links-only request or grant.
-func (p Permission) checkAlone() error {
+func (p Permission) checkLinksOnly() error {
 	hasAccess := p.Actions != nil || p.Class != nil || !p.Frequency.IsZero()
 	if hasAccess || p.Shapes != nil || p.Since != "" {
 		return invalid("a permission for identity links alone (confirmed identity, no vault data) " +

@@ -92,7 +92,7 @@ func (r *Receipt) Text() string { return r.message.Compact() }
 //
 // A record does not list removed keys, so use VerifyAt for a receipt that may predate a key rotation.
 func (r *Receipt) Verify(provider *registry.Record) error {
-	key, public, err := listed(r.Iss, provider, r.KeyID, registry.UseSign)
+	key, public, err := lookupKey(r.Iss, provider, r.KeyID, registry.UseSign)
 	if err != nil {
 		return err
 	}

@@ -214,7 +214,7 @@ func (a Ask) check() error {
 	case a.SignInAlone():
 		return nil
 	case a.LinksAlone():
-		return a.Permission.checkAlone()
+		return a.Permission.checkLinksOnly()
 	}
 	return a.Permission.check(false)
 }
@@ -237,7 +237,7 @@ func (r *Request) Check(company Party, now time.Time) error {
 		return company.Unproved
 	}
 	if !company.active(registry.RoleRecipient) {
-		return company.notARecipient(r.Company)
+		return company.inactiveCompanyError(r.Company)
 	}
 
 	if _, err := r.jwt.verify(company.Record, registry.UseSign); err != nil {
@@ -288,13 +288,13 @@ func (r *Request) Approve(provider registry.ID, paths []string, epoch uint64, li
 // Approved returns the redirect URL for an approved request, which gives the company the grant's provider and ID. For a request
 // with SignIn, use SignedIn.
 func (r *Request) Approved(g *Grant) string {
-	return r.back("&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name))
+	return r.redirectURL("&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name))
 }
 
 // Denied returns the redirect URL for a request that the holder declined.
-func (r *Request) Denied() string { return r.back("&error=access_denied") }
+func (r *Request) Denied() string { return r.redirectURL("&error=access_denied") }
 
-func (r *Request) back(answer string) string {
+func (r *Request) redirectURL(answer string) string {
 	separator := "?"
 	if strings.Contains(r.RedirectURI, "?") {
 		separator = "&"

@@ -42,7 +42,7 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 
 // A grant's Since may be later than requested, but not earlier; an empty Since means no limit. The grant must have exactly the
 // requested shapes, in any order.
-func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
+func TestGrantMayStartLaterButMustKeepRequestedShapes(t *testing.T) {
 	ask := exampleRequest().Ask
 	ask.Shapes = []string{"purchase", "name"}
 	cases := []struct {
@@ -71,7 +71,7 @@ func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 }
 
 // Shapes add a fourth sentence to the description for the holder, for both a company's grant and an open grant.
-func TestWordsDescribeShapes(t *testing.T) {
+func TestGrantDescriptionListsShapesAndFirstMonth(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
 	g := exampleGrant().Content
 	g.Shapes = []string{"purchase", "name", "email"}

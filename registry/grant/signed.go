@@ -85,7 +85,7 @@ func keyIDIn(kid string, iss registry.ID) (string, error) {
 }
 
 // lookupKey returns the key that a record lists under id, if the key has the given use. record may be nil.
-func listed(iss registry.ID, record *registry.Record, id string, use registry.Use) (registry.Key, jws.PublicKey, error) {
+func lookupKey(iss registry.ID, record *registry.Record, id string, use registry.Use) (registry.Key, jws.PublicKey, error) {
 	var key registry.Key
 	if record != nil {
 		key, _ = record.Key(id)

@@ -82,7 +82,7 @@ func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return r.back(answer + "&signin=" + s.Text()), nil
+	return r.redirectURL(answer + "&signin=" + s.Text()), nil
 }
 
 // Sign signs the content and returns the sign-in. It sets V and Iss. It returns the same errors as ParseSignIn.
@@ -116,7 +116,7 @@ func (c *SignInContent) check() error {
 	_, badAud := registry.ParseID(string(c.Aud))
 	_, badProvider := registry.ParseID(string(c.Provider))
 	_, badGrant := ParseName(string(c.Grant))
-	goodTimes := 0 < c.Iat && c.Iat < c.Exp && c.Exp <= lastTime
+	goodTimes := 0 < c.Iat && c.Iat < c.Exp && c.Exp <= maxTimestamp
 
 	switch {
 	case c.V != 1:
@@ -163,7 +163,7 @@ func (c *SignInContent) Answers(r *Request, now time.Time) error {
 // Verify checks the signature, and returns the signing key. The passport's verified record must list it as a
 // grant key that is not retired. The error is KeyGone, or of kind BadSignature.
 func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
-	key, public, err := listed(s.Iss, passport, s.KeyID, registry.UseGrant)
+	key, public, err := lookupKey(s.Iss, passport, s.KeyID, registry.UseGrant)
 	switch {
 	case err != nil:
 		return "", err

@@ -6,7 +6,7 @@ import (
 )
 
 // DecodeBase64 accepts only canonical base64url: no padding, no white space, and no non-zero trailing bits.
-func TestBase64(t *testing.T) {
+func TestDecodeBase64AcceptsOnlyCanonicalInput(t *testing.T) {
 	t.Parallel()
 
 	// Round trips of all short lengths, with bytes that encode to - and _.

@@ -7,7 +7,7 @@ import (
 )
 
 // errors.Is and errors.As find the kind of a wrapped error. A kind's string is its error code in the API.
-func TestErrorKind(t *testing.T) {
+func TestWrappedErrorMatchesItsKind(t *testing.T) {
 	t.Parallel()
 	_, err := ParseName("x")
 	err = fmt.Errorf("read the head: %w", err)

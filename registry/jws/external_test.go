@@ -59,7 +59,7 @@ func TestExternalKeyReturnsOnlyValidSignatures(t *testing.T) {
 	}
 }
 
-func TestExternalKeyHasNoPEM(t *testing.T) {
+func TestExternalKeyCannotBeExportedAsPEM(t *testing.T) {
 	key := mustGenerate(t, Ed25519)
 	if _, err := ExternalKey(key.Public(), key.Sign).PEM(); !errors.Is(err, Invalid) {
 		t.Errorf("got the error %v, want the kind Invalid", err)

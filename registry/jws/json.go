@@ -115,11 +115,11 @@ func pointerAt(data []byte, at int) string {
 			break
 		}
 	}
-	return place(dec.StackPointer())
+	return pointerPrefix(dec.StackPointer())
 }
 
 // pointerPrefix formats p as an error message prefix. It returns "" for the root pointer.
-func place(p jsontext.Pointer) string {
+func pointerPrefix(p jsontext.Pointer) string {
 	if p == "" {
 		return ""
 	}
@@ -142,7 +142,7 @@ func jsonError(err error) *Error {
 	var own *Error
 	var semantic *json.SemanticError
 	if errors.As(err, &semantic) {
-		at := place(semantic.JSONPointer)
+		at := pointerPrefix(semantic.JSONPointer)
 		wrongKind := semantic.Err == nil || errors.Is(semantic.Err, strconv.ErrSyntax)
 		switch {
 		case errors.As(semantic.Err, &own):
@@ -161,7 +161,7 @@ func jsonError(err error) *Error {
 
 	var syntactic *jsontext.SyntacticError
 	if errors.As(err, &syntactic) {
-		at := place(syntactic.JSONPointer)
+		at := pointerPrefix(syntactic.JSONPointer)
 		switch {
 		case errors.Is(syntactic.Err, jsontext.ErrDuplicateName):
 			return invalid("%sduplicate member", at)
@@ -181,9 +181,9 @@ func jsonError(err error) *Error {
 func unknownMember(p jsontext.Pointer) *Error {
 	if p == "/exp" || p == "/nbf" {
 		return invalid("%sunknown member: set your JWT library to add no %s (in .NET, SetDefaultTimesOnTokenCreation = false)",
-			place(p), p.LastToken())
+			pointerPrefix(p), p.LastToken())
 	}
-	return invalid("%sunknown member", place(p))
+	return invalid("%sunknown member", pointerPrefix(p))
 }
 
 func found(k jsontext.Kind) string {

@@ -54,7 +54,7 @@ func wantError(tb testing.TB, err error, kind Kind, part string) {
 
 // Published keys parse, and re-encode to the same string. They come from RFC 8032 section 7.1, the did:key test vectors, and RFC
 // 7515 appendix A.3.
-func TestKnownMultikeys(t *testing.T) {
+func TestParseMultikeyAcceptsPublishedTestKeys(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		text string
@@ -220,7 +220,7 @@ func torsion(tb testing.TB) []*edwards25519.Point {
 
 // An Ed25519 key must be the canonical encoding of a point of prime order. ParseMultikey and NewPublicKey refuse all
 // others.
-func TestEd25519Subgroup(t *testing.T) {
+func TestEd25519KeyMustBeCanonicalPrimeOrderPoint(t *testing.T) {
 	t.Parallel()
 	refused := func(what string, b []byte, message string) {
 		t.Helper()
@@ -288,7 +288,7 @@ func TestEd25519Subgroup(t *testing.T) {
 
 // The test checks belowFieldPrime for values close to the prime. As the reference, an encoding is canonical if its point
 // re-encodes to the same bytes.
-func TestBelowFieldPrime(t *testing.T) {
+func TestBelowFieldPrimeDetectsNonCanonicalY(t *testing.T) {
 	t.Parallel()
 	seen := map[bool]int{}
 	for low := range 256 {

@@ -14,7 +14,7 @@ func compact(header, payload string, sig []byte) string {
 }
 
 // A signed message keeps its header, payload, signature and name (the hash of its signing input) when it is parsed again.
-func TestRoundTrip(t *testing.T) {
+func TestSignedMessageSurvivesParseRoundTrip(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		t.Run(string(alg), func(t *testing.T) {
@@ -228,7 +228,7 @@ func TestParseValidatesHeader(t *testing.T) {
 }
 
 // Changing any single character of a message makes either Parse or Verify fail.
-func TestEveryCharacterIsSigned(t *testing.T) {
+func TestChangingAnyCharacterInvalidatesMessage(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		t.Run(string(alg), func(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 )
 
 // A private key survives a round trip through PEM, even with white space around the block.
-func TestPrivateKeyPEM(t *testing.T) {
+func TestPrivateKeyPEMRoundTrip(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		key, err := GenerateKey(alg)
@@ -67,7 +67,7 @@ func TestPrivateKeyPEM(t *testing.T) {
 }
 
 // A key file must be exactly one PEM block with an unencrypted Ed25519 or P-256 key in PKCS#8.
-func TestParsePrivateKeyRefuses(t *testing.T) {
+func TestParsePrivateKeyRejectsMalformedOrUnsupportedKeys(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(ES256)
 	if err != nil {
@@ -133,7 +133,7 @@ func TestParsePrivateKeyRefuses(t *testing.T) {
 }
 
 // No way of printing a private key reveals its secret.
-func TestPrivateKeyHidesItsSecret(t *testing.T) {
+func TestPrintingPrivateKeyNeverRevealsSecret(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		key, err := GenerateKey(alg)
@@ -198,7 +198,7 @@ type badSigner struct {
 func (s badSigner) Sign([]byte) ([]byte, error) { return s.sig, s.err }
 
 // Sign returns an error rather than a malformed message.
-func TestSignRefuses(t *testing.T) {
+func TestSignRejectsBadSignaturesAndEmptyFields(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(ES256)
 	if err != nil {
@@ -247,7 +247,7 @@ func TestSignRefuses(t *testing.T) {
 }
 
 // Half of all raw P-256 signatures have a high s. Sign must replace it with the low s.
-func TestSignsWithLowS(t *testing.T) {
+func TestES256SignaturesHaveLowS(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(ES256)
 	if err != nil {

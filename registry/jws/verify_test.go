@@ -51,7 +51,7 @@ func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 
 // A P-256 signature is r and s, 32 bytes each, and s is at most half the group order n. Each case is an invalid signature and a
 // substring of its error.
-func TestVerifyP256Signatures(t *testing.T) {
+func TestVerifyRejectsInvalidP256Signatures(t *testing.T) {
 	t.Parallel()
 	key, m := signedMessage(t, ES256)
 	order := elliptic.P256().Params().N
@@ -113,7 +113,7 @@ func digestOf(m Message) []byte {
 }
 
 // Verify refuses malformed Ed25519 signatures, including those that more lenient verifiers accept.
-func TestVerifyEd25519Signatures(t *testing.T) {
+func TestVerifyRejectsInvalidEd25519Signatures(t *testing.T) {
 	t.Parallel()
 	key, m := signedMessage(t, Ed25519)
 	public := key.Public()

@@ -5,7 +5,7 @@ package merkle
 // empty or has an incomplete version.
 func BuildMap(size int64, rows Rows, save SaveBucket) (Map, error) {
 	b := builder{source: source{rows: rows, size: size}, save: save}
-	if err := b.all(); err != nil {
+	if err := b.startScan(); err != nil {
 		return Map{}, err
 	}
 	top, err := b.build(prefix{}, Hash{})

@@ -71,7 +71,7 @@ func FuzzParseTile(f *testing.F) {
 		if tile.Path() != path || tile.Width < 1 || tile.Width > tileWidth || tile.Index < 0 {
 			t.Errorf("%s came back as %s", path, tile.Path())
 		}
-		if last := (tile.Index*tileWidth + int64(tile.Width)) << (tileHeight * max(tile.Level, 0)); tile.In(size) && last > size {
+		if last := (tile.Index*tileWidth + int64(tile.Width)) << (tileHeight * max(tile.Level, 0)); tile.ExistsAtSize(size) && last > size {
 			t.Errorf("tile %s: In(%d) = true, but the tile ends beyond the log", path, size)
 		}
 	})

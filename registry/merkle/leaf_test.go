@@ -30,7 +30,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 }
 
 // An opening summarises the leaves of a subject. Each case lists their types, and the status that they result in.
-func TestOpeningTracksStatus(t *testing.T) {
+func TestOpeningStatusFollowsLeafTypes(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		types []Type
@@ -72,8 +72,8 @@ func TestOpeningTracksStatus(t *testing.T) {
 	}
 }
 
-// TestRowKeepsOnlyNeededVersions checks that a row has exactly the versions that older maps need.
-func TestRowKeepsOnlyNeededVersions(t *testing.T) {
+// TestRowDropsVersionsThatNoRetainedMapNeeds checks that a row has exactly the versions that older maps need.
+func TestRowDropsVersionsThatNoRetainedMapNeeds(t *testing.T) {
 	t.Parallel()
 	opening := func(n uint64) Opening { return Opening{Count: n, Status: Active} }
 
@@ -106,7 +106,7 @@ func TestRowKeepsOnlyNeededVersions(t *testing.T) {
 }
 
 // The test recomputes the two example tables in the package comment, and checks that doc.go contains them exactly.
-func TestDocExample(t *testing.T) {
+func TestPackageCommentExampleIsCorrect(t *testing.T) {
 	t.Parallel()
 	doc, err := os.ReadFile("doc.go")
 	if err != nil {

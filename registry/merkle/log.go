@@ -26,7 +26,7 @@ type Tiles interface {
 }
 
 // TileSegment is a run of hashes that one Append added to a tile. A tile is the concatenation of its segments.
-type Piece struct {
+type TileSegment struct {
 	Level  int
 	Index  int64  // the tile's index
 	At     int    // position of the first hash within the tile, 0 to 255
@@ -68,8 +68,8 @@ func (l Log) Root() Hash {
 }
 
 // Append returns the log extended by leaves, and the tile segments that the caller must store. It reads no tiles.
-func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
-	var segments []Piece
+func (l Log) Append(leaves ...Leaf) (Log, []TileSegment) {
+	var segments []TileSegment
 	edge := append(make([]Hash, 0, bits.Len64(uint64(l.size+int64(len(leaves))))+1), l.edge...)
 	open := make([]int, 0, 4) // by level: 1 + the index of the segment that gets the next hash
 
@@ -82,7 +82,7 @@ func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
 					open = append(open, 0)
 				}
 				if open[level] == 0 || n%tileWidth == 0 {
-					segments = append(segments, Piece{Level: level, Index: n / tileWidth, At: int(n % tileWidth)})
+					segments = append(segments, TileSegment{Level: level, Index: n / tileWidth, At: int(n % tileWidth)})
 					open[level] = len(segments)
 				}
 				p := &segments[open[level]-1]
@@ -172,7 +172,7 @@ func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoo
 
 // ClaimedOldRoot returns the root that a consistency proof claims for the first oldSize leaves. The caller must still verify the
 // proof with that root. If oldSize is a power of two, the proof does not contain the old root, and the result is meaningless.
-func GrownFrom(proof []Hash, size, oldSize int64) Hash {
+func ClaimedOldRoot(proof []Hash, size, oldSize int64) Hash {
 	last := len(proof) - 1
 	switch {
 	case last < 0 || oldSize < 1 || oldSize > size:
@@ -182,9 +182,9 @@ func GrownFrom(proof []Hash, size, oldSize int64) Hash {
 	}
 	left := int64(1) << (bits.Len64(uint64(size-1)) - 1)
 	if oldSize <= left {
-		return GrownFrom(proof[:last], left, oldSize)
+		return ClaimedOldRoot(proof[:last], left, oldSize)
 	}
-	return tlog.NodeHash(proof[last], GrownFrom(proof[:last], size-left, oldSize-left))
+	return tlog.NodeHash(proof[last], ClaimedOldRoot(proof[:last], size-left, oldSize-left))
 }
 
 // reader implements tlog.HashReader on top of tiles. tlog numbers the hashes of all levels in a single sequence.

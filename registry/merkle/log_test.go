@@ -20,7 +20,7 @@ func be64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 // tileStore stores tiles by path, and builds them from their segments.
 type tileStore map[string][]byte
 
-func (s tileStore) add(segments []Piece) {
+func (s tileStore) add(segments []TileSegment) {
 	for _, p := range segments {
 		path := Tile{p.Level, p.Index, tileWidth}.Path()
 		if len(s[path]) != 32*p.At {
@@ -77,7 +77,7 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 		tiles, log, rest := tileStore{}, Log{}, leaves
 		for _, n := range batches {
 			n = min(n, len(rest))
-			var segments []Piece
+			var segments []TileSegment
 			log, segments = log.Append(rest[:n]...)
 			rest = rest[n:]
 			tiles.add(segments)
@@ -91,7 +91,7 @@ func TestLogMatchesReferenceImplementations(t *testing.T) {
 		for _, tile := range tlog.NewTiles(tileHeight, 0, log.Size()) {
 			want, err := tlog.ReadTileData(tile, reference)
 			ours := Tile{tile.L, tile.N, tile.W}
-			if got, _ := tiles.Tile(ours); err != nil || !slices.Equal(got, want) || !ours.In(log.Size()) {
+			if got, _ := tiles.Tile(ours); err != nil || !slices.Equal(got, want) || !ours.ExistsAtSize(log.Size()) {
 				t.Fatalf("size %d: tile %s has %d bytes, want %d, %v", log.Size(), ours.Path(), len(got), len(want), err)
 			}
 		}

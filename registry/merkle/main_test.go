@@ -8,6 +8,6 @@ import (
 
 // TestMain limits each property test to 15 random cases.
 func TestMain(m *testing.M) {
-	testkit.Sample(15)
+	testkit.UseFixedRapidSample(15)
 	m.Run()
 }

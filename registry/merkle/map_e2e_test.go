@@ -9,8 +9,8 @@ import (
 )
 
 // This runs the property tests with more random cases than a plain go test does.
-func TestTreesLargeSample(t *testing.T) {
-	testkit.LargeSample(t, 100)
-	t.Run("MapModel", TestMapModel)
+func TestLogAndMapPropertiesWithLargeSample(t *testing.T) {
+	testkit.SetRapidChecks(t, 100)
+	t.Run("MapModel", TestMapMatchesReferenceModel)
 	t.Run("LogMatchesReferenceImplementations", TestLogMatchesReferenceImplementations)
 }

@@ -18,7 +18,7 @@ var clusteredKeys = rapid.Custom(func(t *rapid.T) Key {
 
 // After random batches, the map must match a reference that is computed from its contents alone. The storage also retains an
 // older map, which must stay provable.
-func TestMapModel(t *testing.T) {
+func TestMapMatchesReferenceModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		store := newMemStore(3)

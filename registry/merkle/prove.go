@@ -46,7 +46,7 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 		steps = appendStep(steps, bit, hashOf(parts[1-side]))
 		found = parts[side]
 	}
-	return append(found[0].end(k), steps...), nil
+	return append(found[0].proofHead(k), steps...), nil
 }
 
 func appendStep(steps []byte, bit int, aside Hash) []byte {
@@ -55,7 +55,7 @@ func appendStep(steps []byte, bit int, aside Hash) []byte {
 }
 
 // proofHead returns the part before the path in a proof for k, whose path ends at s.
-func (s *subject) end(k Key) []byte {
+func (s *subject) proofHead(k Key) []byte {
 	if s.key == k {
 		return s.opening.append([]byte{proofPresent})
 	}

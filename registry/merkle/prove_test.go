@@ -26,7 +26,7 @@ func randomMap(tb testing.TB, n int) (Map, map[Key]Opening, *memStore) {
 }
 
 // CheckSubject refuses a proof of presence or absence after any change: a flipped bit, a forged path, or another root.
-func TestAlteredProofs(t *testing.T) {
+func TestCheckSubjectRejectsAlteredProofs(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 2, 50, 1000} {
 		m, contents, store := randomMap(t, n)
@@ -62,7 +62,7 @@ func TestAlteredProofs(t *testing.T) {
 }
 
 // CheckSubject rejects proofs that hash to their root, but come from a tree that breaks the map's rules.
-func TestMalformedTrees(t *testing.T) {
+func TestCheckSubjectRejectsProofsFromMalformedTrees(t *testing.T) {
 	t.Parallel()
 	for _, m := range malformedTrees() {
 		_, err := CheckSubject(m.proof, m.root, m.key)
@@ -109,7 +109,7 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 }
 
 // The test corrupts the row next to the requested subject, in the same bucket. Prove must then fail.
-func TestDamagedRow(t *testing.T) {
+func TestMapOperationsDetectCorruptRow(t *testing.T) {
 	t.Parallel()
 	m, contents, store := randomMap(t, 10)
 	changes := changesOf(contents)
@@ -136,7 +136,7 @@ func TestDamagedRow(t *testing.T) {
 }
 
 // LoadMap rejects buckets that do not form a valid map.
-func TestLoadMapRefuses(t *testing.T) {
+func TestLoadMapRejectsInvalidBuckets(t *testing.T) {
 	t.Parallel()
 
 	// Each case lists bucket names. A name is a key prefix followed by a 1 bit: 0x40 is the prefix 0, 0x60 is 01, and 0xc0 is 1.

@@ -73,7 +73,7 @@ func (s *source) addRow(k Key, row Row) error {
 }
 
 // startScan begins a scan of all rows.
-func (s *source) all() error {
+func (s *source) startScan() error {
 	k, row, err := s.rows.Seek(Key{})
 	if err != nil || row == nil {
 		return err

@@ -14,7 +14,7 @@ const (
 )
 
 // EntriesLevel is the Tile.Level of tiles that hold leaves instead of hashes. C2SP calls them entry bundles.
-const Entries = -1
+const EntriesLevel = -1
 
 // Tile identifies a tile of the log (C2SP tlog-tiles): the hashes Index·256 to Index·256+Width-1 of one level. Level 0 has the
 // leaf hashes. Each hash at a higher level is the root of a full tile one level down.
@@ -41,14 +41,14 @@ func ParseTile(path string) (Tile, error) {
 // Path returns the tile's path, relative to the log's base URL.
 func (t Tile) Path() string {
 	_, path, _ := strings.Cut(tlog.Tile{H: tileHeight, L: t.Level, N: t.Index, W: t.Width}.Path()[len("tile/"):], "/")
-	if t.Level == Entries {
+	if t.Level == EntriesLevel {
 		path = "entries" + strings.TrimPrefix(path, "data")
 	}
 	return "tile/" + path
 }
 
 // ExistsAtSize reports whether a log of this size contains all of the tile's hashes.
-func (t Tile) In(size int64) bool {
+func (t Tile) ExistsAtSize(size int64) bool {
 	return t.Index <= size/tileWidth && t.Index*tileWidth+int64(t.Width) <= size>>(tileHeight*max(t.Level, 0))
 }
 

@@ -7,7 +7,7 @@ import (
 
 // Tile paths follow C2SP tlog-tiles. The index is written in groups of three digits, and ".p/N" marks a partial tile of N
 // hashes.
-func TestTilePaths(t *testing.T) {
+func TestParseTileAcceptsOnlyCanonicalPaths(t *testing.T) {
 	t.Parallel()
 
 	// A Tile is {level, index, width}.
@@ -15,8 +15,8 @@ func TestTilePaths(t *testing.T) {
 		"tile/0/000":                    {0, 0, 256},
 		"tile/0/x001/x234/067":          {0, 1234067, 256},
 		"tile/4/001.p/17":               {4, 1, 17},
-		"tile/entries/x001/234":         {Entries, 1234, 256},
-		"tile/entries/000.p/255":        {Entries, 0, 255},
+		"tile/entries/x001/234":         {EntriesLevel, 1234, 256},
+		"tile/entries/000.p/255":        {EntriesLevel, 0, 255},
 		"tile/63/000.p/1":               {63, 0, 1},
 		"tile/0/x999/x999/x999/999":     {0, 999_999_999_999, 256},
 		"tile/0/x999/x999/x999/999.p/1": {0, 999_999_999_999, 1},
@@ -48,34 +48,34 @@ func TestTilePaths(t *testing.T) {
 
 // Tile.ExistsAtSize reports whether a log has all hashes of a tile {level, index, width}. The log is the example from C2SP
 // tlog-tiles: it has 70,000 = 273*256 + 112 hashes at level 0, 273 = 256 + 17 at level 1, and one at level 2.
-func TestTilesInLog(t *testing.T) {
+func TestTileExistsOnlyIfLogContainsAllItsHashes(t *testing.T) {
 	t.Parallel()
 	cases := map[Tile]bool{
-		{0, 272, 256}:       true,
-		{0, 273, 112}:       true,
-		{0, 273, 113}:       false,
-		{0, 274, 1}:         false,
-		{0, 1 << 62, 256}:   false,
-		{1, 0, 256}:         true,
-		{1, 1, 17}:          true,
-		{1, 1, 18}:          false,
-		{2, 0, 1}:           true,
-		{2, 0, 2}:           false,
-		{3, 0, 1}:           false,
-		{63, 0, 1}:          false,
-		{Entries, 273, 112}: true,
-		{Entries, 273, 113}: false,
+		{0, 272, 256}:            true,
+		{0, 273, 112}:            true,
+		{0, 273, 113}:            false,
+		{0, 274, 1}:              false,
+		{0, 1 << 62, 256}:        false,
+		{1, 0, 256}:              true,
+		{1, 1, 17}:               true,
+		{1, 1, 18}:               false,
+		{2, 0, 1}:                true,
+		{2, 0, 2}:                false,
+		{3, 0, 1}:                false,
+		{63, 0, 1}:               false,
+		{EntriesLevel, 273, 112}: true,
+		{EntriesLevel, 273, 113}: false,
 	}
 
 	for tile, want := range cases {
-		if tile.In(70_000) != want {
+		if tile.ExistsAtSize(70_000) != want {
 			t.Errorf("%s: In(70000) = %t, want %t", tile.Path(), !want, want)
 		}
 	}
 }
 
 // ParseEntries reads back what AppendEntry wrote, and refuses empty, truncated, oversized or corrupt input.
-func TestEntries(t *testing.T) {
+func TestParseEntriesRoundTripsAndRejectsCorruptBundles(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
 	var bundle []byte

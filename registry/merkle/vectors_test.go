@@ -147,7 +147,7 @@ func openings(leaves []Leaf) map[Key]Opening {
 	return contents
 }
 
-// TestVectors compares testdata with what this package computes. TestJavaScript in scripts/e2e/javascript checks the same file
+// TestVectors compares testdata with what this package computes. TestJavaScriptUnitTests in scripts/e2e/javascript checks the same file
 // with another implementation.
 func TestVectors(t *testing.T) {
 	t.Parallel()
@@ -230,7 +230,7 @@ func logVectors(t *testing.T, leaves []Leaf) (all []logVector) {
 			return all
 		}
 
-		var segments []Piece
+		var segments []TileSegment
 		l, segments = l.Append(leaves[size])
 		tiles.add(segments)
 	}

@@ -6,7 +6,7 @@ package merkle
 //
 // T is extra data that the caller stores with each subject. A subject takes 124 bytes plus the size of T. The zero InMemoryMap is
 // empty. It holds up to 2^31 subjects, and is not safe for concurrent use.
-type WholeMap[T any] struct {
+type InMemoryMap[T any] struct {
 	subjects slab[entry[T]]
 	nodes    slab[branch]
 	top      link // the root; meaningless while the map is empty
@@ -51,11 +51,11 @@ func (s *slab[T]) add(item T) link {
 }
 
 // Len returns the number of subjects.
-func (m *WholeMap[T]) Len() int { return int(m.subjects.n) }
+func (m *InMemoryMap[T]) Len() int { return int(m.subjects.n) }
 
 // Edit returns pointers to a subject's opening and extra data, which the caller may modify until it calls Root. Both are zero for
 // a new subject, and the caller must then set the opening.
-func (m *WholeMap[T]) Edit(k Key) (*Opening, *T) {
+func (m *InMemoryMap[T]) Edit(k Key) (*Opening, *T) {
 	if m.Len() == 0 {
 		m.top = ^m.subjects.add(entry[T]{key: k})
 	}
@@ -90,7 +90,7 @@ const PrefetchLeaves = 32
 
 // Prefetch warms the CPU cache with the nodes that Edit and Root will need for these leaves' subjects. It changes no result. In a
 // large map, each step of a path is a cache miss. Prefetch walks all paths in lockstep, so that the misses overlap.
-func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
+func (m *InMemoryMap[T]) Prefetch(leaves []Leaf) {
 	var positions [PrefetchLeaves]link
 	for i := range positions {
 		positions[i] = m.top
@@ -118,7 +118,7 @@ func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
 }
 
 // address returns a pointer into a branch or a subject, without reading that memory.
-func (m *WholeMap[T]) address(l link) *Hash {
+func (m *InMemoryMap[T]) address(l link) *Hash {
 	if l < 0 {
 		return (*Hash)(&m.subjects.at(^l).key)
 	}
@@ -126,14 +126,14 @@ func (m *WholeMap[T]) address(l link) *Hash {
 }
 
 // Root returns the root of the map. It hashes only what was edited since the last call.
-func (m *WholeMap[T]) Root() Hash {
+func (m *InMemoryMap[T]) Root() Hash {
 	if m.Len() == 0 {
 		return Hash{}
 	}
 	return m.hash(m.top)
 }
 
-func (m *WholeMap[T]) hash(l link) Hash {
+func (m *InMemoryMap[T]) hash(l link) Hash {
 	if l < 0 {
 		e := m.subjects.at(^l)
 		value := e.opening.Value()

@@ -33,7 +33,7 @@ func Check(name string) error {
 		return err
 	}
 
-	if normal := []rune(Normal(name)); string(normal) != name {
+	if normal := []rune(Normalize(name)); string(normal) != name {
 		for i, c := range []rune(name) {
 			if i >= len(normal) || normal[i] != c {
 				return wrong(i, c, fmt.Sprintf("not in Unicode's composed form, NFC: write %+q", string(normal[min(i, len(normal)-1):])))

@@ -6,7 +6,7 @@ import (
 )
 
 // Check accepts ordinary organisation names in many scripts. The names are real or realistic.
-func TestRealNamesPass(t *testing.T) {
+func TestCheckAcceptsRealNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
 		"Société Générale", "Łódź Bank", "M&S", "O'Neill", "O’Neill & Söhne GmbH", "7-Eleven", "3M", "E*TRADE",
@@ -26,7 +26,7 @@ func TestRealNamesPass(t *testing.T) {
 		"株式会社山﨑", "髙﨑銀行", "e-ΕΦΚΑ", "IT-Парк", "র\u200d্যাব", "ব্র্যাক ব্যাংক", "1.º de Maio", "Escola 2ª",
 		"Banco Nº 5", "Escola (Nº 2)", "Colegio Mª Auxiliadora",
 	} {
-		if err := Check(Normal(name)); err != nil {
+		if err := Check(Normalize(name)); err != nil {
 			t.Errorf("Check(%q): unexpected error: %v", name, err)
 		}
 	}
@@ -130,7 +130,7 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 }
 
 // Normal composes letters with their marks, and orders the marks, as Unicode's form NFC does.
-func TestNormal(t *testing.T) {
+func TestNormalize(t *testing.T) {
 	t.Parallel()
 	cases := map[string]string{
 		"":                    "",
@@ -158,7 +158,7 @@ func TestNormal(t *testing.T) {
 	}
 
 	for from, to := range cases {
-		if got := Normal(from); got != to || Normal(got) != got {
+		if got := Normalize(from); got != to || Normalize(got) != got {
 			t.Errorf("Normal(%+q) = %+q, want %+q, also when applied twice", from, got, to)
 		}
 	}

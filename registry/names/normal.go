@@ -29,10 +29,10 @@ var letters = sync.OnceValue(func() forms {
 // firstMark is the lowest code point that can combine with a preceding character.
 const firstMark = 0x300
 
-// Normal returns name in Unicode normalisation form NFC, which composes a letter and its marks into one character where possible.
+// Normalize returns name in Unicode normalisation form NFC, which composes a letter and its marks into one character where possible.
 // Some keyboards and file systems write "é" as two characters, which looks the same but is a different string. For characters
 // that Check rejects, the result may differ from NFC.
-func Normal(name string) string {
+func Normalize(name string) string {
 	if !strings.ContainsFunc(name, func(c rune) bool { return c >= firstMark }) {
 		return name
 	}

@@ -7,7 +7,7 @@ import (
 
 // IsPrint must match unicode.IsPrint for Unicode 17, so that root zones validated with that function stay valid. Later Unicode
 // versions only add characters, and IsPrint rejects those.
-func TestIsPrintIsThatOfUnicode17(t *testing.T) {
+func TestIsPrintMatchesUnicode17(t *testing.T) {
 	for c := range rune(unicode.MaxRune + 1) {
 		k, _ := classOf(c)
 		addedLater := k.kind == unassigned && unicode.Version != "17.0.0"

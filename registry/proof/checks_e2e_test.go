@@ -34,8 +34,8 @@ var (
 	verifierFiles = []string{"bundle.go", "checkpoint.go", "move.go", "policy.go", "record.go", "seal.go", "strand.go",
 		"subject.go", "verify.go", "zone.go"}
 
-	// otherFunctions are the functions in verifierFiles that play no part in verifying a bundle.
-	otherFunctions = []string{"Extends", "Prefix", "Open", "everOf", "formerLog", "completeFormerLogs", "successor"}
+	// excludedFunctions are the functions in verifierFiles that play no part in verifying a bundle.
+	excludedFunctions = []string{"Extends", "Prefix", "Open", "everOf", "formerLog", "completeFormerLogs", "successor"}
 
 	errorExpression = regexp.MustCompile(`^(err$|unsigned$|reasonError\{|(wrong|missing|rewritten|checkErased|\w+\.Errorf|cmp\.Or)\()`)
 
@@ -140,7 +140,7 @@ func (in *instrumenter) visit(node ast.Node) bool {
 	switch n := node.(type) {
 	case *ast.FuncDecl:
 		in.function = n.Name.Name
-		return !slices.Contains(otherFunctions, in.function)
+		return !slices.Contains(excludedFunctions, in.function)
 	case *ast.FuncLit: // a closure has its own err
 		return false
 	case *ast.AssignStmt:

@@ -160,7 +160,7 @@ func TestVerifyAcceptsValidBundles(t *testing.T) {
 	}
 }
 
-func TestEachBundleFileHasACase(t *testing.T) {
+func TestNoBundleVectorFileIsOrphaned(t *testing.T) {
 	t.Parallel()
 	made := map[string]bool{}
 	for about := range validCases {
@@ -181,7 +181,7 @@ func TestEachBundleFileHasACase(t *testing.T) {
 	}
 }
 
-func TestEachStepOfTheFormatHasAForgery(t *testing.T) {
+func TestEachVerificationStepInFormatDocHasForgery(t *testing.T) {
 	t.Parallel()
 	format, err := os.ReadFile("../FORMAT.md")
 	check(t, err)

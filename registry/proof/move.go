@@ -24,11 +24,11 @@ type Closing struct {
 
 // closed is the result of verifying a Closing.
 type closed struct {
-	country  registry.Country
-	epoch    uint64
-	root     Bytes32
-	policies policies
-	opening  merkle.Opening
+	country        registry.Country
+	timelineNumber uint64
+	root           Bytes32
+	policies       policies
+	opening        merkle.Opening
 }
 
 // openClosings verifies the source registries' closings. It requires no quorum: the destination checked that on arrival, and the
@@ -98,7 +98,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	}
 
 	s.closedIn = s.ClosedIn() // copy the map, which the client's Subject shares
-	s.closedIn[s.country] = v.closings[s.arrivals].epoch
+	s.closedIn[s.country] = v.closings[s.arrivals].timelineNumber
 
 	to := s.history.Lineage().LastMove().To
 	left := map[registry.Country]merkle.Opening{s.country: s.Opening}

@@ -10,7 +10,7 @@ import (
 
 // This runs the property test with more random histories than a plain go test does.
 func TestVerifyMatchesRegistryLargeSample(t *testing.T) {
-	testkit.LargeSample(t, 60)
+	testkit.SetRapidChecks(t, 60)
 	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }
 

@@ -96,7 +96,7 @@ func TestParseTrust(t *testing.T) {
 }
 
 // A cosignature made by the library of transparency-dev is accepted.
-func TestCosignatureOfAnotherImplementation(t *testing.T) {
+func TestCosignatureFromTransparencyDevLibraryIsAccepted(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	_, checkpoint, _ := strings.Cut(s.proof, "\n\n")

@@ -79,7 +79,7 @@ func TestVerifySelfContainedBundle(t *testing.T) {
 }
 
 // A bundle can prove that an identifier was never registered.
-func TestVerifyAbsence(t *testing.T) {
+func TestVerifyProofOfAbsence(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	nobody := registry.NewID("fr", registry.OpIDOf([32]byte{1}))
@@ -90,7 +90,7 @@ func TestVerifyAbsence(t *testing.T) {
 }
 
 // An erased passport is proved without its history, and a verifier that has seen the erasure accepts nothing after it.
-func TestVerifyErased(t *testing.T) {
+func TestErasureIsProvedWithoutHistoryAndIsFinal(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	alice := s.verify(s.bundle(s.alice, 0), nil)
@@ -125,7 +125,7 @@ func TestVerifyErased(t *testing.T) {
 }
 
 // A client that knows a strand's disclosure can look the strand up by its map key alone.
-func TestVerifySubject(t *testing.T) {
+func TestVerifyStrandLookupByMapKey(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	for text, want := range map[string]merkle.Status{s.strand.Text: merkle.Status(merkle.TypeAccepted), "another": 0} {
@@ -140,7 +140,7 @@ func TestVerifySubject(t *testing.T) {
 }
 
 // An acceptance stays valid only while the provider's record lists the key that signed it.
-func TestAcceptanceDependsOnProviderKey(t *testing.T) {
+func TestAcceptanceLapsesWhenProviderKeyIsStolenOrReplaced(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {
 		change func(*scene, *registry.Key)
@@ -208,7 +208,7 @@ func TestJoinCombinesPages(t *testing.T) {
 
 // A provider's opening (its summary in the map) is enough to show that the provider has changed. The client can then resume from
 // the history that it knows, and rejects older bundles.
-func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
+func TestVerifyResumesProviderHistoryAfterMapOnlyProof(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)

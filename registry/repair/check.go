@@ -12,15 +12,15 @@ import (
 
 // NeededRepairs describes, in user-facing text, what each party must sign again after a restore lost changes to a record. It is
 // zero if nothing was lost, or everything has been repaired.
-type Outstanding struct {
+type NeededRepairs struct {
 	Owner    string
 	Operator string // the registry's operator
 }
 
 // IsEmpty reports whether no repair is needed.
-func (n Outstanding) None() bool { return n == Outstanding{} }
+func (n NeededRepairs) IsEmpty() bool { return n == NeededRepairs{} }
 
-func (n Outstanding) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
+func (n NeededRepairs) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
 
 // LacksHistory reports whether an active or deactivated record was proved without its history, which Check needs to identify
 // signers.
@@ -30,24 +30,24 @@ func LacksHistory(record *proof.Subject) bool {
 
 // Check compares m with the same record in a later timeline of the same country, and returns what must still be signed again.
 // LacksHistory(record) must be false.
-func (m Mark) Check(record *proof.Subject) Outstanding {
+func (m Mark) Check(record *proof.Subject) NeededRepairs {
 	was := m.Status.Record()
 	switch {
 	case record.Extends(m.Opening):
-		return Outstanding{}
+		return NeededRepairs{}
 	case record.Opening.Count == 0:
-		return Outstanding{Owner: "the whole record is lost: its owner must make a new one, or move it to this country again"}
+		return NeededRepairs{Owner: "the whole record is lost: its owner must make a new one, or move it to this country again"}
 	case record.Status() == registry.Erased:
 		return m.checkErased(record)
 	case was == merkle.Erased:
-		return Outstanding{Owner: "it was erased, which is final: its owner must erase it again"}
+		return NeededRepairs{Owner: "it was erased, which is final: its owner must erase it again"}
 	}
 
-	var n Outstanding
+	var n NeededRepairs
 	if m.operation == (operationMark{}) || record.History() == nil {
 		n = m.checkCount(record)
 	} else {
-		n = Outstanding{Owner: m.checkOperations(record), Operator: m.checkStatus(record.History())}
+		n = NeededRepairs{Owner: m.checkOperations(record), Operator: m.checkStatus(record.History())}
 	}
 	if m.Status.Organisation() == merkle.OrgRevoked && record.OrgStatus() != registry.OrgRevoked {
 		n.Operator = "it was revoked, which is final: the registry's operator must revoke it again"
@@ -57,17 +57,17 @@ func (m Mark) Check(record *proof.Subject) Outstanding {
 
 // checkErased accepts an erasure if it could have followed the marked entries. Its signer cannot be checked, because the entries
 // are gone.
-func (m Mark) checkErased(record *proof.Subject) Outstanding {
+func (m Mark) checkErased(record *proof.Subject) NeededRepairs {
 	const deactivateAndErase = 2
 	ended := m.Status.Record() == merkle.Erased || m.Status.Record() == merkle.Deactivated
 	if ended || record.Opening.Count >= m.Count+deactivateAndErase {
-		return Outstanding{}
+		return NeededRepairs{}
 	}
-	return Outstanding{Owner: "it was erased without that change, perhaps by a key that its owner had removed"}
+	return NeededRepairs{Owner: "it was erased without that change, perhaps by a key that its owner had removed"}
 }
 
 // checkCount is the fallback when no history is available. It compares only the entry count and the status.
-func (m Mark) checkCount(record *proof.Subject) (n Outstanding) {
+func (m Mark) checkCount(record *proof.Subject) (n NeededRepairs) {
 	switch {
 	case m.Status.Record() == merkle.Deactivated && record.Status() == registry.Active:
 		n.Owner = "its owner must deactivate it again"

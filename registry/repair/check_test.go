@@ -53,7 +53,7 @@ func play(t *testing.T, r *rogue.Registry, changes string) {
 
 func proveProvider(t *testing.T, r *rogue.Registry) (*proof.Subject, proof.Checkpoint) {
 	t.Helper()
-	trust := rogue.Must(proof.ParseTrust([]byte("log " + r.Key() + "\nquorum none\n")))
+	trust := rogue.Must(proof.ParseTrust([]byte("log " + r.VerifierKey() + "\nquorum none\n")))
 	answer, err := proof.Verify(r.Seal().Bundle(r.Vault, proof.Query{}), trust, nil, time.Now().Add(r.Skew))
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func proveProvider(t *testing.T, r *rogue.Registry) (*proof.Subject, proof.Check
 	return answer.Record(r.Vault), answer.Checkpoint
 }
 
-func TestCheckAfterRestore(t *testing.T) {
+func TestCheckReportsChangesLostInRestoreUntilSignedAgain(t *testing.T) {
 	backup := rogue.New()
 	backup.Change(backup.Vault, withKeys(backup, "sheet", "laptop", "phone"))
 
@@ -94,14 +94,14 @@ func TestCheckAfterRestore(t *testing.T) {
 			record, _ := proveProvider(t, restored)
 
 			got := rogue.Must(Parse(stored)).Check(record)
-			if got.None() != (test.want == "") || !strings.Contains(got.String(), test.want) {
+			if got.IsEmpty() != (test.want == "") || !strings.Contains(got.String(), test.want) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})
 	}
 }
 
-func TestParseRefusesDamage(t *testing.T) {
+func TestParseRejectsCorruptOrTruncatedMark(t *testing.T) {
 	stored := MarkOf(proveProvider(t, rogue.New())).Bytes()
 	for i := range stored {
 		flipped := slices.Clone(stored)

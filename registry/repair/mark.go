@@ -22,7 +22,7 @@ import (
 // identifiers.
 type Mark struct {
 	merkle.Opening
-	Epoch uint64 // timeline of the log that proved the record
+	TimelineNumber uint64 // timeline of the log that proved the record
 
 	operation operationMark // zero if the client has not seen the history
 	status    statusMark    // zero if there was no status
@@ -54,7 +54,7 @@ func digestOf[T ~string | ~[]byte](text T) digest {
 
 // MarkOf returns the mark of a record that was proved at the checkpoint c.
 func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
-	m := Mark{Opening: record.Opening, Epoch: c.Epoch}
+	m := Mark{Opening: record.Opening, TimelineNumber: c.Epoch}
 	history := record.History()
 	if history == nil {
 		return m
@@ -97,7 +97,7 @@ func statusOf(history *registry.Replay) statusMark {
 
 // ForDestination converts m into a mark for checking the record in any country that it has since moved to. It keeps only the
 // latest operation, because each country counts its own entries. ok is false if m has no operation.
-func (m Mark) Abroad() (_ Mark, ok bool) {
+func (m Mark) ForDestination() (_ Mark, ok bool) {
 	abroad := Mark{Opening: arrival, operation: m.operation}
 	abroad.operation.Leaving = false
 	return abroad, m.operation != operationMark{}
@@ -107,18 +107,18 @@ func (m Mark) Abroad() (_ Mark, ok bool) {
 var arrival = merkle.Opening{Count: 1}
 
 // IsForDestination reports whether m came from ForDestination, in which case its TimelineNumber is meaningless.
-func (m Mark) IsFromAbroad() bool { return m.Opening == arrival }
+func (m Mark) IsForDestination() bool { return m.Opening == arrival }
 
 // MoveSupersededBy reports whether m ends with a transfer, and the mark from the other country covers that transfer or a later
 // operation.
-func (m Mark) LeftBefore(abroad Mark) bool {
+func (m Mark) MoveSupersededBy(abroad Mark) bool {
 	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }
 
 // Before reports whether m is from an earlier timeline than other, or from an earlier point in the same timeline.
 func (m Mark) Before(other Mark) bool {
-	if m.Epoch != other.Epoch {
-		return m.Epoch < other.Epoch
+	if m.TimelineNumber != other.TimelineNumber {
+		return m.TimelineNumber < other.TimelineNumber
 	}
 	return m.Count < other.Count
 }
@@ -168,4 +168,4 @@ func Parse(raw []byte) (m Mark, _ error) {
 	return m, nil
 }
 
-func (m *Mark) parts() []any { return []any{&m.Opening, &m.Epoch, &m.operation, &m.status} }
+func (m *Mark) parts() []any { return []any{&m.Opening, &m.TimelineNumber, &m.operation, &m.status} }

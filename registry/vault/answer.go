@@ -71,7 +71,7 @@ func unanswered(r *http.Request, err error) error {
 // returns an error with the reason Unreachable, or RateLimited or TooLarge if a proxy enforced such a limit. Session's methods
 // already call it.
 func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
-	own := marked(answer.Header)
+	own := hasDcannGateHeader(answer.Header)
 	switch {
 	case own:
 	case answer.StatusCode/100 == 2 || answer.StatusCode == http.StatusNotModified:
@@ -107,7 +107,7 @@ func refusalIn(r *http.Request, answer *http.Response) error {
 		return foreign("the vault", answer)
 	}
 	refusal := p.err(answer.StatusCode)
-	refusal.Cause = cause.Among(refusal.Cause, cause.Remote(answer.Header.Get(cause.Header)))
+	refusal.Cause = cause.FromArgs(refusal.Cause, cause.Remote(answer.Header.Get(cause.Header)))
 	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
 	refusal.RequestID = httpheader.RequestIDIn(answer.Header)
 	return refusal
@@ -122,13 +122,13 @@ func foreign(vault string, answer *http.Response) error {
 		e = grant.Errorf(limit, "a proxy in front of %s refuses the request: %s", vault, http.StatusText(answer.StatusCode))
 	}
 
-	e.Cause = cause.Among(e.Cause, cause.Remote(answer.Header.Get(cause.Header)))
+	e.Cause = cause.FromArgs(e.Cause, cause.Remote(answer.Header.Get(cause.Header)))
 	e.RetryAfter = RetryAfter(answer.Header)
 	e.RequestID = httpheader.RequestIDIn(answer.Header)
 	return e
 }
 
-func marked(h http.Header) bool { return len(h[HeaderGate]) > 0 }
+func hasDcannGateHeader(h http.Header) bool { return len(h[HeaderGate]) > 0 }
 
 // hasUsualHeaders looks for two standard headers that a gate sends with every response. They survive proxies that strip
 // HeaderGate.
@@ -136,7 +136,7 @@ func hasUsualHeaders(h http.Header) bool {
 	return hasMember(h, "Content-Security-Policy", "sandbox") && hasMember(h, "Access-Control-Expose-Headers", "*")
 }
 
-func hasGateHeaders(h http.Header) bool { return marked(h) || hasUsualHeaders(h) }
+func hasGateHeaders(h http.Header) bool { return hasDcannGateHeader(h) || hasUsualHeaders(h) }
 
 func hasMember(h http.Header, name, want string) bool {
 	for member := range strings.SplitSeq(strings.Join(h[name], ","), ",") {
@@ -159,7 +159,7 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 		return p, hasGateHeaders(answer.Header)
 	}
 	if json.Unmarshal(text, &p) != nil {
-		return Problem{}, marked(answer.Header)
+		return Problem{}, hasDcannGateHeader(answer.Header)
 	}
 
 	// Require the gate's headers for "revoked" and "expired": they make a company delete data, and an API gateway may use the
@@ -171,7 +171,7 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 	reasoned := registry.ValidLabel(string(p.Reason)) &&
 		(strings.HasSuffix(p.Type, "/"+string(p.Reason)) || p.Error+p.Description != "")
 	badClient := p.Error == "invalid_client" && answer.StatusCode == http.StatusUnauthorized
-	return p, marked(answer.Header) || reasoned || badClient
+	return p, hasDcannGateHeader(answer.Header) || reasoned || badClient
 }
 
 func isEnding(r grant.Reason) bool { return r == grant.Revoked || r == grant.Expired }
@@ -209,11 +209,11 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 // decode decodes a JSON response into v, and closes the body.
 func (g *Gate) decode(answer *http.Response, v any) error {
 	defer answer.Body.Close()
-	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
+	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxResponseBytes), v); err != nil {
 		err = grant.Errorf(Unreachable, "the answer from %s did not come from a gate: %s", g.Issuer, plainError(err))
 		return unanswered(answer.Request, err)
 	}
-	if !marked(answer.Header) && !complete(v) {
+	if !hasDcannGateHeader(answer.Header) && !complete(v) {
 		return unanswered(answer.Request, foreign("the vault at "+g.Issuer, answer))
 	}
 	return nil

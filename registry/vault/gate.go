@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	maxAnswer   = 8 << 20          // size limit for responses other than files
-	callTimeout = 30 * time.Second // timeout for requests other than file transfers
+	maxResponseBytes = 8 << 20          // size limit for responses other than files
+	callTimeout      = 30 * time.Second // timeout for requests other than file transfers
 )
 
 // Gate is a client for one provider's gate. It is safe for concurrent use.
@@ -86,7 +86,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 		g.features = &m.Features
 	}
 	g.fileBytes = m.MaxFileBytes
-	g.strict = g.Has(FeatureMark) && marked(answer.Header) || hasUsualHeaders(answer.Header)
+	g.strict = g.Has(FeatureMark) && hasDcannGateHeader(answer.Header) || hasUsualHeaders(answer.Header)
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil && time.Until(date).Abs() > grant.ClockSkew/4 {
 		g.ahead = time.Until(date)
 	}

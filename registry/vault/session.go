@@ -274,7 +274,7 @@ func (s *Session) receipts(ctx context.Context, after string) (lines []ReceiptLi
 	}
 	defer answer.Body.Close()
 
-	text := bufio.NewScanner(io.LimitReader(answer.Body, maxAnswer))
+	text := bufio.NewScanner(io.LimitReader(answer.Body, maxResponseBytes))
 	for text.Scan() {
 		var line ReceiptLine
 		if json.Unmarshal(text.Bytes(), &line) != nil || line.Cursor <= after {

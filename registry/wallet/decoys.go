@@ -27,7 +27,7 @@ func decoysOf(key jws.PrivateKey) (decoys, error) {
 	return decoys{sha256.Sum256(append([]byte("dcann-decoy-v1\n"), pem...))}, nil
 }
 
-func (d decoys) mark(random []byte) []byte {
+func (d decoys) tag(random []byte) []byte {
 	mac := hmac.New(sha256.New, d.secret[:])
 	mac.Write(random)
 	return mac.Sum(nil)[:decoyHalf]
@@ -36,17 +36,17 @@ func (d decoys) mark(random []byte) []byte {
 func (d decoys) make() registry.Digest {
 	random := make([]byte, decoyHalf)
 	rand.Read(random)
-	return registry.DigestOf([32]byte(append(random, d.mark(random)...)))
+	return registry.DigestOf([32]byte(append(random, d.tag(random)...)))
 }
 
 func (d decoys) made(digest registry.Digest) bool {
 	sum := digest.Bytes()
-	return hmac.Equal(d.mark(sum[:decoyHalf]), sum[decoyHalf:])
+	return hmac.Equal(d.tag(sum[:decoyHalf]), sum[decoyHalf:])
 }
 
-// place adds a strand's digest to digests, replacing one of this key's decoys if possible. Otherwise it appends the digest, and
+// insert adds a strand's digest to digests, replacing one of this key's decoys if possible. Otherwise it appends the digest, and
 // pads the list with decoys to 8, 16, 32 or 64 entries.
-func (d decoys) place(digests []registry.Digest, strand registry.Digest) ([]registry.Digest, error) {
+func (d decoys) insert(digests []registry.Digest, strand registry.Digest) ([]registry.Digest, error) {
 	placed := slices.Clone(digests)
 	if at := slices.IndexFunc(placed, d.made); at >= 0 {
 		placed[at] = strand

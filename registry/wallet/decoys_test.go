@@ -43,7 +43,7 @@ func TestOnlyOwnKeyRecognisesDecoys(t *testing.T) {
 
 // insert replaces one of the key's own decoys with a strand's digest. A list starts with 8 digests, and doubles when no such
 // decoy is left.
-func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
+func TestAddingStrandReplacesOnlyOwnDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
 	list := mine.pad(nil)
@@ -54,7 +54,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 		strand := registry.NewDecoy()
 		strands = append(strands, strand)
 		var err error
-		if list, err = mine.place(list, strand); err != nil {
+		if list, err = mine.insert(list, strand); err != nil {
 			t.Fatal(err)
 		}
 
@@ -74,7 +74,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	}
 
 	// Another key does not recognise these decoys, so it replaces none.
-	grown, err := other.place(list, registry.NewDecoy())
+	grown, err := other.insert(list, registry.NewDecoy())
 	if err != nil || len(grown) != 32 {
 		t.Fatalf("%d digests, %v, want 32", len(grown), err)
 	}
@@ -87,7 +87,7 @@ func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 }
 
 // A list of the maximum length cannot grow, so insert fails if the key recognises none of the decoys.
-func TestPlaceFailsInFullList(t *testing.T) {
+func TestAddingStrandFailsInFullListOfForeignDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
 	full := make([]registry.Digest, registry.MaxStrands)
@@ -95,7 +95,7 @@ func TestPlaceFailsInFullList(t *testing.T) {
 		full[i] = other.make()
 	}
 
-	if _, err := mine.place(full, registry.NewDecoy()); !errors.Is(err, registry.Invalid) {
+	if _, err := mine.insert(full, registry.NewDecoy()); !errors.Is(err, registry.Invalid) {
 		t.Errorf("got %v, want invalid", err)
 	}
 }
@@ -104,7 +104,7 @@ func TestRemoveReplacesStrandWithDecoy(t *testing.T) {
 	t.Parallel()
 	mine := newDecoys(t, jws.Ed25519)
 	strand := registry.NewDecoy()
-	list, err := mine.place(mine.pad(nil), strand)
+	list, err := mine.insert(mine.pad(nil), strand)
 	if err != nil {
 		t.Fatal(err)
 	}

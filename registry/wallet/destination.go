@@ -89,7 +89,7 @@ func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID)
 
 	if trust.Trust != nil && trust.Names(checkpoint.Origin) {
 		if _, err := proof.Verify(b, trust.Trust, nil, b.Seal.Time.Time()); err != nil {
-			return none, errtag.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, trust.From))
+			return none, errtag.ProofUntrusted.Wrap(fmt.Errorf("%w (checked against %s)", err, trust.From))
 		}
 	}
 	return openingInMap(id, b.Subject.Map, b.Seal)

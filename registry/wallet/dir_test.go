@@ -34,7 +34,7 @@ func TestDefaultDir(t *testing.T) {
 }
 
 // A wallet stores keys by name. It never overwrites a key, and refuses names that are not plain file names.
-func TestDirKeepsKeys(t *testing.T) {
+func TestDirStoresKeysByNameWithoutOverwriting(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "a", "wallet"))
 	if names, err := dir.Keys(); err != nil || len(names) > 0 {
@@ -70,14 +70,14 @@ func TestDirKeepsKeys(t *testing.T) {
 }
 
 // Only the owner may access the files and directories in a wallet.
-func TestDirIsPrivate(t *testing.T) {
+func TestDirFilesAreAccessibleOnlyToOwner(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "wallet"))
 	key := testkit.Key()
 	if _, err := dir.CreateKey("phone", key); err != nil {
 		t.Fatal(err)
 	}
-	if err := dir.KeepStrand(testID, grantedStrand(t, "health", "s/1")); err != nil {
+	if err := dir.KeepStrand(testID, privateStrand(t, "health", "s/1")); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := dir.Outbox(); err != nil {
@@ -111,12 +111,12 @@ func TestDirIsPrivate(t *testing.T) {
 }
 
 // A wallet saves each distinct version of a strand once. Here "health" has two versions, and one of them is saved twice.
-func TestDirKeepsStrands(t *testing.T) {
+func TestDirStoresEachStrandVersionOnce(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
-	old := grantedStrand(t, "health", "s/1")
-	health := grantedStrand(t, "health", "s/2")
-	shop := grantedStrand(t, "shop", "s/3")
+	old := privateStrand(t, "health", "s/1")
+	health := privateStrand(t, "health", "s/2")
+	shop := privateStrand(t, "shop", "s/3")
 
 	for _, d := range []registry.Disclosure{shop, old, health, health} {
 		if err := dir.KeepStrand(testID, d); err != nil {
@@ -153,7 +153,7 @@ func TestDirKeepsStrands(t *testing.T) {
 	}
 }
 
-func grantedStrand(t *testing.T, id, path string) registry.Disclosure {
+func privateStrand(t *testing.T, id, path string) registry.Disclosure {
 	t.Helper()
 	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: testID, Path: path, Visibility: registry.Granted})
 	if err != nil {

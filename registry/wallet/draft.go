@@ -77,7 +77,7 @@ func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error 
 	if err != nil {
 		return err
 	}
-	if d.Record.Strands, err = own.place(d.Record.Strands, strand.Digest); err != nil {
+	if d.Record.Strands, err = own.insert(d.Record.Strands, strand.Digest); err != nil {
 		return err
 	}
 	d.Disclosures = append(d.Disclosures, strand)

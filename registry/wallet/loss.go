@@ -28,7 +28,7 @@ type Loss struct {
 	id      registry.ID
 	kept    Kept
 	strands []registry.Disclosure // all strands that the wallet knows, including removed ones
-	needs   repair.Outstanding
+	needs   repair.NeededRepairs
 }
 
 // lossIn compares a new proof with the saved one. It returns nil unless the registry was restored between the two. It also
@@ -86,13 +86,13 @@ func (l *Loss) refusal() error {
 	switch {
 	case len(l.Unsaved) > 0:
 		err := l.errorf("this wallet has no copy of the operations %v, which must be made again", l.Unsaved)
-		return errtag.LostForGood.Of(err, l.noun(), l.id)
-	case l.needs.None():
+		return errtag.PermanentlyLost.Wrap(err, l.noun(), l.id)
+	case l.needs.IsEmpty():
 		return nil
 	case l.needs.Owner == "" || l.Before == nil || l.Now == nil, l.recoveryKey() != "" && !l.Repairable():
-		return errtag.LostForGood.Of(l.errorf("%s", l.needs), l.noun(), l.id)
+		return errtag.PermanentlyLost.Wrap(l.errorf("%s", l.needs), l.noun(), l.id)
 	}
-	return errtag.ChangesLost.Of(l.errorf("%s", l.needs), l.noun(), l.id)
+	return errtag.ChangesLost.Wrap(l.errorf("%s", l.needs), l.noun(), l.id)
 }
 
 // unfinished is like refusal, but also fails if the owner has signed since the restore without repeating every lost change. l may
@@ -104,7 +104,7 @@ func (l *Loss) unfinished() error {
 	if err := l.refusal(); err != nil || !l.Repairable() {
 		return err
 	}
-	return errtag.ChangesLost.Of(l.errorf("some of them are not signed again yet"), l.noun(), l.id)
+	return errtag.ChangesLost.Wrap(l.errorf("some of them are not signed again yet"), l.noun(), l.id)
 }
 
 func (l *Loss) errorf(format string, args ...any) error {
@@ -148,7 +148,7 @@ func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 		return nil
 	}
 
-	before, err := d.lostProof(id, d.lastLostEpoch(id))
+	before, err := d.lostProof(id, d.lastLostTimeline(id))
 	if err != nil {
 		return nil
 	}
@@ -166,7 +166,7 @@ func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 }
 
 // lastLostTimeline returns the timeline number of the record's newest proof in proofs/lost, or 0.
-func (d Dir) lastLostEpoch(id registry.ID) (last uint64) {
+func (d Dir) lastLostTimeline(id registry.ID) (last uint64) {
 	bundleFile, _ := d.ProofFiles(id)
 	aside, _ := hostfs.ReadDir(d.lostProofs()) // the directory usually does not exist
 	for _, f := range aside {

@@ -76,7 +76,7 @@ func (t Proved) checkLostMove(c *client.Client) error {
 	id := t.Bundle.Record.ID
 	err := registry.Errorf(registry.Unverifiable, "the registry of country %s was restored from a backup, and has lost the move "+
 		"of %s to %s: new readers find the passport in the old country until the move is repeated", t.Bundle.Country(), id, to)
-	return lostMove{errtag.TransferLost.Of(err, c.Base(), to, id), to}
+	return lostMove{errtag.TransferLost.Wrap(err, c.Base(), to, id), to}
 }
 
 // checkHome checks that c is not the registry of a country that the passport has left. If the saved proof contains a move and

@@ -26,17 +26,17 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	case err != nil:
 		m.say("WARNING: the old registry does not show the private strands, "+
 			"so only those known to this wallet are moved (%d): %v",
-			len(m.granted), err)
+			len(m.privateStrands), err)
 	default:
 		for _, s := range record.Strands {
 			d, _ := registry.ParseDisclosure(s.Disclosure) // already validated by Source.Private
-			if d.Strand.Visibility == registry.Granted && !hasStrand(m.granted, d) {
-				m.granted = append(m.granted, d)
+			if d.Strand.Visibility == registry.Granted && !hasStrand(m.privateStrands, d) {
+				m.privateStrands = append(m.privateStrands, d)
 			}
 		}
 	}
 
-	return FetchClosing(m.granted, fetch)
+	return FetchClosing(m.privateStrands, fetch)
 }
 
 // choose calls m.Hide to set m.Discreet, at most once, and only if some private strands are accepted. Gates never accept private
@@ -71,7 +71,7 @@ func (m *mover) chooseBeforeTransfer(ctx context.Context, history *registry.Repl
 
 // acceptedIn returns the IDs of the private strands for which closing includes a provider's statement.
 func (m *mover) acceptedIn(closing Closing) (ids []string) {
-	for _, d := range m.granted {
+	for _, d := range m.privateStrands {
 		if slices.ContainsFunc(closing.Bundle.Strands, func(p proof.Placement) bool { return p.Disclosure == d.Text && p.Last != nil }) {
 			ids = append(ids, d.Strand.ID)
 		}
@@ -100,7 +100,7 @@ func sourceOf(h *proof.History) registry.Country {
 // checkStrands warns about each private strand that the destination lacks, because an earlier run may have moved the passport
 // without it.
 func (m *mover) checkStrands(ctx context.Context, closing Closing) {
-	granted := slices.DeleteFunc(slices.Clone(m.granted), func(d registry.Disclosure) bool {
+	granted := slices.DeleteFunc(slices.Clone(m.privateStrands), func(d registry.Disclosure) bool {
 		return !slices.ContainsFunc(closing.Bundle.Strands, func(p proof.Placement) bool { return p.Disclosure == d.Text })
 	})
 	if len(granted) == 0 {

@@ -40,7 +40,7 @@ type Move struct {
 type mover struct {
 	*Wallet
 	Move
-	granted []registry.Disclosure
+	privateStrands []registry.Disclosure
 }
 
 // Move advances a move as far as is currently possible, and returns the source's response to the last step. It keeps no state:
@@ -57,7 +57,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 	if err != nil {
 		return none, err
 	}
-	if m.granted, err = w.Dir.Strands(m.ID); err != nil {
+	if m.privateStrands, err = w.Dir.Strands(m.ID); err != nil {
 		return none, err
 	}
 
@@ -106,7 +106,7 @@ func (m *mover) leave(ctx context.Context, from registry.Country) error {
 		left := final.Time().Sub(skew.Read(m.now(), m.Source).Server)
 		switch {
 		case !l.Leaving() && (signed || waiting):
-			return errtag.TransferUndone.Of(registry.Errorf(registry.Conflict,
+			return errtag.TransferUndone.Wrap(registry.Errorf(registry.Conflict,
 				"the passport's transfer to another country was undone"), m.ID)
 		case !l.Leaving():
 			signed = true
@@ -119,7 +119,7 @@ func (m *mover) leave(ctx context.Context, from registry.Country) error {
 			}
 		case l.LastMove().To != m.To:
 			to := l.LastMove().To
-			return errtag.TransferPending.Of(registry.Errorf(registry.Conflict, "the passport %s is moving to %s already, "+
+			return errtag.TransferPending.Wrap(registry.Errorf(registry.Conflict, "the passport %s is moving to %s already, "+
 				"so it cannot start a move to a different country", m.ID, to), to)
 		case left > m.Wait || -left > m.Overdue:
 			return registry.Errorf(registry.Unavailable,
@@ -144,7 +144,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 		err = m.choose(m.acceptedIn(closing))
 	}
 	if err == nil && m.Discreet {
-		err = closing.LeaveBehind(m.granted)
+		err = closing.LeaveBehind(m.privateStrands)
 	}
 	if err != nil {
 		return "", err

@@ -52,7 +52,7 @@ func (w *Wallet) KeepKnown(t Proved) error {
 
 	switch w.sayNews(t); {
 	case t.News.Erasure:
-		return errtag.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
+		return errtag.ErasedElsewhere.Wrap(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
 	case len(t.News.Operations) > 0:
 		return t.changedElsewhere()
 	}
@@ -66,14 +66,14 @@ func (t Proved) changedElsewhere() error {
 	err := registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet")
 	history := t.Answer.Record(id).History()
 	if history == nil || history.Lineage().Kind != registry.Organisation {
-		return errtag.ChangedElsewhere.Of(err, id)
+		return errtag.ChangedElsewhere.Wrap(err, id)
 	}
 
 	var names []string
 	for _, o := range t.News.Operations {
 		names = append(names, string(o.Operation.Name))
 	}
-	return errtag.OrganisationChanged.Of(err, strings.Join(names, ","), id)
+	return errtag.OrganisationChanged.Wrap(err, strings.Join(names, ","), id)
 }
 
 func (w *Wallet) keep(t Proved) error {
@@ -149,7 +149,7 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 	t.trust, err = w.trustFor(ctx, c, t.Bundle, believed)
 	clocks := skew.Read(w.now(), c)
 	if err != nil {
-		return t, clocks.Explain(err, "registry") // a wrong clock can also invalidate the root zone
+		return t, clocks.AnnotateError(err, "registry") // a wrong clock can also invalidate the root zone
 	}
 
 	t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, clocks.Local)
@@ -160,16 +160,16 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 	refusal := err
 	t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, t.Bundle.Seal.Time.Time())
 	if err != nil {
-		return t, errtag.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, t.trust.From))
+		return t, errtag.ProofUntrusted.Wrap(fmt.Errorf("%w (checked against %s)", err, t.trust.From))
 	}
-	t.Untimely = clocks.Explain(refusal, "registry")
+	t.Untimely = clocks.AnnotateError(refusal, "registry")
 	return t, nil
 }
 
 // review compares a verified proof with the saved one, and sets its News and Loss.
 func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t Proved) (_ Proved, err error) {
 	if to := t.Bundle.Record.To; to != "" {
-		return t, errtag.Emigrated.Of(&registry.Error{Kind: registry.Misdirected, Country: to,
+		return t, errtag.Emigrated.Wrap(&registry.Error{Kind: registry.Misdirected, Country: to,
 			Detail: fmt.Sprintf("%s has moved to country %s: ask its registry", id, to)})
 	}
 	if err := t.checkLostMove(c); err != nil {
@@ -208,7 +208,7 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 		return err
 	}
 	file, _ := w.Dir.ProofFiles(id)
-	return errtag.HistoryRewritten.Of(fmt.Errorf("%w. Keep %s as evidence. To continue with what the registry has now, "+
+	return errtag.HistoryRewritten.Wrap(fmt.Errorf("%w. Keep %s as evidence. To continue with what the registry has now, "+
 		"move that file away", err, file), id)
 }
 
@@ -287,7 +287,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 		w.say("WARNING: %s: the registry accepted the change, but %v", l.ID, err)
 	case ctx.Err() != nil && w.ProofWait > 0:
 		w.say("%s: the registry accepted the change, but %v",
-			l.ID, errtag.ProofLate.Of(errors.New("the registry sent no proof in time"), l.ID))
+			l.ID, errtag.ProofLate.Wrap(errors.New("the registry sent no proof in time"), l.ID))
 	default:
 		w.say("%s: the registry accepted the change, but no proof was saved: %v", l.ID, err)
 	}

@@ -110,10 +110,10 @@ func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, iat time.Time, e
 
 func (l *Loss) wrongKey(wanted *registry.Record) error {
 	if sameRecord(wanted, l.Now.InForce()) {
-		return errtag.RepairKey.Of(registry.Errorf(registry.Forbidden, "the lost changes are back, and have removed this key. "+
+		return errtag.RepairKey.Wrap(registry.Errorf(registry.Forbidden, "the lost changes are back, and have removed this key. "+
 			"Resolvers accept them once one of the keys %v has signed too", wanted.Rotation))
 	}
-	return errtag.RepairKey.Of(registry.Errorf(registry.Forbidden, "this key cannot change the restored record: expected one of %v, "+
+	return errtag.RepairKey.Wrap(registry.Errorf(registry.Forbidden, "this key cannot change the restored record: expected one of %v, "+
 		"or a key that can undo its last changes", l.Now.InForce().Rotation))
 }
 

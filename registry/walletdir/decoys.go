@@ -16,14 +16,14 @@ import (
 
 // StrandAdder adds strands to a passport. It can also replace decoys (dummy digests) that other keys have created (FORMAT.md,
 // Decoys).
-type Placer struct {
+type StrandAdder struct {
 	Inventory *Inventory
 	Client    *client.Client
 	Key       jws.PrivateKey // signs the draft
 	Say       func(format string, args ...any)
 
 	// Confirm prompts the holder to confirm that a list of strands is complete. It is nil if no user is present.
-	Ask func(lines []string, question string) (bool, error)
+	Confirm func(lines []string, question string) (bool, error)
 }
 
 // knownDecoys is the format of the file that lists the digests which the holder has confirmed to be decoys.
@@ -34,7 +34,7 @@ type knownDecoys struct {
 
 // Add is like Draft.AddStrand, but can also replace another key's decoy. The digest list grows only if no decoy is
 // left, or if the decoys cannot be identified.
-func (p Placer) Add(ctx context.Context, draft *wallet.Draft, strand registry.Disclosure) error {
+func (p StrandAdder) Add(ctx context.Context, draft *wallet.Draft, strand registry.Disclosure) error {
 	trial := wallet.Create("", draft.Record)
 	if trial.AddStrand(p.Key, strand) != nil || len(trial.Record.Strands) > len(draft.Record.Strands) {
 		decoys, err := p.othersDecoys(ctx, draft)
@@ -50,7 +50,7 @@ func (p Placer) Add(ctx context.Context, draft *wallet.Draft, strand registry.Di
 
 // othersDecoys returns the digests in a draft for which the registry has no strand. The registry could omit a real
 // strand, so the holder is asked once to confirm that none is missing.
-func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]registry.Digest, error) {
+func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]registry.Digest, error) {
 	inv := p.Inventory
 	unknown := func() []registry.Digest {
 		return slices.DeleteFunc(slices.Clone(inv.History.InForce().Strands), func(d registry.Digest) bool {
@@ -71,7 +71,7 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 		return nil, nil
 	case !inv.Complete():
 		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, since %v",
-			errtag.StrandWithheld.Of(errors.New("the registry does not have the details of one of your strands")))
+			errtag.StrandWithheld.Wrap(errors.New("the registry does not have the details of one of your strands")))
 		return nil, nil
 	}
 
@@ -88,19 +88,19 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	}
 
 	var names []string
-	for _, d := range inv.InForce() {
-		names = append(names, d.Strand.ID+" at "+inv.Vault(d.Strand))
+	for _, d := range inv.CurrentStrands() {
+		names = append(names, d.Strand.ID+" at "+inv.ProviderName(d.Strand))
 	}
 	has := "no strand"
 	if names != nil {
 		has = "only these strands: " + joined(names)
 	}
 	line := "the new strand takes the place of a decoy of another key. The registry says that the passport has " + has
-	if p.Ask == nil {
+	if p.Confirm == nil {
 		p.Say("WARNING: %s", line)
 		return decoys, nil
 	}
-	if all, err := p.Ask([]string{line}, "Is that right?"); err != nil || !all {
+	if all, err := p.Confirm([]string{line}, "Is that right?"); err != nil || !all {
 		return nil, err
 	}
 

@@ -25,10 +25,10 @@ func (e *Effects) add(loss bool, format string, args ...any) {
 }
 
 // HasLoss reports whether any effect removes something.
-func (e Effects) Loses() bool { return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss }) }
+func (e Effects) HasLoss() bool { return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss }) }
 
 // HasUnknownStrand reports whether an effect concerns an unknown strand, which Inventory.Fetch might identify.
-func (e Effects) Unnamed() bool {
+func (e Effects) HasUnknownStrand() bool {
 	return slices.ContainsFunc(e, func(e Effect) bool { return e.Text == unnamedChange || e.Text == unnamedLoss })
 }
 
@@ -49,7 +49,7 @@ func (e Effects) Texts() (texts []string) {
 }
 
 // EffectsOf returns the effects of the operation with this sequence number.
-func (inv *Inventory) Did(seq uint64) Effects {
+func (inv *Inventory) EffectsOf(seq uint64) Effects {
 	before := new(registry.Record)
 	for earlier := seq; earlier > 0; earlier-- {
 		if record := inv.History.Operation(earlier - 1).Operation.Record; record != nil {
@@ -62,8 +62,8 @@ func (inv *Inventory) Did(seq uint64) Effects {
 
 // EffectsOfUndone is like EffectsOf, for an operation that is being undone. It omits the warning about an identity change's
 // consequences, which the undo ends.
-func (inv *Inventory) Undone(seq uint64) Effects {
-	e := inv.Did(seq)
+func (inv *Inventory) EffectsOfUndone(seq uint64) Effects {
+	e := inv.EffectsOf(seq)
 	for i := range e {
 		if e[i].Text == identityChanged {
 			e[i].Text = "identity changed"
@@ -74,8 +74,8 @@ func (inv *Inventory) Undone(seq uint64) Effects {
 
 // PublicEffects describes an operation's effects for a reader who does not own the record. It names no strand, and writes
 // countries in upper case, as web pages do.
-func Public(history *registry.Replay, seq uint64) []string {
-	e := (&Inventory{History: history, upperCase: true}).Did(seq)
+func PublicEffects(history *registry.Replay, seq uint64) []string {
+	e := (&Inventory{History: history, upperCase: true}).EffectsOf(seq)
 	for i := range e {
 		switch e[i].Text {
 		case unnamedChange:
@@ -89,7 +89,7 @@ func Public(history *registry.Replay, seq uint64) []string {
 
 // PreviewEffects returns the effects that the next operation would have. strands are the strands that it discloses. For an
 // organisation, next.Iat must be set, because it distinguishes a stolen key from a retired one.
-func (inv *Inventory) Would(next registry.Content, strands ...registry.Disclosure) Effects {
+func (inv *Inventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) Effects {
 	inv.add(strands)
 	return inv.effects(inv.History.InForce(), next, inv.Complete())
 }
@@ -104,7 +104,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 	case registry.Deactivate:
 		e.add(true, "%s deactivated: it no longer resolves to any endpoint, and its keys and grants are no longer valid", l.Kind)
 		for _, d := range inv.among(before.Strands) {
-			e.add(true, "strand %s at %s deactivated too", d.Strand.ID, inv.Vault(d.Strand))
+			e.add(true, "strand %s at %s deactivated too", d.Strand.ID, inv.ProviderName(d.Strand))
 		}
 	case registry.Erase:
 		e.add(true, "%s permanently erased, including its history and strands", l.Kind)
@@ -211,18 +211,18 @@ func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Conten
 
 	for _, d := range removed {
 		if named(added, d.Strand.ID) < 0 {
-			e.add(true, "strand %s at %s removed", d.Strand.ID, inv.Vault(d.Strand))
+			e.add(true, "strand %s at %s removed", d.Strand.ID, inv.ProviderName(d.Strand))
 		}
 	}
 	for _, d := range added {
 		s := d.Strand
 		switch at := named(removed, s.ID); {
 		case at < 0:
-			e.add(false, "strand %s added at %s (%s)", s.ID, inv.Vault(s), describe(s))
+			e.add(false, "strand %s added at %s (%s)", s.ID, inv.ProviderName(s), describe(s))
 		case removed[at].Strand.Provider != s.Provider:
-			e.add(true, "strand %s moved from %s to %s (%s)", s.ID, inv.Vault(removed[at].Strand), inv.Vault(s), describe(s))
+			e.add(true, "strand %s moved from %s to %s (%s)", s.ID, inv.ProviderName(removed[at].Strand), inv.ProviderName(s), describe(s))
 		default:
-			e.add(removed[at].Strand.Path != s.Path, "strand %s at %s changed to (%s)", s.ID, inv.Vault(s), describe(s))
+			e.add(removed[at].Strand.Path != s.Path, "strand %s at %s changed to (%s)", s.ID, inv.ProviderName(s), describe(s))
 		}
 	}
 

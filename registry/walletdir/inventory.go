@@ -58,7 +58,7 @@ func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signe
 	}
 
 	id := inv.History.Lineage().ID
-	private, err := c.Private(ctx, id, Country(inv.History), key)
+	private, err := c.Private(ctx, id, HomeCountry(inv.History), key)
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (inv *Inventory) Fetched() bool { return inv.stated != nil }
 
 // Complete reports whether Fetch has succeeded, and has returned every current strand that this device knows.
 func (inv *Inventory) Complete() bool {
-	return inv.stated != nil && !slices.ContainsFunc(inv.InForce(), func(d registry.Disclosure) bool {
+	return inv.stated != nil && !slices.ContainsFunc(inv.CurrentStrands(), func(d registry.Disclosure) bool {
 		_, stated := inv.stated[d.Digest]
 		return !stated
 	})
@@ -100,7 +100,7 @@ func (inv *Inventory) All() []registry.Disclosure {
 }
 
 // CurrentStrands returns the known strands of the current record, sorted by name.
-func (inv *Inventory) InForce() []registry.Disclosure {
+func (inv *Inventory) CurrentStrands() []registry.Disclosure {
 	return inv.among(inv.History.InForce().Strands)
 }
 
@@ -109,13 +109,13 @@ func (inv *Inventory) among(digests []registry.Digest) []registry.Disclosure {
 }
 
 // FetchedStrand returns a strand's entry in the registry's response to Fetch.
-func (inv *Inventory) Stated(digest registry.Digest) (s wire.Strand, ok bool) {
+func (inv *Inventory) FetchedStrand(digest registry.Digest) (s wire.Strand, ok bool) {
 	s, ok = inv.stated[digest]
 	return s, ok
 }
 
 // ProviderName returns the display name of a strand's provider.
-func (inv *Inventory) Vault(s registry.Strand) string {
+func (inv *Inventory) ProviderName(s registry.Strand) string {
 	if inv.Name == nil {
 		return string(s.Provider)
 	}
@@ -123,7 +123,7 @@ func (inv *Inventory) Vault(s registry.Strand) string {
 }
 
 // HomeCountry returns the country in which a record currently lives.
-func Country(history *registry.Replay) registry.Country {
+func HomeCountry(history *registry.Replay) registry.Country {
 	country := history.Lineage().ID.Country()
 	for _, m := range history.Lineage().Moves {
 		if m.Arrived != 0 {

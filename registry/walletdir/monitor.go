@@ -34,7 +34,7 @@ type Notice struct {
 
 // NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an
 // erasure. advice returns the closing lines, which tell the holder what to do about these operations.
-func NoticeOfNews(id registry.ID, news wallet.News, inv *Inventory, now time.Time,
+func NoticeOfChanges(id registry.ID, news wallet.News, inv *Inventory, now time.Time,
 	advice func(ops []string) []string) Notice {
 	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
 	if news.Erasure {
@@ -49,13 +49,13 @@ func NoticeOfNews(id registry.ID, news wallet.News, inv *Inventory, now time.Tim
 	}
 	n.Lines = []string{string(id) + " has changes that you have not confirmed here."}
 	for _, o := range news.Operations {
-		lines, until := Explain(inv, o, now)
+		lines, until := ExplainOperation(inv, o, now)
 		n.about = append(n.about, string(o.Operation.Name))
 		n.Lines = append(n.Lines, "", stamp(o.Time.Time())+", signed by "+string(o.Operation.Signer)+":")
 		n.Lines = append(n.Lines, lines...)
 		if n.UndoUntil.IsZero() && !until.IsZero() {
 			n.UndoUntil = until
-			n.Subject += ": " + inWordsLeft(until.Sub(now)) + " left to undo it"
+			n.Subject += ": " + formatTimeLeft(until.Sub(now)) + " left to undo it"
 		}
 	}
 
@@ -64,8 +64,8 @@ func NoticeOfNews(id registry.ID, news wallet.News, inv *Inventory, now time.Tim
 	return n
 }
 
-// inWordsLeft formats a remaining time. It rounds down, so that it never overstates the time left.
-func inWordsLeft(d time.Duration) string {
+// formatTimeLeft formats a remaining time. It rounds down, so that it never overstates the time left.
+func formatTimeLeft(d time.Duration) string {
 	switch {
 	case d >= 2*time.Hour:
 		return fmt.Sprintf("%d hours", d/time.Hour)
@@ -85,7 +85,7 @@ type Monitor struct {
 	Record registry.ID
 	Now    time.Time
 	Grace  time.Duration // how long checks may fail with temporary errors before the holder is notified
-	Tell   func(Notice) error
+	Notify func(Notice) error
 }
 
 // checkState is the content of a Monitor's state file.
@@ -97,21 +97,21 @@ type checkState struct {
 }
 
 // RecordSuccess records a check that found no changes.
-func (m Monitor) Passed() error {
+func (m Monitor) RecordSuccess() error {
 	return m.update(func(s *checkState, _ bool) error { *s = checkState{}; return nil })
 }
 
 // ReportChanges sends a notice of changes, unless the same changes were reported recently.
-func (m Monitor) Changed(n Notice) error {
+func (m Monitor) ReportChanges(n Notice) error {
 	return m.update(func(s *checkState, _ bool) error {
 		s.FailingSince = time.Time{}
-		return m.tell(s, n)
+		return m.notify(s, n)
 	})
 }
 
 // ReportFailure sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until checks
 // have failed for Grace.
-func (m Monitor) Failed(cause error) error {
+func (m Monitor) ReportFailure(cause error) error {
 	return m.update(func(s *checkState, remembers bool) error {
 		if s.FailingSince.IsZero() || s.FailingSince.After(m.Now) {
 			s.FailingSince = m.Now
@@ -127,19 +127,19 @@ func (m Monitor) Failed(cause error) error {
 
 		lines := []string{fmt.Sprintf("The check of %s has been failing since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),
 			"Until it works again, you are not told of a theft. Look at your passport in your wallet."}
-		return m.tell(s, Notice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
+		return m.notify(s, Notice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
 			about: []string{string(kind)}, Lines: append(lines, errtag.Hints(cause)...)})
 	})
 }
 
 // notify sends a notice, unless it was sent recently. It records the notice only if m.Notify succeeds, so that the next check
 // retries.
-func (m Monitor) tell(s *checkState, n Notice) error {
+func (m Monitor) notify(s *checkState, n Notice) error {
 	untold := slices.ContainsFunc(n.about, func(about string) bool { return !slices.Contains(s.Told, about) })
 	if age := m.Now.Sub(s.ToldAt); !untold && age >= 0 && age < remindAfter {
 		return nil
 	}
-	if err := m.Tell(n); err != nil {
+	if err := m.Notify(n); err != nil {
 		return err
 	}
 	s.Told = n.about
@@ -167,8 +167,8 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 
 // ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. until is zero if it
 // cannot be undone.
-func Explain(inv *Inventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
-	for _, text := range inv.Did(o.Operation.Seq).Texts() {
+func ExplainOperation(inv *Inventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
+	for _, text := range inv.EffectsOf(o.Operation.Seq).Texts() {
 		lines = append(lines, "  "+text)
 	}
 	window := inv.History.Window()
@@ -178,5 +178,5 @@ func Explain(inv *Inventory, o registry.Accepted, now time.Time) (lines []string
 		return append(lines, final), until
 	}
 	until = o.Time.Add(window).Time()
-	return append(lines, fmt.Sprintf("  You have %s to undo this, until %s.", inWordsLeft(until.Sub(now)), stamp(until))), until
+	return append(lines, fmt.Sprintf("  You have %s to undo this, until %s.", formatTimeLeft(until.Sub(now)), stamp(until))), until
 }

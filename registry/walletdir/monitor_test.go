@@ -12,7 +12,7 @@ import (
 )
 
 // The monitor reports a change or an invalid proof at once, and an outage after the grace period. It then sends daily reminders.
-func TestMonitor(t *testing.T) {
+func TestMonitorNotifiesOfChangesAndOutagesWithReminders(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(1_795_000_000, 0)
 	notices := 0
@@ -20,18 +20,18 @@ func TestMonitor(t *testing.T) {
 		Dir:    wallet.Dir(t.TempDir()),
 		Record: registry.NewID("xz", registry.OpIDOf([32]byte{1})),
 		Grace:  6 * time.Hour,
-		Tell: func(Notice) error {
+		Notify: func(Notice) error {
 			notices++
 			return nil
 		},
 	}
 
 	// The possible results of checking the passport.
-	passed := Monitor.Passed
-	unreachable := func(m Monitor) error { return m.Failed(registry.Errorf(registry.Unavailable, "no answer")) }
-	unverifiable := func(m Monitor) error { return m.Failed(registry.Errorf(registry.Unverifiable, "rewritten")) }
+	passed := Monitor.RecordSuccess
+	unreachable := func(m Monitor) error { return m.ReportFailure(registry.Errorf(registry.Unavailable, "no answer")) }
+	unverifiable := func(m Monitor) error { return m.ReportFailure(registry.Errorf(registry.Unverifiable, "rewritten")) }
 	changed := func(ops ...string) func(Monitor) error {
-		return func(m Monitor) error { return m.Changed(Notice{about: ops}) }
+		return func(m Monitor) error { return m.ReportChanges(Notice{about: ops}) }
 	}
 
 	// The steps build on each other. The outage that begins in hour 7 is reported 6 hours later, and a reminder follows 24 hours

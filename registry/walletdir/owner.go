@@ -49,7 +49,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 
 	_, wrong := registry.ParseID(string(o.Passport))
 	if wrong != nil && (o.Passport != "" || o.Ready()) {
-		return o, Damaged(path, wrong)
+		return o, DamagedError(path, wrong)
 	}
 	return o, nil
 }
@@ -63,14 +63,14 @@ func (o Owner) CheckReady(dir wallet.Dir) error {
 	case o.Ready():
 		return nil
 	case o.Unfinished != "":
-		return o.Interrupted(dir)
+		return o.InterruptedError(dir)
 	}
-	return errtag.NoPassport.Of(registry.Errorf(registry.Invalid, "the wallet directory %s has no passport", dir))
+	return errtag.NoPassport.Wrap(registry.Errorf(registry.Invalid, "the wallet directory %s has no passport", dir))
 }
 
 // InterruptedError returns the error for a wallet directory whose set-up is unfinished.
-func (o Owner) Interrupted(dir wallet.Dir) error {
-	return errtag.Unfinished.Of(registry.Errorf(registry.Invalid, "the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
+func (o Owner) InterruptedError(dir wallet.Dir) error {
+	return errtag.WalletSetupUnfinished.Wrap(registry.Errorf(registry.Invalid, "the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
 }
 
 // Write stores o in a wallet directory.

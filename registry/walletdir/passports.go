@@ -80,7 +80,7 @@ func ListPassports(dir wallet.Dir) (list []*Passport, damage error) {
 	all := byID{}
 	for _, path := range jsonFiles(dir, "proofs") {
 		if err := all.readProof(path); err != nil {
-			damage = errors.Join(damage, Damaged(path, err))
+			damage = errors.Join(damage, DamagedError(path, err))
 		}
 	}
 	for _, path := range jsonFiles(dir, "passports") {
@@ -148,7 +148,7 @@ func (all byID) readSent(path string) error {
 	}
 	op, err := registry.ReplayOperation([]byte(sent.Operation))
 	if err != nil {
-		return Damaged(path, err)
+		return DamagedError(path, err)
 	}
 	all.saw(op)
 	all.of(op.ID).Registry = sent.Registry

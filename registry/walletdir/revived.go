@@ -12,11 +12,11 @@ import (
 
 // CheckRevivedSheet fails if a registry restore has revived a replaced recovery sheet: the passport's first key had been removed
 // by changes that the restore lost. It finds those changes in dir's saved proofs. history may be nil.
-func RevivedSheet(history *registry.Replay, dir wallet.Dir) error {
+func CheckRevivedSheet(history *registry.Replay, dir wallet.Dir) error {
 	if LostFirstKey(history, dir) == "" {
 		return nil
 	}
-	return errtag.SheetRevived.Of(registry.Errorf(registry.Conflict,
+	return errtag.SheetRevived.Wrap(registry.Errorf(registry.Conflict,
 		"the passport's first key, %s, had been replaced, and a restore of the registry has made it valid again",
 		history.InForce().Rotation[0]))
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// MaxUnsigned is the maximum size of a prepared change's file, in bytes.
-const MaxUnsigned = 2 * proof.MaxPagesBytes
+// MaxUnsignedBytes is the maximum size of a prepared change's file, in bytes.
+const MaxUnsignedBytes = 2 * proof.MaxPagesBytes
 
 // unsignedFile is a change prepared for signing on an offline machine. It includes all the data needed to validate the
 // change there.
@@ -49,7 +49,7 @@ func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inve
 	}
 	for _, d := range inv.All() {
 		f.Strands = append(f.Strands, d.Text)
-		f.Names[d.Strand.Provider] = inv.Vault(d.Strand)
+		f.Names[d.Strand.Provider] = inv.ProviderName(d.Strand)
 	}
 
 	text, err := json.Marshal(f, json.Deterministic(true), jsontext.WithIndent("  "))
@@ -60,26 +60,26 @@ func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inve
 }
 
 // UnsignedChange is a change prepared for offline signing, with its verified history.
-type Unsigned struct {
+type UnsignedChange struct {
 	Draft     *wallet.Draft
 	Inventory *Inventory
 	Policy    registry.Policy
 }
 
 // ParseUnsigned parses a file that WriteUnsigned wrote. name is the file's name, for error messages.
-func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
+func ParseUnsigned(name string, text []byte) (u UnsignedChange, err error) {
 	if err := formatversion.CheckJSON(name, text, Version); err != nil {
 		return u, err
 	}
 	var f unsignedFile
 	if err := json.Unmarshal(text, &f); err != nil || f.V != Version || f.Draft == "" {
-		return u, errtag.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
+		return u, errtag.NoUnsignedFile.Wrap(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
 			name))
 	}
 
 	op, err := registry.ParseOperation([]byte(f.Draft))
 	if err != nil {
-		return u, Damaged(name, err)
+		return u, DamagedError(name, err)
 	}
 	history, err := client.ReplayEntries(op.ID, f.Policy, f.History)
 	if err != nil {
@@ -93,12 +93,12 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 	for _, text := range f.Strands {
 		d, err := registry.ParseDisclosure(text)
 		if err != nil {
-			return u, Damaged(name, err)
+			return u, DamagedError(name, err)
 		}
 		strands = append(strands, d)
 	}
 
-	u = Unsigned{Draft: &wallet.Draft{Content: op.Content, Disclosures: op.Disclosures}, Policy: f.Policy}
+	u = UnsignedChange{Draft: &wallet.Draft{Content: op.Content, Disclosures: op.Disclosures}, Policy: f.Policy}
 	u.Inventory, err = NewInventory(history, "", strands...)
 	u.Inventory.Name = func(id registry.ID) string {
 		if f.Names[id] == "" || f.Names[id] == string(id) {
@@ -110,7 +110,7 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 }
 
 // Sign signs the change, dated at the time when it will be sent. It fails if the change would be invalid at that time.
-func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error) {
+func (u UnsignedChange) Sign(key jws.Signer, at time.Time) (*registry.Operation, error) {
 	history := u.Inventory.History
 	if last := history.Lineage().Updated.Time(); at.Unix()+u.Policy.MaxClockSkew < last.Unix() {
 		return nil, registry.Errorf(registry.Invalid,
@@ -126,8 +126,8 @@ func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error
 
 // draftAt returns the draft with its key retirement times set to the signing time. If they kept the earlier time at
 // which the change was prepared, they would declare the keys stolen.
-func (u Unsigned) draftAt(at time.Time) *wallet.Draft {
-	if !Retires(u.Draft.Content) {
+func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
+	if !RetiresKey(u.Draft.Content) {
 		return u.Draft
 	}
 
@@ -143,7 +143,7 @@ func (u Unsigned) draftAt(at time.Time) *wallet.Draft {
 
 // RetiresKey reports whether an organisation's operation retires a key as of the operation's own time. A registry rejects such an
 // operation before that time.
-func Retires(op registry.Content) bool {
+func RetiresKey(op registry.Content) bool {
 	if op.Record == nil || op.Record.Kind != registry.Organisation {
 		return false
 	}

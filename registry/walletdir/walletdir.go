@@ -27,13 +27,13 @@ func Read(path string, into any) error {
 		return err
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return Damaged(path, err)
+		return DamagedError(path, err)
 	}
 	return nil
 }
 
 // ReadStreaming is like Read, but does not hold the whole file in memory. version must point to the "v" field of into.
-func Stream(path string, into any, version *int) error {
+func ReadStreaming(path string, into any, version *int) error {
 	f, err := hostfs.Open(path)
 	if err != nil {
 		return err
@@ -46,11 +46,11 @@ func Stream(path string, into any, version *int) error {
 	if cause := Read(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
 		return cause
 	}
-	return Damaged(path, err)
+	return DamagedError(path, err)
 }
 
 // DamagedError returns the error for a file that cannot be parsed. Its kind is Invalid.
-func Damaged(path string, cause error) error {
+func DamagedError(path string, cause error) error {
 	return registry.Errorf(registry.Invalid, "%s is damaged: %v: restore it from a backup, or move it away", path, cause)
 }
 

@@ -141,7 +141,7 @@ func TestFailedResolutionHasNullDocument(t *testing.T) {
 }
 
 // TestTimeFormatMatchesStandardLibrary compares this package's time formatting with package time's, and checks the round trip.
-func TestTimes(t *testing.T) {
+func TestTimeFormatMatchesStandardLibrary(t *testing.T) {
 	t.Parallel()
 
 	// The values are Unix milliseconds. The two largest are the ends of the years 2099 and 9999.
@@ -167,7 +167,7 @@ func TestTimes(t *testing.T) {
 
 // The path builders leave out parameters that have their default value, and escape the others. Each key of the table is
 // a built path, and its value is the wanted one.
-func TestPaths(t *testing.T) {
+func TestPathBuildersOmitDefaultsAndEscapeValues(t *testing.T) {
 	t.Parallel()
 	after := uint64(0)
 	cases := map[string]string{

@@ -170,7 +170,7 @@ func (p Problem) Err() *registry.Error {
 	why := cause.Remote(p.Cause)
 	if detail == "" {
 		detail = fmt.Sprintf("HTTP status %d", p.Status)
-		why = cause.Among(why, cause.Status(p.Status))
+		why = cause.FromArgs(why, cause.Status(p.Status))
 	}
 
 	return &registry.Error{

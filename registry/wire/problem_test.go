@@ -38,7 +38,7 @@ func problemHeader() http.Header {
 
 // An error keeps its kind and details when it is sent as an HTTP problem and read back. RetryAfter is rounded up to
 // whole seconds, and an internal error reveals no details.
-func TestErrorSurvivesTheWire(t *testing.T) {
+func TestErrorRoundTripsThroughProblemDocument(t *testing.T) {
 	t.Parallel()
 	for kind, status := range statuses {
 		t.Run(string(kind), func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 			}
 
 			switch {
-			case out.CauseCode() != "disk-full" || cause.MayPass(out):
+			case out.CauseCode() != "disk-full" || cause.IsLocalOSError(out):
 				t.Errorf("got the cause %q, want the other server's disk-full", out.CauseCode())
 			case out.Detail != "outer: what, where, expected":
 				t.Errorf("after the round trip: out.Detail = %v, want outer: what, where, expected", out.Detail)
@@ -89,7 +89,7 @@ func TestErrorSurvivesTheWire(t *testing.T) {
 	}
 }
 
-func TestProblemOfOtherErrors(t *testing.T) {
+func TestProblemOfMapsUnknownErrorsTo500AndParseErrorsTo400(t *testing.T) {
 	t.Parallel()
 	if p := wire.ProblemOf(errors.New("pebble: /var/lib is on fire")); p.Status != 500 || p.Detail != "" {
 		t.Errorf("unknown error: got %+v, want 500 without detail", p)

@@ -84,9 +84,9 @@ const discoveryTTL = 10 * time.Minute
 
 // discovered is the cached result of a gate's discovery.
 type discovered struct {
-	gate    *vault.Gate
-	grantee *vault.Session // company-wide session, not tied to one grant; shared, so that its token is reused
-	at      time.Time
+	gate           *vault.Gate
+	companySession *vault.Session // company-wide session, not tied to one grant; shared, so that its token is reused
+	at             time.Time
 }
 
 func defaultTTL(*vault.Gate) time.Duration { return discoveryTTL }

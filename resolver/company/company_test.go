@@ -57,7 +57,7 @@ func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
 	}
 
 	// A revocation ends all access.
-	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), a.Grant().Name))
+	rogue.Must(s.alice.SessionAt(s.vault).Revoke(t.Context(), a.Grant().Name))
 	s.wantReason(grant.Revoked, read(a, location))
 	s.wantReason(grant.Revoked, errOf(a.Files(t.Context(), location)))
 	s.wantReason(grant.Revoked, errOf(s.company.Resume(t.Context(), a.Grant())))
@@ -67,7 +67,7 @@ func TestDownloadVerifiesDigest(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	content := strings.Repeat("x", 1<<20) // large enough that the gate checks only the size
-	s.noError(s.alice.At(s.vault).Put(t.Context(), s.path, "a%20b", upload(content)))
+	s.noError(s.alice.SessionAt(s.vault).Put(t.Context(), s.path, "a%20b", upload(content)))
 
 	get := func() (blob string, _ error) {
 		answer := rogue.Must(a.Client().Get(a.Locations()[0] + "a%2520b"))
@@ -105,9 +105,9 @@ func TestRequestIsValidatedBeforeSigning(t *testing.T) {
 	}
 }
 
-func TestOnlyTheAnswerToThisRequestIsAccepted(t *testing.T) {
+func TestAcceptRejectsResponseThatDoesNotMatchRequest(t *testing.T) {
 	s := newScene(t)
-	good := s.request.Approved(s.alice.Give(s.vault, s.approval()))
+	good := s.request.Approved(s.alice.GiveGrant(s.vault, s.approval()))
 
 	// Redirects that deny the request, or have a wrong parameter.
 	for answer, reason := range map[string]grant.Reason{
@@ -131,18 +131,18 @@ func TestOnlyTheAnswerToThisRequestIsAccepted(t *testing.T) {
 	} {
 		c := s.approval()
 		edit(&c)
-		s.wantReason(company.WrongAnswer, errOf(s.accept(s.alice.Give(s.vault, c))))
+		s.wantReason(company.WrongAnswer, errOf(s.accept(s.alice.GiveGrant(s.vault, c))))
 	}
 
 	// A grant that was already replaced.
-	first := s.alice.Give(s.vault, s.approval())
+	first := s.alice.GiveGrant(s.vault, s.approval())
 	s.replace(first, s.vault, s.vault, s.path)
 	s.wantReason(grant.Replaced, errOf(s.accept(first)))
 }
 
 func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 	s := newScene(t)
-	g := *s.alice.Give(s.vault, s.approval())
+	g := *s.alice.GiveGrant(s.vault, s.approval())
 	var asked atomic.Bool
 	editResponses(s.vault, vault.PathToken, func(status int, body []byte) (int, []byte) {
 		asked.Store(true)
@@ -150,7 +150,7 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 	})
 
 	// Another provider has registered this gate's URL.
-	s.Pass(time.Second) // the same record in the same second would have the same identifier
+	s.Advance(time.Second) // the same record in the same second would have the same identifier
 	g.Aud = s.Provider(s.vault.URL).ID
 	s.wantReason(vault.WrongGate, errOf(s.accept(&g)))
 
@@ -160,11 +160,11 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 
 	// The provider's record cannot be verified.
 	g.Aud = s.vault.ID
-	s.Fail(s.vault.ID, gatetest.Lying)
+	s.SetFault(s.vault.ID, gatetest.RegistryLying)
 	s.wantReason(grant.Unverifiable, errOf(s.accept(&g)))
 
 	// The provider is suspended.
-	s.Fail(s.vault.ID, nil)
+	s.SetFault(s.vault.ID, nil)
 	s.vault.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.ProviderInactive, errOf(s.accept(&g)))
 	if asked.Load() {
@@ -173,7 +173,7 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 }
 
 // A provider chooses its own URL, so the default transport refuses to connect to a loopback address.
-func TestGateOnLoopbackIsNotReachedByDefault(t *testing.T) {
+func TestDefaultTransportRejectsLoopbackGate(t *testing.T) {
 	s := newScene(t)
 	var reached atomic.Bool
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -181,7 +181,7 @@ func TestGateOnLoopbackIsNotReachedByDefault(t *testing.T) {
 		http.NotFound(w, r)
 	}))
 	defer server.Close()
-	g := *s.alice.Give(s.vault, s.approval())
+	g := *s.alice.GiveGrant(s.vault, s.approval())
 	g.Aud = s.Provider(server.URL + "/").ID
 	if err := errOf(s.accept(&g)); !errors.Is(err, vault.Unreachable) || !strings.Contains(err.Error(), "prohibited") {
 		t.Errorf("default transport: got %v, want a prohibited address", err)
@@ -201,7 +201,7 @@ func TestGateOnLoopbackIsNotReachedByDefault(t *testing.T) {
 
 func TestForgedTokenResponseIsRejected(t *testing.T) {
 	s := newScene(t)
-	g, other := s.alice.Give(s.vault, s.approval()), s.alice.Give(s.vault, s.approval())
+	g, other := s.alice.GiveGrant(s.vault, s.approval()), s.alice.GiveGrant(s.vault, s.approval())
 	forger := s.alice.Grant
 	forger.Key = testkit.Key()
 	forged := rogue.Must(g.Content.Sign(forger)) // the grant ID does not depend on the signature
@@ -220,15 +220,15 @@ func TestForgedTokenResponseIsRejected(t *testing.T) {
 }
 
 // The company checks a grant's validity itself, and does not rely on the gate to refuse it.
-func TestEndedGrantIsRejectedDespiteGateToken(t *testing.T) {
+func TestInvalidGrantIsRejectedEvenIfGateIssuesToken(t *testing.T) {
 	for reason, end := range map[grant.Reason]func(*scene){
-		grant.Expired: func(s *scene) { s.Pass(400 * 24 * time.Hour) },
+		grant.Expired: func(s *scene) { s.Advance(400 * 24 * time.Hour) },
 		// A new epoch of accreditation (2 instead of 1) means that the shop has a new owner.
 		grant.EpochChanged: func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) },
 	} {
 		t.Run(string(reason), func(t *testing.T) {
 			s := newScene(t)
-			g := s.alice.Give(s.vault, s.approval())
+			g := s.alice.GiveGrant(s.vault, s.approval())
 
 			// The gate repeats its first, successful response forever.
 			var first []byte
@@ -300,7 +300,7 @@ func TestTokenIsSentOnlyToGrantedLocations(t *testing.T) {
 	}
 }
 
-func TestReadersShareATokenAndGetAnotherWhenItIsRefused(t *testing.T) {
+func TestConcurrentReadersRenewRejectedTokenOnce(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	first := rogue.Must(a.TokenSource(t.Context()).Token())
@@ -317,7 +317,7 @@ func TestReadersShareATokenAndGetAnotherWhenItIsRefused(t *testing.T) {
 		s.vault.Gate.ServeHTTP(w, r)
 	}))
 
-	s.Pass(2 * time.Second) // tokens issued in the same second are identical
+	s.Advance(2 * time.Second) // tokens issued in the same second are identical
 	var readers sync.WaitGroup
 	for range 16 {
 		readers.Go(func() {

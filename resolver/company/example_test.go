@@ -62,7 +62,7 @@ func ExampleCompany_Resume() {
 	ctx := context.Background()
 	env := newExampleEnv()
 	defer env.close()
-	stored := env.alice.Give(env.vault, env.Draft(env.vault, env.shop, env.path)).Text()
+	stored := env.alice.GiveGrant(env.vault, env.DraftGrant(env.vault, env.shop, env.path)).Text()
 
 	c := company.New(env.shop.Signer, env.Resolver(), company.Options{
 		OnReplaced: func(_, successor *grant.Grant) { stored = successor.Text() },
@@ -83,7 +83,7 @@ func ExampleCompany_Resume() {
 			files, _ := access.Files(ctx, access.Locations()[0])
 			fmt.Println("the strand has", files[0].Name)
 		}
-		_, _ = env.alice.At(env.vault).Revoke(ctx, g.Name)
+		_, _ = env.alice.SessionAt(env.vault).Revoke(ctx, g.Name)
 	}
 	// Output:
 	// the strand has a.txt
@@ -109,7 +109,7 @@ func (t *exampleEnv) aliceApproves(link string) (back string) {
 	if err != nil {
 		log.Fatal(err)
 	}
-	return request.Approved(t.alice.Give(t.vault, request.Approve(t.vault.ID, []string{t.path}, 1, 0, time.Now())))
+	return request.Approved(t.alice.GiveGrant(t.vault, request.Approve(t.vault.ID, []string{t.path}, 1, 0, time.Now())))
 }
 
 func (t *exampleEnv) Helper()                  {}

@@ -16,7 +16,7 @@ import (
 
 // An identity link is a fact about the holder that an attestor has signed, here a mobile number. A grant can carry the link
 // without its claims (Show), or with them (Text).
-func TestLinks(t *testing.T) {
+func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")
 	bob := s.Passport()
@@ -30,10 +30,10 @@ func TestLinks(t *testing.T) {
 		c.Links = links
 		return c
 	}
-	accept := func(links ...string) error { return errOf(s.accept(s.alice.Give(s.vault, showing(links...)))) }
+	accept := func(links ...string) error { return errOf(s.accept(s.alice.GiveGrant(s.vault, showing(links...)))) }
 
 	// A valid link, without claims.
-	access := rogue.Must(s.accept(s.alice.Give(s.vault, showing(attestation.Show()))))
+	access := rogue.Must(s.accept(s.alice.GiveGrant(s.vault, showing(attestation.Show()))))
 	s.noError(read(access, access.Locations()[0]))
 	if l := access.Link(grant.LinkMobile); l.Iss != telecom.ID || len(l.Claims) != 0 {
 		t.Errorf("mobile link: got %+v, want one of %s without claims", l, telecom.ID)
@@ -54,7 +54,7 @@ func TestLinks(t *testing.T) {
 	s.wantReason(grant.LinkExpired, accept(rogue.Must(old.Sign(telecom.Signer)).Show()))
 
 	// The gate refuses a claim unless the company is accredited for its class of data.
-	s.wantReason(grant.UseNotAccredited, errOf(s.alice.At(s.vault).Deposit(t.Context(), rogue.Must(showing(attestation.Text()).Sign(s.alice.Grant)))))
+	s.wantReason(grant.UseNotAccredited, errOf(s.alice.SessionAt(s.vault).Deposit(t.Context(), rogue.Must(showing(attestation.Text()).Sign(s.alice.Grant)))))
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
@@ -65,11 +65,11 @@ func TestLinks(t *testing.T) {
 	s.request = rogue.Must(s.company.Request(t.Context(), asked, time.Hour))
 	alone := showing(telecom.Attest(bob).Text())
 	alone.Paths = nil
-	s.wantReason(grant.NotYours, errOf(bob.At(s.vault).Deposit(t.Context(), rogue.Must(alone.Sign(bob.Grant))))) // Bob has no folder
+	s.wantReason(grant.NotYours, errOf(bob.SessionAt(s.vault).Deposit(t.Context(), rogue.Must(alone.Sign(bob.Grant))))) // Bob has no folder
 
 	alone.Links = []string{attestation.Text()}
-	linkGrant := s.alice.Give(s.vault, alone)
-	s.noError(errOf(s.alice.At(s.vault).Deposit(t.Context(), linkGrant)))
+	linkGrant := s.alice.GiveGrant(s.vault, alone)
+	s.noError(errOf(s.alice.SessionAt(s.vault).Deposit(t.Context(), linkGrant)))
 	access = rogue.Must(s.accept(linkGrant))
 
 	// The test attestor always attests this number.
@@ -83,9 +83,9 @@ func TestLinks(t *testing.T) {
 	telecom.Accredit(registry.OrgSuspended, 1)
 	s.alice.Strands = []registry.Digest{}
 	s.alice.Update()
-	s.Refresh()
+	s.ExpireCaches()
 	s.wantReason(grant.AttestorInactive, errOf(s.company.VerifyLinks(t.Context(), linkGrant, asked.Links)))
 	s.wantReason(grant.StrandGone, errOf(s.company.Resume(t.Context(), linkGrant)))
-	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), linkGrant.Name))
+	rogue.Must(s.alice.SessionAt(s.vault).Revoke(t.Context(), linkGrant.Name))
 	s.wantReason(grant.Revoked, errOf(s.company.Resume(t.Context(), linkGrant)))
 }

@@ -38,7 +38,7 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	// Alice accepts a published offer.
 	published := rogue.Must(s.company.Publish(listing("coffee")))
 	s.request = servedOffer(published).Request()
-	g := s.alice.Give(s.vault, s.approval())
+	g := s.alice.GiveGrant(s.vault, s.approval())
 	answer := query(s.request.Approved(g))
 	access, offer, err := published.Accept(s.Context(), answer)
 	s.noError(err)
@@ -60,8 +60,8 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 	greedy, asked := s.approval(), s.approval()
 	greedy.Consideration = &grant.Consideration{Kind: "discount", Percent: 100}
 	asked.Nonce = "of-a-session"
-	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, greedy)))
-	s.wantReason(company.WrongAnswer, accept(offer, s.alice.Give(s.vault, asked)))
+	s.wantReason(company.WrongAnswer, accept(offer, s.alice.GiveGrant(s.vault, greedy)))
+	s.wantReason(company.WrongAnswer, accept(offer, s.alice.GiveGrant(s.vault, asked)))
 
 	// A grant for an offer is not a valid response to an ordinary request.
 	session := rogue.Must(s.company.Request(s.Context(), defaultAsk(), time.Hour))
@@ -70,7 +70,7 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 
 // An identity link is a fact about the holder that an attestor has signed, here a mobile number. If an offer requests a link, the
 // grant must carry it.
-func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
+func TestOfferWithIdentityLinkRequiresValidAttestation(t *testing.T) {
 	s := newScene(t)
 	telecom := s.Attestor("telecom.example")
 	demanding := listing("coffee")
@@ -84,7 +84,7 @@ func TestOfferWithLinkRequiresValidAttestation(t *testing.T) {
 	accept := func(links ...string) (*company.Access, error) {
 		c := s.approval()
 		c.Links = links
-		access, _, err := published.Accept(s.Context(), query(s.request.Approved(s.alice.Give(s.vault, c))))
+		access, _, err := published.Accept(s.Context(), query(s.request.Approved(s.alice.GiveGrant(s.vault, c))))
 		return access, err
 	}
 

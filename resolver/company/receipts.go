@@ -60,7 +60,7 @@ func (c *Company) receipts(ctx context.Context, provider registry.ID, after stri
 func (c *Company) receiptsAt(ctx context.Context, d discovered, provider registry.ID, after string, yield func(Receipt) bool) error {
 	list := c.newReceiptList(provider, after != "")
 	var forged error
-	for line, err := range d.grantee.Receipts(ctx, after) {
+	for line, err := range d.companySession.Receipts(ctx, after) {
 		if err != nil {
 			return err
 		}
@@ -191,7 +191,7 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 func (c *Company) revoke(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
 	var r *grant.Receipt
 	err := c.atGate(ctx, g.Aud, defaultTTL, func(d discovered) (err error) {
-		r, err = d.grantee.Revoke(ctx, g.Name)
+		r, err = d.companySession.Revoke(ctx, g.Name)
 		return err
 	})
 	if err == nil {

@@ -17,7 +17,7 @@ import (
 
 // A gate signs a receipt for each event of a grant, and chains it to the previous receipt. The company verifies the signatures
 // and the chain. Here a grant is created, used for one read, and revoked by the company (GiveUp).
-func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
+func TestReceiptSignaturesAndHashChainsAreVerified(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	s.noError(read(a, a.Locations()[0]))
@@ -74,10 +74,10 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	s.noError(read(a, a.Locations()[0]))
 
 	// The gate changes to a new key. The old one is retired, and then removed from the provider's record.
-	s.Pass(2 * time.Second)
+	s.Advance(2 * time.Second)
 	old := v.Keys[0]
 	v.Config.Key = v.AddKey("next", registry.UseSign, jws.Ed25519).Key
-	v.Serve(v.Sibling())
+	v.Serve(v.NewSiblingGate())
 	v.Keys[0].Retired = new(s.Now().Unix())
 	v.Update()
 	v.Keys = v.Keys[1:]
@@ -104,7 +104,7 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	old.Retired = new(int64(0))
 	v.Keys = append(v.Keys, old)
 	v.Update()
-	s.Refresh()
+	s.ExpireCaches()
 	if _, err := signers(); !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("%v, want the fault of a void receipt", err)
 	}
@@ -120,7 +120,7 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	}
 }
 
-func TestReceiptForAnotherFileIsRefused(t *testing.T) {
+func TestAppendRejectsReceiptForAnotherFile(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 

@@ -32,7 +32,7 @@ func purchase(id, month string) []byte {
 // grantAccess grants a company Alice's purchases since 2026-01, and returns its Access. edit, if not nil, changes the grant
 // before it is signed.
 func (s *scene) grantAccess(to gatetest.Organisation, edit func(*grant.Content)) *company.Access {
-	content := s.Draft(s.vault, to, s.path)
+	content := s.DraftGrant(s.vault, to, s.path)
 	content.Actions = []grant.Action{grant.Read, grant.Append}
 	content.Shapes = []string{"purchase"}
 	content.Since = "2026-01"
@@ -42,17 +42,17 @@ func (s *scene) grantAccess(to gatetest.Organisation, edit func(*grant.Content))
 
 	c := company.New(to.Signer, s.Resolver(), company.Options{})
 	s.Cleanup(c.Close)
-	return rogue.Must(c.Resume(s.Context(), s.alice.Give(s.vault, content)))
+	return rogue.Must(c.Resume(s.Context(), s.alice.GiveGrant(s.vault, content)))
 }
 
 // put stores a file of purchases as Alice. Record files are named MONTH.SOURCE.ndjson.
 func (s *scene) put(name string, lines ...[]byte) {
-	s.noError(s.alice.At(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
+	s.noError(s.alice.SessionAt(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
 }
 
 // download reads a file as Alice.
 func (s *scene) download(name string) []byte {
-	answer := rogue.Must(s.alice.At(s.vault).Get(s.Context(), s.path, name))
+	answer := rogue.Must(s.alice.SessionAt(s.vault).Get(s.Context(), s.path, name))
 	defer answer.Body.Close()
 	return rogue.Must(io.ReadAll(answer.Body))
 }
@@ -106,8 +106,8 @@ func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	// Alice copies her files to another vault, and moves both grants there.
 	other := s.Vault(nil)
 	path := s.addStrand(s.alice, other)
-	for _, item := range rogue.Must(s.alice.At(s.vault).Files(t.Context(), s.path)) {
-		s.noError(s.alice.At(other).Put(t.Context(), path, item.Name, upload(string(s.download(item.Name)))))
+	for _, item := range rogue.Must(s.alice.SessionAt(s.vault).Files(t.Context(), s.path)) {
+		s.noError(s.alice.SessionAt(other).Put(t.Context(), path, item.Name, upload(string(s.download(item.Name)))))
 	}
 	s.replace(shop.Grant(), s.vault, other, path)
 	s.replace(reader.Grant(), s.vault, other, path)
@@ -116,7 +116,7 @@ func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 }
 
 // The JavaScript and Python libraries run the same test vectors.
-func TestRecordsSkipsLinesThatAreNotUnicodeJSON(t *testing.T) {
+func TestRecordLinesWithInvalidUnicodeAreSkipped(t *testing.T) {
 	var vectors []struct{ About, Line, Name string }
 	s := newScene(t)
 	s.noError(json.Unmarshal(rogue.Must(os.ReadFile("testdata/records.json")), &vectors))
@@ -151,7 +151,7 @@ func TestRecordsSkipsLinesThatAreNotUnicodeJSON(t *testing.T) {
 	}
 }
 
-func TestRecordsCountsOneAccessAndSkipsBadInput(t *testing.T) {
+func TestReadingRecordsIsOneAccessAndSkipsBadInput(t *testing.T) {
 	s := newScene(t)
 	a := s.grantAccess(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
 
@@ -220,14 +220,14 @@ func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 }
 
-func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
+func TestRecordAccessTouchesOnlyStrandOfItsShape(t *testing.T) {
 	s := newScene(t)
 	email, _ := shape.Find("email")
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, email.Class)
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
 	path := s.alice.AddStrand(s.vault, "email", registry.Granted, email.Class).Strand.Path
-	s.noError(s.alice.At(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
+	s.noError(s.alice.SessionAt(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
 
 	a := s.grantAccess(s.shop, func(c *grant.Content) {
 		c.Paths = []string{path, s.path}
@@ -282,7 +282,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	other := s.Company(nil)
 	wantSignature := func(signature string) {
 		t.Helper()
-		s.Pass(time.Second) // so that the new grant gets a new ID; its reader starts with an empty cache
+		s.Advance(time.Second) // so that the new grant gets a new ID; its reader starts with an empty cache
 		reader := s.grantAccess(other, nil)
 		before := s.Lookups(s.shop.ID)
 		s.wantRecords(reader, allMonths, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)
@@ -292,11 +292,11 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	}
 
 	// The shop's registry is down, then returns unverifiable responses, and then recovers.
-	s.Fail(s.shop.ID, gatetest.Down)
+	s.SetFault(s.shop.ID, gatetest.RegistryDown)
 	wantSignature("unchecked:country-unreachable")
-	s.Fail(s.shop.ID, gatetest.Lying)
+	s.SetFault(s.shop.ID, gatetest.RegistryLying)
 	wantSignature("unchecked:unverifiable")
-	s.Fail(s.shop.ID, nil)
+	s.SetFault(s.shop.ID, nil)
 
 	wantSignature("valid:shop")
 
@@ -306,7 +306,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s.shop.Accredit(registry.OrgActive, 2)
 	wantSignature("void:epoch-changed")
 	s.shop.Keys[0].Retired = new(s.Now().Unix()) // the key is retired as stolen after it signed the files
-	s.Pass(time.Minute)
+	s.Advance(time.Minute)
 	s.shop.AddKey("sign-2", registry.UseSign, jws.Ed25519)
 	wantSignature("void:false-signature")
 }

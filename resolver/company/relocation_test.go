@@ -42,7 +42,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 					s.vault.Endpoints[0].URL += "new/"
 					s.vault.Update()
 
-					moved := s.vault.Sibling()
+					moved := s.vault.NewSiblingGate()
 					s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 						if atOldURL == "nobody" && !strings.Contains(r.URL.Path, "/new") {
 							panic(http.ErrAbortHandler)
@@ -58,7 +58,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 
 // After a failed read, the company queries the registry in case the provider's URL has changed. It must not repeat the query for
 // every failure.
-func TestVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
+func TestVaultOutageDoesNotFloodRegistryWithLookups(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		a := s.newAccess()
@@ -76,7 +76,7 @@ func TestVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 
 // A 404 may mean that the provider's URL has changed, so the company queries the registry. If the registry hangs, only one read
 // may wait for it.
-func TestSilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
+func TestHungRegistryDelaysOnlyOneReadOfMissingFile(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		toRegistry := &silenceable{next: memnet.Transport()}
 		s := cachingScene(t, toRegistry)
@@ -110,7 +110,7 @@ func (s *silenceable) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // cachingScene returns a scene on synctest's clock whose company caches records, as a server does.
 func cachingScene(t *testing.T, toRegistry http.RoundTripper) *scene {
-	s := sceneIn(gatetest.Public(t))
+	s := sceneIn(gatetest.NewWithHTTPS(t))
 	s.T = t
 	r := resolver.New(s.Trust, resolver.Options{Now: s.Now, Transport: toRegistry})
 	t.Cleanup(r.Close)

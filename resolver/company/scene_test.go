@@ -85,7 +85,7 @@ func (s *scene) accept(g *grant.Grant) (*company.Access, error) {
 
 // newAccess lets Alice approve the request, and returns the company's access.
 func (s *scene) newAccess() *company.Access {
-	return rogue.Must(s.accept(s.alice.Give(s.vault, s.approval())))
+	return rogue.Must(s.accept(s.alice.GiveGrant(s.vault, s.approval())))
 }
 
 // replace creates a successor of old at the vault `to`, marks old as replaced at the vault `from`, and returns the successor.
@@ -93,8 +93,8 @@ func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string)
 	c := old.Successor(s.Now())
 	c.Aud = to.ID
 	c.Paths = []string{path}
-	next := s.alice.Give(to, c)
-	rogue.Must(s.alice.At(from).Replace(s.Context(), old.Name, next))
+	next := s.alice.GiveGrant(to, c)
+	rogue.Must(s.alice.SessionAt(from).Replace(s.Context(), old.Name, next))
 	return next
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // Alice approves on her phone, and renews the grant on her tablet. The phone's session ends only if the phone's key is removed.
-func TestBoundAccessEndsWithItsSigner(t *testing.T) {
+func TestBindToSignerFailsAfterSigningKeyIsRemoved(t *testing.T) {
 	for name, want := range map[string]grant.Reason{"kept": "", "removed": grant.KeyGone} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
@@ -35,11 +35,11 @@ func TestBoundAccessEndsWithItsSigner(t *testing.T) {
 }
 
 // Alice approves on one device, and signs in on another. The session ends only if the second device's key is removed.
-func TestBoundSignInEndsWithItsKey(t *testing.T) {
+func TestBindToSignerFailsAfterSignInKeyIsRemoved(t *testing.T) {
 	for removed, want := range map[string]grant.Reason{"neither": "", "the approving device": "", "the signed-in device": grant.KeyGone} {
 		t.Run(removed, func(t *testing.T) {
 			s := newScene(t)
-			g := s.alice.Give(s.vault, s.approval())
+			g := s.alice.GiveGrant(s.vault, s.approval())
 			phone := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 			s.alice.Update()
 			s.askToSignIn(defaultAsk())
@@ -57,7 +57,7 @@ func TestBoundSignInEndsWithItsKey(t *testing.T) {
 				s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
 				s.alice.Update()
 			}
-			s.Refresh()
+			s.ExpireCaches()
 
 			s.wantRecords(session, company.Months{}, want)
 			s.wantRecords(job, company.Months{}, "")

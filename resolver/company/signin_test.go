@@ -33,7 +33,7 @@ func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error)
 // grant key. s.alice.Grant is that key, and the empty Ask requests no data.
 func TestSignInWithoutGrant(t *testing.T) {
 	s := newScene(t)
-	g := s.alice.Give(s.vault, s.approval())
+	g := s.alice.GiveGrant(s.vault, s.approval())
 	s.askToSignIn(grant.Ask{})
 	in := rogue.Must(s.signIn(s.alice.Grant, nil))
 	if in.Passport != s.alice.ID || in.Key != s.alice.Grant.Key.Public().Multikey() {
@@ -92,7 +92,7 @@ func TestSignInWithoutGrant(t *testing.T) {
 	// The shop is suspended, and then Alice's registry goes down.
 	s.shop.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.GranteeInactive, errOf(s.signIn(next, nil)))
-	s.Fail(s.alice.ID, gatetest.Down)
+	s.SetFault(s.alice.ID, gatetest.RegistryDown)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
 }
 
@@ -100,7 +100,7 @@ func TestSignInWithoutGrant(t *testing.T) {
 // from an earlier request is acceptable.
 func TestSignInWithGrant(t *testing.T) {
 	s := newScene(t)
-	earlier := s.alice.Give(s.vault, s.approval())
+	earlier := s.alice.GiveGrant(s.vault, s.approval())
 	bob := s.Passport()
 	s.askToSignIn(defaultAsk())
 	in := rogue.Must(s.signIn(s.alice.Grant, earlier))
@@ -111,7 +111,7 @@ func TestSignInWithGrant(t *testing.T) {
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(bob.Grant, earlier)))
 
 	// The sign-in is missing.
-	fresh := s.alice.Give(s.vault, s.approval())
+	fresh := s.alice.GiveGrant(s.vault, s.approval())
 	s.wantReason(company.WrongAnswer, errOf(s.company.SignIn(t.Context(), s.request, query(s.request.Approved(fresh)))))
 	if _, err := s.accept(fresh); !errors.Is(err, registry.Invalid) {
 		t.Errorf("Accept of a grant without its sign-in: got %v, want %v", err, registry.Invalid)
@@ -125,8 +125,8 @@ func TestSignInWithGrant(t *testing.T) {
 	// The grant allows too little, or is revoked.
 	less := s.approval()
 	less.Actions = less.Actions[:1]
-	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, s.alice.Give(s.vault, less))))
-	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), earlier.Name))
+	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, s.alice.GiveGrant(s.vault, less))))
+	rogue.Must(s.alice.SessionAt(s.vault).Revoke(t.Context(), earlier.Name))
 	s.wantReason(grant.Revoked, errOf(s.signIn(s.alice.Grant, earlier)))
 
 	// The request also asks for an attested mobile number.
@@ -139,7 +139,7 @@ func TestSignInWithGrant(t *testing.T) {
 	showing := func(by gatetest.Organisation) *grant.Grant {
 		c := s.approval()
 		c.Links = []string{by.Attest(s.alice).Show()}
-		return s.alice.Give(s.vault, c)
+		return s.alice.GiveGrant(s.vault, c)
 	}
 
 	s.wantReason(grant.AttestorInactive, errOf(s.signIn(s.alice.Grant, showing(s.shop))))
@@ -155,29 +155,29 @@ func TestSignInWithGrant(t *testing.T) {
 
 // A node can prove a change only after its next checkpoint, which a witness can delay. SignIn must not accept a removed key in
 // the meantime.
-func TestSignInIncludesUnpublishedChangesOfThePassport(t *testing.T) {
+func TestSignInRejectsKeyWhoseRemovalIsUnpublished(t *testing.T) {
 	s := newScene(t)
 	s.askToSignIn(grant.Ask{})
 	neverPublishes := func() http.HandlerFunc {
-		published := s.Lagging(false)
+		published := s.LaggingNode(false)
 		return func(w http.ResponseWriter, r *http.Request) {
 			if r.FormValue(wire.ParamSealed) == "true" {
-				gatetest.Down(w, r)
+				gatetest.RegistryDown(w, r)
 				return
 			}
 			published(w, r)
 		}
 	}
 
-	s.Fail(s.shop.ID, neverPublishes())
+	s.SetFault(s.shop.ID, neverPublishes())
 	s.noError(errOf(s.signIn(s.alice.Grant, nil)))
 
-	late, heldBack := s.Lagging(true), neverPublishes()
+	late, heldBack := s.LaggingNode(true), neverPublishes()
 	s.alice.Keys = s.alice.Keys[1:]
 	s.alice.Update()
-	s.Fail(s.shop.ID, nil)
-	s.Fail(s.alice.ID, heldBack)
+	s.SetFault(s.shop.ID, nil)
+	s.SetFault(s.alice.ID, heldBack)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(s.alice.Grant, nil)))
-	s.Fail(s.alice.ID, late)
+	s.SetFault(s.alice.ID, late)
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
 }

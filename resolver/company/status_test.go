@@ -32,10 +32,10 @@ func (s *scene) wantState(want company.State, g *grant.Grant) {
 // waitAnHour advances the clock until all cached records have expired.
 func (s *scene) waitAnHour() {
 	time.Sleep(time.Hour)
-	s.Pass(0)
+	s.Advance(0)
 }
 
-func TestStatusAtSilentVault(t *testing.T) {
+func TestGrantStatusWhenVaultHangs(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		g := s.newAccess().Grant()
@@ -65,23 +65,23 @@ func TestStatusAtSilentVault(t *testing.T) {
 	})
 }
 
-func TestStatusWithSilentRegistry(t *testing.T) {
+func TestGrantStatusWhenRegistryIsUnreachable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		g := s.newAccess().Grant()
-		s.noError(errOf(s.alice.At(s.vault).Revoke(t.Context(), g.Name)))
+		s.noError(errOf(s.alice.SessionAt(s.vault).Revoke(t.Context(), g.Name)))
 
-		s.World.Fail(s.alice.ID, silence)
+		s.World.SetFault(s.alice.ID, silence)
 		s.waitAnHour()
 		s.wantState(company.Ended, g)
 
-		s.World.Fail(s.shop.ID, gatetest.Down)
+		s.World.SetFault(s.shop.ID, gatetest.RegistryDown)
 		s.waitAnHour()
 		s.wantReason(grant.CountryUnreachable, errOf(s.company.Status(t.Context(), g)))
 	})
 }
 
-func TestStatusNeedsTheGrantsContent(t *testing.T) {
+func TestStatusRejectsNilOrIncompleteGrant(t *testing.T) {
 	s := newScene(t)
 	g := s.newAccess().Grant()
 	s.wantReason(vault.Invalid, errOf(s.company.Status(t.Context(), nil)))

@@ -54,7 +54,7 @@ func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	answer.Body.Close()
 
 	// The folder starts with a.txt ("hello"). With "socks" and "shoes", that makes three files of five bytes.
-	if files := rogue.Must(s.alice.At(other).Files(t.Context(), path)); len(files) != 3 ||
+	if files := rogue.Must(s.alice.SessionAt(other).Files(t.Context(), path)); len(files) != 3 ||
 		files[0].Size+files[1].Size+files[2].Size != 15 {
 		t.Errorf("new vault after POST (%s): got %+v, want 3 files of 15 bytes in all", answer.Status, files)
 	}
@@ -84,10 +84,10 @@ func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name g
 
 // The company verifies the successor that a gate names. It must be signed by the same holder, name the old grant, and have the
 // same nonce and price.
-func TestFalseSuccessorIsRefused(t *testing.T) {
+func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 	s := newScene(t)
 	old := s.newAccess().Grant()
-	s.Pass(time.Second) // so that the second passport and vault get different IDs
+	s.Advance(time.Second) // so that the second passport and vault get different IDs
 	other := s.Vault(nil)
 	mallory := s.Passport()
 	alicePath := s.addStrand(s.alice, other)
@@ -98,7 +98,7 @@ func TestFalseSuccessorIsRefused(t *testing.T) {
 		c.Aud = other.ID
 		c.Paths = []string{path}
 		edit(&c)
-		return by.Give(other, c).Name
+		return by.GiveGrant(other, c).Name
 	}
 
 	for what, name := range map[string]grant.Name{
@@ -126,7 +126,7 @@ func TestFalseSuccessorIsRefused(t *testing.T) {
 }
 
 // An inactive provider is not trusted with data, but may still tell the company where a grant has moved.
-func TestShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
+func TestResumeFindsSuccessorGrantViaInactiveProvider(t *testing.T) {
 	for what, end := range map[string]func(*gatetest.Vault){
 		"suspended": func(v *gatetest.Vault) { v.Accredit(registry.OrgSuspended, 1) },
 		"closed":    func(v *gatetest.Vault) { v.Deactivate() },
@@ -136,7 +136,7 @@ func TestShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
 			old := s.newAccess().Grant()
 			other := s.Vault(nil)
 			path := s.addStrand(s.alice, other)
-			atOldVault := s.alice.At(s.vault)
+			atOldVault := s.alice.SessionAt(s.vault)
 			end(s.vault)
 			s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{})
 			defer s.company.Close()
@@ -145,11 +145,11 @@ func TestShopFindsTheSuccessorAtAnInactiveProvider(t *testing.T) {
 			s.wantReason(grant.ProviderInactive, errOf(s.company.Resume(t.Context(), old)))
 
 			// Alice moves the grant to the other vault.
-			s.Refresh()
+			s.ExpireCaches()
 			c := old.Successor(s.Now())
 			c.Aud = other.ID
 			c.Paths = []string{path}
-			next := s.alice.Give(other, c)
+			next := s.alice.GiveGrant(other, c)
 			rogue.Must(atOldVault.Replace(t.Context(), old.Name, next))
 			a, err := s.company.Resume(t.Context(), old)
 			s.noError(err)

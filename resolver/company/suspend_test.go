@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestTokenIsRenewedAfterSuspend(t *testing.T) {
+func TestTokenIsRenewedAfterSystemSuspend(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	var requests atomic.Int64

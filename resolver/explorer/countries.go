@@ -59,7 +59,7 @@ func (e *Explorer) overview(ctx context.Context) page {
 	return page{template: "overview", Title: "Countries", Content: struct {
 		Countries []country
 		Basis     string
-	}{all, e.basis()}}
+	}{all, e.trustSource()}}
 }
 
 // healthOf returns a country's health. It omits the resolver's error text, which may contain private addresses.
@@ -81,10 +81,10 @@ func (e *Explorer) healthOf(ctx context.Context, c country) health {
 	})
 }
 
-// atANode calls ask on a country's nodes, and returns the first successful result. The requests are hedged: if a node stalls,
-// atANode also tries the next one, but keeps waiting for the first, since all nodes may be slow. Calls of ask can therefore run
+// queryAnyNode calls ask on a country's nodes, and returns the first successful result. The requests are hedged: if a node stalls,
+// queryAnyNode also tries the next one, but keeps waiting for the first, since all nodes may be slow. Calls of ask can therefore run
 // concurrently.
-func atANode[V any](ctx context.Context, e *Explorer, c country,
+func queryAnyNode[V any](ctx context.Context, e *Explorer, c country,
 	ask func(context.Context, *client.Client, resolver.Registry) (V, error)) (none V, _ error) {
 	r, err := e.config.Trust.Registry(ctx, c.Code)
 	if err != nil {

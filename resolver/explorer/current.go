@@ -43,7 +43,7 @@ func (e visit) isOutdated(id registry.ID, r *resolver.Result, err error) bool {
 	if refusal, ok := errors.AsType[*resolver.Error](err); ok {
 		r = refusal.Result
 	}
-	return r != nil && e.config.Outdated != nil && e.config.Outdated(id, r)
+	return r != nil && e.config.IsOutdated != nil && e.config.IsOutdated(id, r)
 }
 
 // cachedStrands returns a passport's strands from the resolver's cache, or nil if they are not cached. It makes no request.

@@ -48,8 +48,8 @@ func exactQueries(typed string) []wire.OrganisationQuery {
 	return []wire.OrganisationQuery{query, other}
 }
 
-// nameStart returns the name prefix to search for. It drops trailing full stops, which the registered name may lack.
-func nameStart(typed string) string { return cmp.Or(strings.TrimRight(typed, "."), typed) }
+// namePrefix returns the name prefix to search for. It drops trailing full stops, which the registered name may lack.
+func namePrefix(typed string) string { return cmp.Or(strings.TrimRight(typed, "."), typed) }
 
 // withOtherArticle adds a leading "the" to a name, or removes it if present. It returns "" if the text is empty, or looks like a
 // domain or an LEI.
@@ -57,10 +57,10 @@ func withOtherArticle(typed string) string {
 	if typed == "" || exactQueries(typed) != nil {
 		return ""
 	}
-	if first, rest, _ := strings.Cut(nameStart(typed), " "); strings.EqualFold(first, "the") {
+	if first, rest, _ := strings.Cut(namePrefix(typed), " "); strings.EqualFold(first, "the") {
 		return strings.TrimSpace(rest)
 	}
-	return "the " + nameStart(typed)
+	return "the " + namePrefix(typed)
 }
 
 // sameName reports whether two names are equal, ignoring a leading "the", the legal form, full stops and commas.

@@ -26,9 +26,9 @@ const Path = "/explorer/"
 // The pages are public, and a page can cause requests to registries. Those requests are therefore rate-limited, both per visitor
 // and in total.
 const (
-	asksPerSecond, asksAtOnce = 1, 100
-	visitors                  = 10 // the total limit, as a multiple of one visitor's limit
-	deadline                  = 5 * time.Second
+	requestsPerSecond, requestBurst = 1, 100
+	visitors                        = 10 // the total limit, as a multiple of one visitor's limit
+	deadline                        = 5 * time.Second
 )
 
 // Config configures an Explorer.
@@ -46,12 +46,12 @@ type Config struct {
 	// countries.
 	OnlyCountry func() registry.Country
 
-	// Outdated reports whether this server has applied a change to the record that the result lacks. It is nil on a resolver,
+	// IsOutdated reports whether this server has applied a change to the record that the result lacks. It is nil on a resolver,
 	// whose API and pages share one cache.
-	Outdated func(registry.ID, *resolver.Result) bool
+	IsOutdated func(registry.ID, *resolver.Result) bool
 
-	// Basis describes the source of Trust's keys when there is no root zone, such as "this resolver's trust file".
-	Basis string
+	// TrustSource describes the source of Trust's keys when there is no root zone, such as "this resolver's trust file".
+	TrustSource string
 
 	Clients   *limit.Clients
 	Transport http.RoundTripper // used for registries that have no transport in Trust
@@ -68,8 +68,8 @@ type Explorer struct {
 
 // New returns an Explorer. It makes no requests until a page is opened.
 func New(c Config) *Explorer {
-	return &Explorer{config: c, each: limit.NewRates(asksPerSecond, asksAtOnce),
-		all:    limit.NewRates(visitors*asksPerSecond, visitors*asksAtOnce),
+	return &Explorer{config: c, each: limit.NewRates(requestsPerSecond, requestBurst),
+		all:    limit.NewRates(visitors*requestsPerSecond, visitors*requestBurst),
 		health: recent[health]{life: 5 * time.Second}, growth: recent[*chart]{life: time.Minute},
 		orders: recent[orders]{life: 5 * time.Second}}
 }
@@ -77,7 +77,7 @@ func New(c Config) *Explorer {
 //go:embed pages
 var files embed.FS
 
-var pages = template.Must(template.New("").Funcs(Words).ParseFS(files, "pages/*.html"))
+var pages = template.Must(template.New("").Funcs(TemplateFuncs).ParseFS(files, "pages/*.html"))
 
 // ServeStyle serves the pages' style sheet.
 func ServeStyle(w http.ResponseWriter, r *http.Request) { serveFile(w, r, "pages/style.css") }
@@ -111,8 +111,8 @@ type visit struct {
 	from limit.Source
 }
 
-// ask charges one registry request to the visitor's and the total rate limits. It returns errBusy if either is exhausted.
-func (e visit) ask(registry.Country) error { return e.spend(1) }
+// chargeRequest charges one registry request to the visitor's and the total rate limits. It returns errBusy if either is exhausted.
+func (e visit) chargeRequest(registry.Country) error { return e.spend(1) }
 
 func (e visit) spend(questions float64) error {
 	if now := time.Now(); e.each.Take(e.from, questions, now) > 0 || e.all.Take(limit.Source{}, questions, now) > 0 {
@@ -189,10 +189,10 @@ func (e visit) page(ctx context.Context, route string, r *http.Request) page {
 	return e.organisations(ctx, c, q.Get("name"), q.Get("after"))
 }
 
-// basis describes the source of the trusted registry and witness keys, for display.
-func (e *Explorer) basis() string {
+// trustSource describes the source of the trusted registry and witness keys, for display.
+func (e *Explorer) trustSource() string {
 	if e.config.Zone() != nil {
 		return "the root zone, the list of countries signed by the federation's board"
 	}
-	return e.config.Basis
+	return e.config.TrustSource
 }

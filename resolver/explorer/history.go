@@ -38,7 +38,7 @@ var errOutdated = errors.New("the record has changed since it was fetched")
 // historyOf returns one page of r's history: the last operations whose sequence numbers are below before. If before is not a
 // number, it returns the newest page.
 func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string) (*history, error) {
-	record, err := e.config.Resolver.History(ctx, r, resolver.Query{Miss: e.ask})
+	record, err := e.config.Resolver.History(ctx, r, resolver.Query{Miss: e.chargeRequest})
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string)
 
 	h.Earlier = end - min(end, perPage)
 	for seq := h.Earlier; seq < end; seq++ {
-		h.Operations = append(h.Operations, operation{replay.Operation(seq), walletdir.Public(replay, seq), decisions[seq]})
+		h.Operations = append(h.Operations, operation{replay.Operation(seq), walletdir.PublicEffects(replay, seq), decisions[seq]})
 	}
 	slices.Reverse(h.Operations)
 	return h, nil

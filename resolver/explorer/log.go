@@ -51,11 +51,11 @@ func readCheckpoint(ctx context.Context, node *client.Client, r resolver.Registr
 
 // log shows a country's newest checkpoint, even if it lacks a witness quorum. The page then shows which cosigners are missing.
 func (e visit) log(ctx context.Context, c country) page {
-	if e.ask(c.Code) != nil {
+	if e.chargeRequest(c.Code) != nil {
 		return busy
 	}
 
-	content, _ := atANode(ctx, e.Explorer, c, readCheckpoint) // if no node responds, the page reports that
+	content, _ := queryAnyNode(ctx, e.Explorer, c, readCheckpoint) // if no node responds, the page reports that
 	content.country = c
 	if content.node != nil {
 		content.Growth = e.growth.get(ctx, c.Code, func(ctx context.Context) *chart {

@@ -53,7 +53,7 @@ type lapsedRow struct {
 
 // organisations shows the accredited organisations of one country.
 func (e visit) organisations(ctx context.Context, c country, name, after string) page {
-	if e.ask(c.Code) != nil {
+	if e.chargeRequest(c.Code) != nil {
 		return busy
 	}
 
@@ -64,7 +64,7 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	case errors.Is(err, registry.Invalid):
 		return notAName
 	case err != nil:
-		return message(http.StatusServiceUnavailable, "List unavailable", e.unproved(ctx, c))
+		return message(http.StatusServiceUnavailable, "List unavailable", e.unavailableMessage(ctx, c))
 	}
 	return page{template: "organisations", Title: "Accredited organisations in " + countryName(c.Code), Content: found}
 }
@@ -75,7 +75,7 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 func (e visit) search(ctx context.Context, name string) page {
 	// Charge one request for the whole search. Otherwise, in a large federation, one search would exhaust the visitor's rate
 	// limit.
-	if e.ask("") != nil {
+	if e.chargeRequest("") != nil {
 		return busy
 	}
 
@@ -120,7 +120,7 @@ func (e visit) search(ctx context.Context, name string) page {
 func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
 	l := listing{country: c, Name: q.Name}
 	q.Status = registry.OrgActive
-	said, err := atANode(ctx, e.Explorer, c, func(ctx context.Context, node *client.Client, _ resolver.Registry) (matches, error) {
+	said, err := queryAnyNode(ctx, e.Explorer, c, func(ctx context.Context, node *client.Client, _ resolver.Registry) (matches, error) {
 		return e.scanAll(ctx, node, q)
 	})
 	if err != nil {
@@ -201,7 +201,7 @@ func (e visit) scanAll(ctx context.Context, node *client.Client, q wire.Organisa
 	}
 	scans.Go(func() (err error) {
 		sorted := q
-		sorted.Name = nameStart(q.Name)
+		sorted.Name = namePrefix(q.Name)
 		sorted.ByName = q.Name == "" // a name search is already sorted by name
 		found.listed, err = e.scan(ctx, node, sorted)
 		return err
@@ -257,7 +257,7 @@ func (e visit) scan(ctx context.Context, node *client.Client, q wire.Organisatio
 		found.Organisations = append(found.Organisations, page.Organisations...)
 		found.Next = page.Next
 		continues := page.Next != "" && len(found.Organisations) < q.Limit
-		if continues && e.ask("") != nil {
+		if continues && e.chargeRequest("") != nil {
 			break
 		}
 	}

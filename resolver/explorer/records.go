@@ -38,8 +38,8 @@ type recordPage struct {
 	DocumentURL, JWKSetURL string
 }
 
-// unproved returns a message for visitors that explains why a country's registry returned no verifiable response.
-func (e *Explorer) unproved(ctx context.Context, c country) string {
+// unavailableMessage returns a message for visitors that explains why a country's registry returned no verifiable response.
+func (e *Explorer) unavailableMessage(ctx context.Context, c country) string {
 	if h := e.healthOf(ctx, c); h.Tone != "good" {
 		return "The registry of " + countryName(c.Code) + " can't be used right now. " + h.Sentence
 	}
@@ -78,7 +78,7 @@ var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4
 // lookUp returns the page for one record, or for its absence, with details of the proof. before selects a page of the record's
 // history. fresh bypasses the resolver's cache.
 func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh bool) page {
-	r, err := e.current(ctx, id, resolver.Query{Miss: e.ask, Fresh: fresh})
+	r, err := e.current(ctx, id, resolver.Query{Miss: e.chargeRequest, Fresh: fresh})
 	status := http.StatusOK
 	if refusal, ok := errors.AsType[*resolver.Error](err); ok && refusal.Result != nil {
 		r = refusal.Result
@@ -103,7 +103,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 	case errors.Is(err, resolver.Unverifiable):
 		return message(http.StatusBadGateway, "Verification failed", "The registry sent an invalid proof, so this record isn't shown.")
 	case err != nil:
-		return message(http.StatusServiceUnavailable, "Record unavailable", e.unproved(ctx, c))
+		return message(http.StatusServiceUnavailable, "Record unavailable", e.unavailableMessage(ctx, c))
 	}
 
 	if p, withheld := e.withheldPage(ctx, c, r); withheld {
@@ -111,7 +111,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 	}
 
 	home, _ := proof.SplitOrigin(r.Proof.Origin)
-	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis(), Accreditation: statusOf(r), Proof: r.Proof}
+	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.trustSource(), Accreditation: statusOf(r), Proof: r.Proof}
 	if own, ok := r.Proofs[r.ID]; ok {
 		content.Proof = own
 	}
@@ -143,7 +143,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 func (e *Explorer) baseURL(ctx context.Context, home registry.Country) string {
 	if e.config.OnlyCountry != nil && e.config.OnlyCountry() != home {
 		if r, err := e.config.Trust.Registry(ctx, home); err == nil && len(r.Nodes) > 0 {
-			return strings.TrimSuffix(string(outbound.Strip([]byte(r.Nodes[0]))), "/")
+			return strings.TrimSuffix(string(outbound.StripCredentials([]byte(r.Nodes[0]))), "/")
 		}
 	}
 	return ".."
@@ -162,7 +162,7 @@ func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[reg
 		}
 		asked[s.Provider] = true
 		work.Go(func() (err error) {
-			found[i], err = e.current(ctx, s.Provider, resolver.Query{RecordOnly: true, Miss: e.ask})
+			found[i], err = e.current(ctx, s.Provider, resolver.Query{RecordOnly: true, Miss: e.chargeRequest})
 			return err
 		})
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestPageShowsHowFarAMoveIs(t *testing.T) {
+func TestRecordPageShowsProgressOfPassportMove(t *testing.T) {
 	tomorrow := wire.Time(registry.MillisOf(time.Now().Add(24 * time.Hour)))
 	for name, test := range map[string]struct {
 		status   registry.Status

@@ -51,7 +51,7 @@ func (e *Explorer) ordersOf(ctx context.Context, c country) orders {
 		ask := func(ctx context.Context, node *client.Client, _ resolver.Registry) (wire.Registry, error) {
 			return node.Registry(ctx)
 		}
-		described, err := atANode(ctx, e, c, ask)
+		described, err := queryAnyNode(ctx, e, c, ask)
 		return orders{described.Withheld, err}
 	})
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // TemplateFuncs are the helper functions of the explorer's templates. Other pages in the same style use them too.
-var Words = template.FuncMap{
+var TemplateFuncs = template.FuncMap{
 	"country":  countryName,
 	"number":   number,
 	"count":    count,

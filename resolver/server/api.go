@@ -33,7 +33,7 @@ type APIConfig struct {
 	Resolver *resolver.Resolver
 
 	// FollowsLogs reports whether the Resolver follows any country's log. If it is false, GET /v1/changes is rejected.
-	Follows bool
+	FollowsLogs bool
 
 	// Countries returns the countries that the home page lists. It may be nil.
 	Countries func(context.Context) []registry.Country
@@ -47,7 +47,7 @@ type APIConfig struct {
 
 	// MaxStaleKeyAge is the maximum age at which a stale JWK set or DID document is served, since standard clients ignore that it
 	// is flagged as stale. The default is proof.MaxAge.
-	MaxUnmarkedAge time.Duration
+	MaxStaleKeyAge time.Duration
 
 	// MissesPerSecond is the sustained rate of cache misses that one client address may cause. The burst allows for a whole
 	// batch. A single identifier may use a tenth of the rate and of the burst. A negative value means no limit.
@@ -70,7 +70,7 @@ type API struct {
 // NewAPI returns the HTTP server for rc.Resolver. It opens no files and no ports.
 func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) {
 	lookup.ApplyDefault(&rc.Deadline, DefaultDeadline)
-	lookup.ApplyDefault(&rc.MaxUnmarkedAge, proof.MaxAge)
+	lookup.ApplyDefault(&rc.MaxStaleKeyAge, proof.MaxAge)
 	p := &resolverRecords{resources: lookup.NewResources(config, log), APIConfig: rc}
 	p.clock = p.resources.Config().Clock
 	lookup.ApplyDefault(&rc.MissesPerSecond, DefaultMissesPerSecond)
@@ -88,13 +88,13 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 	}
 
 	s := &API{Server: shared, records: p}
-	s.Refusals("misses")                                // creates the counter at 0
+	s.RejectionCounter("misses")                        // creates the counter at 0
 	s.ReportInUse("lines", func() float64 { return 0 }) // a resolver accepts no writes, but exports a node's metrics
 
 	get := []string{http.MethodGet, http.MethodHead}
 	s.Route(get, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
 	s.Route(get, wire.PathChangeFeed, p.changes).Vary = lookup.ValueVaryCoding
-	s.ServeHome(explorer.Words, p.index)
+	s.ServeHome(explorer.TemplateFuncs, p.index)
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.Echo.RouteNotFound(path, s.notServedByResolver)
 	}
@@ -117,7 +117,7 @@ func (s *API) notServedByResolver(c *echo.Context) error {
 		c.Set(echo.ContextKeyHeaderAllow, strings.Join(allowed, ", "))
 		return echo.ErrMethodNotAllowed
 	}
-	return lookup.NotServed("a resolver serves only the paths that " +
+	return lookup.RouteNotServed("a resolver serves only the paths that " +
 		"/openapi.yaml marks with x-dcann-resolver: use a registry node for histories, searches and writes")
 }
 
@@ -209,14 +209,14 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 	if w.KeysOnly {
 		found.Strands = nil // otherwise a strand with a foreign provider would make the response incomplete
 	}
-	if w.Unmarked {
-		if err := p.dropOutdated(found, w.Bare); err != nil {
+	if w.HidesStaleness {
+		if err := p.dropOutdated(found, w.NoMetadata); err != nil {
 			return nil, err
 		}
 	}
 
 	v := viewOf(found)
-	v.Proof = &view.Proof{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: lookup.Incomplete(v),
+	v.Proof = &view.Proof{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: lookup.IncompleteReason(v),
 		LastEndpoints: found.LastEndpoints, Watch: found.Watch, Current: func() bool { return p.Resolver.Current(stamp) }}
 	v.Proof.JSON, err = wire.Encode(found.Proof)
 	return v, err
@@ -226,7 +226,7 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 // also withholds the endpoints of foreign providers whose proofs are too old.
 func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error {
 	isOutdated := func(proved resolver.Proof) bool {
-		return proved.Stale && time.Duration(p.Now()-proved.AsOf.Millis())*time.Millisecond > p.MaxUnmarkedAge
+		return proved.Stale && time.Duration(p.Now()-proved.AsOf.Millis())*time.Millisecond > p.MaxStaleKeyAge
 	}
 
 	own, hasForeign := found.Proofs[found.ID]
@@ -236,7 +236,7 @@ func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error 
 	if isOutdated(own) && found.Status == registry.Active {
 		return &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second, Detail: fmt.Sprintf(
 			"the registry of %s has served no proof for over %v, so its keys may be outdated: "+
-				"try again, or read the record, which shows that it is stale", found.ID, p.MaxUnmarkedAge)}
+				"try again, or read the record, which shows that it is stale", found.ID, p.MaxStaleKeyAge)}
 	}
 
 	for i := range found.Strands {
@@ -300,14 +300,14 @@ func (p *resolverRecords) miss(r *http.Request, id registry.ID) error {
 			"Other identifiers, and cached answers for this one, are still served")
 	}
 	if wait := p.misses.Take(from, 1, now); wait > 0 {
-		p.missesByID.Give(key, 1, now)
+		p.missesByID.Refund(key, 1, now)
 		return p.tooManyMisses(wait, "this address has asked for too many identifiers that are not in the resolver's cache")
 	}
 	return nil
 }
 
 func (p *resolverRecords) tooManyMisses(wait time.Duration, detail string) error {
-	p.resources.Refusals("misses").Inc()
+	p.resources.RejectionCounter("misses").Inc()
 	return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Detail: detail, Cause: cause.RateLimit}
 }
 
@@ -331,7 +331,7 @@ func viewOf(r *resolver.Result) *view.Record {
 	}
 	if o := r.Organisation; o != nil {
 		v.Organisation = &view.Organisation{OrgStatus: o.Status, Epoch: o.Epoch, Reason: o.Reason, Record: rolesAndEndpoints(r)}
-		v.Keys = lookup.WithoutStolen(v, r.Keyring)
+		v.Keys = lookup.WithoutStolenKeys(v, r.Keyring)
 	}
 
 	// A strand points to data in a provider's vault. The resolver's result holds the strand's full URLs, but a view holds the
@@ -361,7 +361,7 @@ func rolesAndEndpoints(r *resolver.Result) *registry.Record {
 }
 
 // DIDResolutionJSON returns the DID Resolution result for a verified record, in the form that a node sends.
-func Resolution(r *resolver.Result) []byte {
+func DIDResolutionJSON(r *resolver.Result) []byte {
 	return lookup.ResolutionResult(viewOf(r), r.Proof.AsOf.Millis())
 }
 

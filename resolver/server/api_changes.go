@@ -30,17 +30,17 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if !p.Follows {
-		return lookup.NotServed("this resolver follows no country, so it knows no changes: " +
+	if !p.FollowsLogs {
+		return lookup.RouteNotServed("this resolver follows no country, so it knows no changes: " +
 			"run a resolver with --follow all, or with a list of countries")
 	}
 
 	limits := p.resources.Limits
 	from := limits.Source(r)
-	if err := limits.Streams.Take(from, 1); err != nil {
+	if err := limits.Streams.Acquire(from, 1); err != nil {
 		return err
 	}
-	defer limits.Streams.Give(from, 1)
+	defer limits.Streams.Release(from, 1)
 
 	var wait time.Duration
 	if waits && r.Method != http.MethodHead {
@@ -57,7 +57,7 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 		changes, _ := p.Resolver.Changes(waiting, cursor)          // does not block, since the wait has ended
 		limits.Charge(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
 		out.Body = lookup.AppendJSON(nil, changes)
-		return out.CheckIn(ctx)
+		return out.Yield(ctx)
 	})
 }
 

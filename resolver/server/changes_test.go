@@ -23,10 +23,10 @@ import (
 func openAt(t *testing.T, r *rogue.Registry, config Config) (*Server, *rogue.Node) {
 	node := rogue.NewNode()
 	t.Cleanup(node.Close)
-	node.Show(r.Seal())
+	node.SetHandler(r.Seal())
 
 	config.Data = t.TempDir()
-	config.Pinned = rogue.Must(resolver.Pinned([]byte("log "+r.Key()+"\nquorum none\n"), node.URL))
+	config.Pinned = rogue.Must(resolver.Pinned([]byte("log "+r.VerifierKey()+"\nquorum none\n"), node.URL))
 	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
 	t.Cleanup(func() { s.Close() })
 	return s, node
@@ -43,7 +43,7 @@ func getFromLoopback(s *Server, path string) *httptest.ResponseRecorder {
 	return response
 }
 
-func TestStopEndsWaitForChanges(t *testing.T) {
+func TestShutdownEndsChangeFeedLongPoll(t *testing.T) {
 	s, _ := openAt(t, rogue.New(), following)
 	_, cursor := s.resolver.Changes(t.Context(), resolver.Cursor{})
 	ctx, stop := context.WithCancel(t.Context())
@@ -59,13 +59,13 @@ func TestStopEndsWaitForChanges(t *testing.T) {
 
 // A change feed page takes about 500 KB. A queued request is not yet charged to the memory budget, so it must not build its page
 // early.
-func TestQueuedRequestsForChangesHoldNoPage(t *testing.T) {
+func TestQueuedChangeFeedRequestsDoNotAllocatePages(t *testing.T) {
 	const requests, mostBytes = 100, 100 << 10
 	r := rogue.New()
 	s, node := openAt(t, r, following)
 	_, cursor := s.resolver.Changes(t.Context(), resolver.Cursor{})
 	r.Grow(wire.MaxChanged)
-	node.Show(r.Seal())
+	node.SetHandler(r.Seal())
 	s.resolver.AwaitChanges(t.Context(), cursor)
 
 	shared := s.api.Resources
@@ -95,7 +95,7 @@ func liveHeap() int64 {
 	return int64(stats.HeapAlloc)
 }
 
-func TestFullDiskIsUnavailable(t *testing.T) {
+func TestLookupOnFullDiskReturns503(t *testing.T) {
 	r := rogue.New()
 	s, _ := openAt(t, r, Config{MinFree: math.MaxUint64})
 	got := getFromLoopback(s, wire.RecordPath(r.Alice))

@@ -15,7 +15,7 @@ import (
 // Checks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are still
 // served.
 func (s *Server) Checks() readiness.List {
-	evidence := s.fetchLog.Evidence()
+	evidence := s.fetchLog.EvidenceCount()
 	return append(zonewatch.Checks(s.zone, s.config.Zone.Now()),
 		readiness.Fail.Check("zone", s.checkZone()),
 		readiness.Fail.Check("cache", s.store.check()),
@@ -30,7 +30,7 @@ func (s *Server) checkZone() error {
 	}
 	// Look up a country that cannot exist. A valid zone returns Untrusted ("not listed"), so any other error is the zone's own.
 	if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
-		return zonewatch.WithCause(s.zone, err)
+		return zonewatch.WithRefreshWarnings(s.zone, err)
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (s *Server) CountryCodes(ctx context.Context) (codes []registry.Country) {
 
 // serveExplorer adds the routes of the explorer, a web page for looking records up.
 func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
-	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
+	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, TrustSource: "this resolver's trust file",
 		Clients:   &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
 		Zone:      func() *federation.Zone { return nil },
 		Countries: func() []registry.Country { return s.CountryCodes(context.Background()) }}
@@ -92,7 +92,7 @@ const (
 // 1,000 entries. The organisations that were verified are then still returned.
 //
 // The registry scans all its organisations for this list, at 10,000 per second under its default rate limit.
-func (s *Server) Active(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
+func (s *Server) ActiveOrganisations(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
 	listed, listErr := s.listActive(ctx, c, role, maxProviders)
 
 	found := make([]*resolver.Result, len(listed))

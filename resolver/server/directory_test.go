@@ -21,7 +21,7 @@ import (
 // resolverOf returns a resolver for a registry with these nodes.
 func resolverOf(t *testing.T, r *rogue.Registry, nodes ...string) *Server {
 	t.Helper()
-	trust := []byte("log " + r.Key() + "\nquorum none\n")
+	trust := []byte("log " + r.VerifierKey() + "\nquorum none\n")
 	config := Config{
 		Data:    t.TempDir(),
 		MinFree: 1,
@@ -55,7 +55,7 @@ func sparseList(r *rogue.Registry, failsAt int) http.HandlerFunc {
 		}
 		number, _ := strconv.Atoi(request.FormValue(wire.ParamAfter))
 		if number >= failsAt {
-			rogue.Refuse(w, registry.Unavailable)
+			rogue.WriteProblem(w, registry.Unavailable)
 			return
 		}
 
@@ -70,7 +70,7 @@ func sparseList(r *rogue.Registry, failsAt int) http.HandlerFunc {
 	}
 }
 
-func TestListsAreWholeOrSaySo(t *testing.T) {
+func TestIncompleteProviderListIsReported(t *testing.T) {
 	r := rogue.New()
 	down, node := rogue.NewNode(), rogue.NewNode()
 	defer down.Close()
@@ -82,9 +82,9 @@ func TestListsAreWholeOrSaySo(t *testing.T) {
 		failsAt, vaults int
 		complete        bool
 	}{{1, 0, false}, {3, 1, false}, {5, 1, true}} {
-		node.Show(sparseList(r, test.failsAt))
+		node.SetHandler(sparseList(r, test.failsAt))
 
-		found, err := s.Active(t.Context(), country, registry.RoleProvider)
+		found, err := s.ActiveOrganisations(t.Context(), country, registry.RoleProvider)
 		if len(found) != test.vaults || (err == nil) != test.complete {
 			t.Errorf("%+v: got %d providers, %v", test, len(found), err)
 		}
@@ -108,10 +108,10 @@ func TestSuspendedProviderInStaleListIsLeftOut(t *testing.T) {
 	node := rogue.NewNode()
 	defer node.Close()
 	s := resolverOf(t, r, node.URL)
-	r.SetStatus(merkle.TypeSuspended, registry.OrgSuspended)
-	node.Show(sparseList(r, 5))
+	r.SetVaultStatus(merkle.TypeSuspended, registry.OrgSuspended)
+	node.SetHandler(sparseList(r, 5))
 
-	found, err := s.Active(t.Context(), s.Countries(t.Context())[0], registry.RoleProvider)
+	found, err := s.ActiveOrganisations(t.Context(), s.Countries(t.Context())[0], registry.RoleProvider)
 	if len(found) != 0 || err != nil {
 		t.Errorf("got %d providers and the error %#v, want none and nil", len(found), err)
 	}

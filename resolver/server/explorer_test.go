@@ -27,24 +27,24 @@ func expectPage(t *testing.T, page string, parts ...string) {
 	}
 }
 
-func TestExplorerNamesTheProvidersCountryThatIsDown(t *testing.T) {
+func TestExplorerReportsUnreachableProviderCountry(t *testing.T) {
 	home, abroad := rogue.New(), rogue.NewIn("xa")
 	passport := home.AddCustomer(abroad)
 	homeNode, abroadNode := rogue.NewNode(), rogue.NewNode()
 	defer homeNode.Close()
 	defer abroadNode.Close()
-	homeNode.Show(home.Seal())
-	abroadNode.Show(abroad.Seal())
+	homeNode.SetHandler(home.Seal())
+	abroadNode.SetHandler(abroad.Seal())
 
 	var skew atomic.Int64
-	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.Key(), homeNode.URL, abroad.Key(), abroadNode.URL)
+	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.VerifierKey(), homeNode.URL, abroad.VerifierKey(), abroadNode.URL)
 	config := Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}
 	config.Zone.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
 	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
 	defer s.Close()
 	expectPage(t, explore(s, "record?id="+string(passport)), "https://vault.example/", "Its details were current as of", "!can't reach")
 
-	abroadNode.Show(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }))
+	abroadNode.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.Unavailable) }))
 	skew.Store(int64(2 * resolver.DefaultRefresh))
 	expectPage(t, explore(s, "record?id="+string(passport)),
 		"We can't reach the registry of XA", "It is recent.", "Operation 0", "!can't get a current proof")
@@ -61,7 +61,7 @@ func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
 	sealed := r.Seal()
 	node := rogue.NewNode()
 	defer node.Close()
-	node.Show(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+	node.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		if request.URL.Path != wire.PathOrganisations {
 			sealed.ServeHTTP(w, request)
 			return
@@ -103,31 +103,31 @@ func TestExplorerSearchesSlowRegistry(t *testing.T) {
 	first, second := rogue.NewNode(), rogue.NewNode()
 	defer first.Close()
 	defer second.Close()
-	first.Show(slow)
-	second.Show(slow)
+	first.SetHandler(slow)
+	second.SetHandler(slow)
 
 	page := explore(resolverOf(t, r, first.URL, second.URL), "record?id=www.vault.example")
 	expectPage(t, page, "record?id=did", "!Try again")
 }
 
-func TestExplorerSaysToRetryFailedSearch(t *testing.T) {
+func TestExplorerSuggestsRetryAfterFailedSearch(t *testing.T) {
 	node := rogue.NewNode()
 	defer node.Close()
-	node.Show(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }))
+	node.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.Unavailable) }))
 	expectPage(t, explore(resolverOf(t, rogue.New(), node.URL), "record?id=vault"), "We couldn't search", "Try again")
 }
 
 func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
 	r := rogue.New()
 	for range 25 {
-		r.Update()
+		r.UpdateAlice()
 	}
 	node := rogue.NewNode()
 	defer node.Close()
-	node.Show(r.Seal())
+	node.SetHandler(r.Seal())
 
 	var skew atomic.Int64
-	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.Key(), node.URL)
+	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.VerifierKey(), node.URL)
 	config := Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}
 	config.Zone.Now = func() time.Time { return time.Now().Add(time.Duration(skew.Load())) }
 	s := rogue.Must(Open(config, slog.New(slog.DiscardHandler)))
@@ -141,9 +141,9 @@ func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
 		t.Errorf("the second page caused %d requests, want none", got)
 	}
 
-	r.Deactivate()
-	r.Erase()
-	node.Show(r.Seal())
+	r.DeactivateAlice()
+	r.EraseAlice()
+	node.SetHandler(r.Seal())
 	skew.Store(int64(2 * resolver.DefaultRefresh))
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
@@ -153,49 +153,49 @@ func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
 	r := rogue.New()
 	r.Skew = -registry.DefaultRecoveryWindow - time.Hour
 	for range 5 {
-		r.Update()
+		r.UpdateAlice()
 	}
-	r.Deactivate()
+	r.DeactivateAlice()
 	r.Skew = 0
 	node := rogue.NewNode()
 	defer node.Close()
-	node.Show(r.Seal())
+	node.SetHandler(r.Seal())
 
-	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.Key(), node.URL)
+	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.VerifierKey(), node.URL)
 	s := rogue.Must(Open(Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}, slog.New(slog.DiscardHandler)))
 	defer s.Close()
 	route := "record?id=" + string(r.Alice)
 	expectPage(t, explore(s, route), "Operation 6:")
 
-	r.Erase()
-	node.Show(r.Seal())
+	r.EraseAlice()
+	node.SetHandler(r.Seal())
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
 
 // The record comes from the cache, and its history from the registry. If the history is newer, the page must show the newer
 // record.
-func TestExplorerShowsChangeThatHistoryReveals(t *testing.T) {
+func TestExplorerRefreshesCachedRecordIfHistoryIsNewer(t *testing.T) {
 	for name, row := range map[string]struct {
 		change func(*rogue.Registry)
 		want   []string
 	}{
-		"an update":            {(*rogue.Registry).Update, []string{"Operation 1:", "2 operations"}},
-		"a deactivation":       {(*rogue.Registry).Deactivate, []string{"deactivated", "!https://vault.example/"}},
-		"a withdrawal":         {func(r *rogue.Registry) { r.Accept(false) }, []string{"!https://vault.example/"}},
+		"an update":            {(*rogue.Registry).UpdateAlice, []string{"Operation 1:", "2 operations"}},
+		"a deactivation":       {(*rogue.Registry).DeactivateAlice, []string{"deactivated", "!https://vault.example/"}},
+		"a withdrawal":         {func(r *rogue.Registry) { r.SetAcceptance(false) }, []string{"!https://vault.example/"}},
 		"a provider's new URL": {func(r *rogue.Registry) { r.MoveVault("https://new.example/") }, []string{"https://new.example/"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := rogue.New()
 			node := rogue.NewNode()
 			defer node.Close()
-			node.Show(r.Seal())
+			node.SetHandler(r.Seal())
 			s := resolverOf(t, r, node.URL)
 			route := "record?id=" + string(r.Alice)
 			expectPage(t, explore(s, route), "https://vault.example/")
 
 			var proofs atomic.Int32
 			unchanged := r.Seal()
-			node.Answer(func(w http.ResponseWriter, request *http.Request) {
+			node.SetHandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 				if strings.Contains(request.URL.Path, string(r.Alice)) {
 					proofs.Add(1)
 				}
@@ -207,7 +207,7 @@ func TestExplorerShowsChangeThatHistoryReveals(t *testing.T) {
 			}
 
 			row.change(r)
-			node.Show(r.Seal())
+			node.SetHandler(r.Seal())
 			expectPage(t, explore(s, route), row.want...)
 		})
 	}

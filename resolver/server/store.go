@@ -71,7 +71,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	if isUnwritable(err) {
 		return nil, fmt.Errorf("the cache %s cannot be written: %w", path, err)
 	}
-	if cause.MayPass(err) {
+	if cause.IsLocalOSError(err) {
 		return nil, fmt.Errorf("open the cache %s: %w", path, err)
 	}
 	if err != nil {
@@ -188,7 +188,7 @@ func (s *store) checkWritable() error {
 }
 
 func (s *store) checkSpace() error {
-	if free, err := vfsutil.Free(string(s.Dir)); err == nil && free < s.reserve {
+	if free, err := vfsutil.FreeSpace(string(s.Dir)); err == nil && free < s.reserve {
 		return cause.DiskFull.Errorf("the resolver's disk has %d MiB free: expected at least %d MiB", free>>20, s.reserve>>20)
 	}
 	return nil
@@ -208,7 +208,7 @@ const sweepRoom = 64 << 20
 // sweep deletes the cached responses that are older than age. It takes no lock: a response that is refreshed meanwhile may be
 // deleted too, and is then fetched again. sweep also reads all other rows, so that it finds corruption before a lookup does.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
-	if free, err := vfsutil.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
+	if free, err := vfsutil.FreeSpace(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil
 	}
 

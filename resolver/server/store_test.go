@@ -36,7 +36,7 @@ func setOne([]byte) []byte { return []byte{1} }
 
 // A sweep deletes cached responses above a given age, but nothing on the store's other shelves (kinds of data). A store on a full
 // disk can be read, but not written.
-func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
+func TestSweepDeletesOnlyOldResponsesAndFullDiskRejectsWrites(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
 	open := func(reserve uint64) *store {
@@ -133,7 +133,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 }
 
 // A record's entry count protects against a rollback, so Get may return a count only once it is durable.
-func TestCountThatWasReadSurvivesCrash(t *testing.T) {
+func TestEntryCountIsDurableBeforeItIsReadable(t *testing.T) {
 	t.Parallel()
 	dir, disk := t.TempDir(), vfs.NewCrashableMem()
 	open := func(on vfs.FS) *store {
@@ -190,7 +190,7 @@ func TestHealthCheckFindsCorruptCheckpoint(t *testing.T) {
 	}
 }
 
-func TestSweepFindsCorruptCounts(t *testing.T) {
+func TestCacheSweepDetectsCorruptEntryCounts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
@@ -249,9 +249,9 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	}
 }
 
-func TestSystemErrorAdvisesNoDeletion(t *testing.T) {
+func TestTransientOpenErrorDoesNotAdviseDeletingCache(t *testing.T) {
 	dir := t.TempDir()
-	testkit.ExpectHarmlessAdvice(t, func() error {
+	testkit.ExpectNoDataLossAdvice(t, func() error {
 		_, err := openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler))
 		return err
 	})

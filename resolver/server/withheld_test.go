@@ -40,7 +40,7 @@ func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 
 			node := rogue.NewNode()
 			defer node.Close()
-			node.Answer(func(w http.ResponseWriter, request *http.Request) {
+			node.SetHandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 				if request.URL.Path == wire.PathRegistry && test.answers {
 					writeJSON(w, described)
 					return

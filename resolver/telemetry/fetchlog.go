@@ -54,13 +54,13 @@ func NewFetchLog(log *slog.Logger, cache resolver.Dir, metrics prometheus.Regist
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
 	metrics.MustRegister(l.counts, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
-		Help: "Files with evidence against a log."}, func() float64 { return float64(l.Evidence()) }))
+		Help: "Files with evidence against a log."}, func() float64 { return float64(l.EvidenceCount()) }))
 	return l
 }
 
 // EvidenceCount returns the number of evidence files against misbehaving logs. It ignores files with a dot in their name, such as
 // temporary files.
-func (l *FetchLog) Evidence() int {
+func (l *FetchLog) EvidenceCount() int {
 	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // absent until a log misbehaves
 	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }

@@ -26,11 +26,11 @@ type content struct {
 }
 
 // NodesFunc returns the node URLs to pass to resolver.Pinned for a parsed trust file.
-type Nodes func(*proof.Trust) []string
+type NodesFunc func(*proof.Trust) []string
 
 // Open reads the trust file at path. An empty path is treated as a file that lists no logs. nodes is nil if the node URLs come
 // from a root zone.
-func Open(path string, nodes Nodes) (*File, error) {
+func Open(path string, nodes NodesFunc) (*File, error) {
 	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodes) })
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func Open(path string, nodes Nodes) (*File, error) {
 	return &File{watched: watched}, nil
 }
 
-func read(path string, nodes Nodes) (c content, _ error) {
+func read(path string, nodes NodesFunc) (c content, _ error) {
 	if path == "" {
 		return content{signers: new(proof.Trust)}, nil
 	}
@@ -66,7 +66,7 @@ func (f *File) Registry(ctx context.Context, country registry.Country) (resolver
 
 // OverrideSigners is like resolver.Demanding, which overrides the signers that the root zone requires, but the signers can
 // change. Pass a function such as File.Signers.
-func Demanding(zone resolver.Federation, signers func() *proof.Trust) resolver.Federation {
+func OverrideSigners(zone resolver.Federation, signers func() *proof.Trust) resolver.Federation {
 	return &demanding{Federation: zone, signers: signers}
 }
 

@@ -101,7 +101,7 @@ func BenchmarkWatch(t *testing.B) {
 		count, minute = 1000, 5*time.Second
 	}
 
-	b := registryBench{t, testkit.SocketDir(t), testkit.Address(t)}
+	b := registryBench{t, testkit.SocketDir(t), testkit.FreeAddress(t)}
 	proc.Start(b, b.command(*program, "serve --dev --country xz --data d --min-free 1MiB --http %s", b.address))
 	b.write("trust.txt", b.run("trust"))
 	const removals = 5

@@ -41,22 +41,22 @@ const (
 	heartbeatEvery = 2 * time.Second
 )
 
-func (w *Watch) tell(e Event) error {
+func (w *Watch) report(e Event) error {
 	e.Time = wire.Time(registry.MillisOf(w.env.Now()))
 	return w.env.Report(e)
 }
 
-func (w *Watch) tellTable(e Event) error {
-	if !w.env.Table {
+func (w *Watch) reportInTableMode(e Event) error {
+	if !w.env.TableMode {
 		return nil
 	}
-	return w.tell(e)
+	return w.report(e)
 }
 
 // reportResult reports a lookup result if it has changes or, in table mode, if it differs from the last reported result.
-func (w *Watch) tellResult(r *row, found Answer, changed []recorddiff.Change) error {
+func (w *Watch) reportResult(r *row, found LookupResult, changed []recorddiff.Change) error {
 	mustReport := changed != nil
-	if w.env.Table {
+	if w.env.TableMode {
 		digest := digestOf(found)
 		mustReport = mustReport || digest != r.reported
 		r.reported = digest
@@ -66,14 +66,14 @@ func (w *Watch) tellResult(r *row, found Answer, changed []recorddiff.Change) er
 	}
 
 	r.fresh = r.asOf >= oldestFresh(w.env.Now())
-	return w.tell(Event{Kind: Result, ID: r.ID, Fresh: new(r.fresh), Changes: changed, Source: found.Source})
+	return w.report(Event{Kind: Result, ID: r.ID, Fresh: new(r.fresh), Changes: changed, Source: found.Source})
 }
 
 var digestSeed = maphash.MakeSeed()
 
 // digestOf hashes a whole lookup result except its proof. That covers more than recorddiff.Facts, which omit finalAt and a
 // strand's outage.
-func digestOf(found Answer) uint64 {
+func digestOf(found LookupResult) uint64 {
 	if found.Refusal != nil {
 		return maphash.String(digestSeed, string(found.Refusal.Kind)+string(found.Refusal.Country))
 	}
@@ -91,7 +91,7 @@ func oldestFresh(now time.Time) wire.Time {
 
 // heartbeat reports the rows whose freshness has changed, and then renews the lease of the fresh ones.
 func (w *Watch) heartbeat() error {
-	if !w.env.Table {
+	if !w.env.TableMode {
 		return nil
 	}
 
@@ -104,9 +104,9 @@ func (w *Watch) heartbeat() error {
 		}
 
 		r.fresh = fresh
-		if err := w.tell(Event{Kind: Freshness, ID: r.ID, Fresh: new(fresh)}); err != nil {
+		if err := w.report(Event{Kind: Freshness, ID: r.ID, Fresh: new(fresh)}); err != nil {
 			return err
 		}
 	}
-	return w.tell(Event{Kind: Heartbeat, Until: wire.Time(registry.MillisOf(now.Add(lease)))})
+	return w.report(Event{Kind: Heartbeat, Until: wire.Time(registry.MillisOf(now.Add(lease)))})
 }

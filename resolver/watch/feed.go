@@ -52,10 +52,10 @@ func (w *Watch) followCountries(ctx context.Context) {
 		}
 	}
 
-	enough := int(followFrom * max(w.env.Every.Seconds()/shortestRest.Seconds(), 1))
+	enough := int(followFrom * max(w.env.RoundInterval.Seconds()/shortestRest.Seconds(), 1))
 	for _, country := range slices.Sorted(maps.Keys(rows)) {
 		if rows[country] >= enough && !slices.Contains(w.feed.followed, country) {
-			w.env.Say("following the log of country %s", country)
+			w.env.Logf("following the log of country %s", country)
 			w.feed.followed = append(w.feed.followed, country)
 			w.env.Feed.Follow(w.feed.followed)
 		}
@@ -166,7 +166,7 @@ func (r *row) want(p priority) {
 
 // track records which tokens and countries a row's new result depends on, and when the row is next due. began is the start of the
 // lookup.
-func (r *row) track(found Answer, began time.Time) {
+func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
 	if found.Tokens != nil { // else keep the old tokens (a provider's country may be down): they still reveal a removed key
 		r.tokens = found.Tokens

@@ -10,18 +10,18 @@ import (
 
 // The tests of whole runs are in cmd/dcann/clitest.
 
-func TestTrackedRowIsDueWithinADay(t *testing.T) {
+func TestRowCoveredByFeedIsStillLookedUpDaily(t *testing.T) {
 	now := time.Now()
 	proved := &wire.Proof{Origin: "registry.example/xz", AsOf: wire.Time(registry.MillisOf(now))}
 	var r row
-	r.track(Answer{Record: &wire.Record{Proof: proved}, Tokens: []string{"xz:1"}}, now)
+	r.track(LookupResult{Record: &wire.Record{Proof: proved}, Tokens: []string{"xz:1"}}, now)
 	if left := r.due.Millis().Time().Sub(now); !r.tracked || left < 17*time.Hour || left > 24*time.Hour {
 		t.Errorf("tracked: %t, due in %s; want a tracked row that is due in 18 to 24 hours", r.tracked, left)
 	}
 }
 
 // Looking up all customers of a changed provider must not delay the report of one customer's removed key.
-func TestOnlyOwnChangeIsUrgent(t *testing.T) {
+func TestRecordChangeOutranksProviderChange(t *testing.T) {
 	rows := []*row{
 		{tokens: []string{"xz:alice", "xz:vault"}}, {tokens: []string{"xz:bob", "xz:vault"}},
 		{countries: []registry.Country{"xy"}}, {tokens: []string{"xz:carol"}, countries: []registry.Country{"xz"}},
@@ -36,15 +36,15 @@ func TestOnlyOwnChangeIsUrgent(t *testing.T) {
 
 // The feed may list a change while the row's first lookup is still running, before the row's tokens are known.
 func TestChangeDuringLookupIsNotMissed(t *testing.T) {
-	env := Env{Now: time.Now, Say: t.Logf}
-	w, err := Open(env, List{Items: []Item{{ID: "alice"}}}, State{File: t.TempDir() + "/state"})
+	env := Env{Now: time.Now, Logf: t.Logf}
+	w, err := Open(env, List{Items: []Item{{ID: "alice"}}}, StateConfig{File: t.TempDir() + "/state"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer w.Close()
 
 	record := &wire.Record{Status: registry.Active, Proof: &wire.Proof{Origin: "registry.example/xz"}}
-	j := &job{rows: w.list.rows, changed: map[string]bool{"xz:1": true}, answers: []Answer{{Record: record, Tokens: []string{"xz:1"}}}}
+	j := &job{rows: w.list.rows, changed: map[string]bool{"xz:1": true}, answers: []LookupResult{{Record: record, Tokens: []string{"xz:1"}}}}
 	if err := w.finish(j); err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ type Request struct {
 }
 
 // LookupResult is the result of one lookup. Either Record or Refusal is set.
-type Answer struct {
+type LookupResult struct {
 	Record  *wire.Record
 	Status  string   // the record's status, for display
 	Tokens  []string // the change feed tokens to watch: see resolver.Result.Watch
@@ -55,7 +55,7 @@ type job struct {
 	changed  map[string]bool // tokens and countries that the feed has listed since the job's cursor
 
 	// The job's goroutine sets these.
-	answers []Answer
+	answers []LookupResult
 	err     error
 }
 
@@ -101,7 +101,7 @@ func (w *Watch) start(ctx context.Context, j *job) (err error) {
 		request.Items = append(request.Items, r.Item)
 		ids = append(ids, r.ID)
 	}
-	if j.shared, err = w.shared.Last(ids); err != nil {
+	if j.shared, err = w.shared.LoadLast(ids); err != nil {
 		return err
 	}
 
@@ -118,8 +118,8 @@ func (w *Watch) finish(j *job) error {
 	delete(w.jobs, j.priority)
 
 	var rows []*row
-	var answers []Answer
-	var seen []recorddiff.Seen
+	var answers []LookupResult
+	var seen []recorddiff.Observation
 	for i, r := range j.rows {
 		r.busy = false
 		var facts recorddiff.Facts
@@ -134,7 +134,7 @@ func (w *Watch) finish(j *job) error {
 		r.track(j.answers[i], j.began)
 		rows = append(rows, r)
 		answers = append(answers, j.answers[i])
-		seen = append(seen, recorddiff.Seen{ID: r.ID, Facts: facts, Shared: j.shared[r.ID]})
+		seen = append(seen, recorddiff.Observation{ID: r.ID, Facts: facts, Shared: j.shared[r.ID]})
 	}
 	markChanged(j.rows, j.changed) // apply feed changes that arrived before the rows' new tokens were known
 
@@ -142,12 +142,12 @@ func (w *Watch) finish(j *job) error {
 		if isFirst {
 			w.rounds.first[cmp.Or(answers[i].Status, seen[i].Facts.Status())]++
 		}
-		return w.tellResult(rows[i], answers[i], changed)
+		return w.reportResult(rows[i], answers[i], changed)
 	})
 	if err != nil {
 		return err
 	}
-	return w.shared.Keep(seen)
+	return w.shared.Save(seen)
 }
 
 // outcome returns the facts for the job's row i, or the reason why there are none. For a row in an untrusted country it returns
@@ -160,9 +160,9 @@ func (j *job) outcome(i int) (recorddiff.Facts, *failure) {
 	var facts recorddiff.Facts
 	refusal := j.answers[i].Refusal
 	if refusal != nil {
-		facts = recorddiff.Refused(refusal)
+		facts = recorddiff.FactsOfError(refusal)
 	} else {
-		facts = recorddiff.Of(j.answers[i].Record)
+		facts = recorddiff.FactsOfRecord(j.answers[i].Record)
 		refusal = &registry.Error{Kind: registry.Stale, Detail: "the resolver cannot reach its country"}
 	}
 

@@ -61,7 +61,7 @@ type watchedList struct {
 }
 
 // FilesVersion returns a string of the files' sizes and modification times, which changes whenever one of the files does.
-func VersionOf(files []string) (version string) {
+func FilesVersion(files []string) (version string) {
 	for _, file := range files {
 		if info, err := os.Stat(file); err == nil {
 			version += fmt.Sprintln(info.Size(), info.ModTime().UnixNano())
@@ -106,19 +106,19 @@ func (w *Watch) checkList() error {
 	}
 
 	l.checked = time.Now()
-	if version := VersionOf(l.files); version != l.version {
+	if version := FilesVersion(l.files); version != l.version {
 		l.version = version
 		if list, err := w.env.Reread(); err != nil {
-			w.env.Say("WARNING: the changed list cannot be read, so its last version is still watched: %v", err)
+			w.env.Logf("WARNING: the changed list cannot be read, so its last version is still watched: %v", err)
 		} else {
 			l.replace(list, soon)
-			w.env.Say("the list has changed: watching %s", text.Counted(len(list.Items), "identifier", "identifiers"))
+			w.env.Logf("the list has changed: watching %s", text.Plural(len(list.Items), "identifier", "identifiers"))
 		}
 	}
 
 	for _, r := range l.rows {
 		if r.hasLeft() {
-			if err := w.tellTable(Event{Kind: Removed, ID: r.ID}); err != nil {
+			if err := w.reportInTableMode(Event{Kind: Removed, ID: r.ID}); err != nil {
 				return err
 			}
 			r.removed = true

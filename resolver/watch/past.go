@@ -21,8 +21,8 @@ const shortGap = 1000
 // Locating a record's entries costs two requests per identifier, and reveals to the registry whom the user watches. So it is used
 // only for a few identifiers, and only if the log would take long to read. The help of dcann watch states both numbers.
 const (
-	maxLocated  = 10
-	longJournal = 50_000
+	maxLocated = 10
+	longLog    = 50_000
 )
 
 // span is an inclusive range of log positions.
@@ -34,7 +34,7 @@ var errUnlisted = errors.New("the record has moved")
 // readPast calls show for the records' published log entries, and for some unrelated entries in between. It returns the cursor
 // from which the caller must continue. That is the start of the log if locating the entries is not worthwhile or is impossible:
 // for a passport that has moved or was erased, or without a published log.
-func (j Journal) readPast(ctx context.Context, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
+func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
 	if len(ids) > maxLocated {
 		return wire.Cursor{}, nil
 	}
@@ -75,7 +75,7 @@ func locate(ctx context.Context, reg *client.Client, ids []registry.ID) (spans [
 		return nil, 0, err
 	}
 	checkpoint, err := proof.ParseCheckpoint(signed)
-	if err != nil || checkpoint.Size <= longJournal {
+	if err != nil || checkpoint.Size <= longLog {
 		return nil, 0, err
 	}
 

@@ -81,13 +81,13 @@ func (w *Watch) endRound() {
 	round.ended++
 
 	if _, total, statuses := text.Tally(round.first); total > 0 {
-		w.env.Say("first answers: %s", statuses)
+		w.env.Logf("first answers: %s", statuses)
 	}
 	clear(round.first)
-	w.tellOfOutages()
+	w.reportOutages()
 
-	if w.env.Every > 0 {
-		round.next = round.began.Add(w.env.Every)
+	if w.env.RoundInterval > 0 {
+		round.next = round.began.Add(w.env.RoundInterval)
 		return
 	}
 
@@ -119,7 +119,7 @@ func (o outage) compare(other outage) int {
 }
 
 // reportOutages warns once for each cause of failed lookups, and reports when all lookups succeed again.
-func (w *Watch) tellOfOutages() {
+func (w *Watch) reportOutages() {
 	round := &w.rounds
 	missing := map[outage]int{}
 	example := map[outage]string{}
@@ -140,20 +140,20 @@ func (w *Watch) tellOfOutages() {
 		byKind[string(why.kind)] += missing[why]
 		if !round.warned[why] {
 			round.warned[why] = true
-			w.env.Say("WARNING: no new answer for %d of %d identifiers, so their last answers are kept: %s: %s", missing[why],
+			w.env.Logf("WARNING: no new answer for %d of %d identifiers, so their last answers are kept: %s: %s", missing[why],
 				len(w.list.rows), why.kind, example[why])
 		}
 	}
 	maps.DeleteFunc(round.warned, func(why outage, _ bool) bool { return byKind[string(why.kind)] == 0 })
 
 	if len(missing) == 0 && len(round.missing) > 0 {
-		w.env.Say("all identifiers have an answer again")
+		w.env.Logf("all identifiers have an answer again")
 	}
 	round.missing = byKind
 }
 
 // LastRoundError returns an error if the last round left any identifier without a result, or if the list has malformed lines.
-func (w *Watch) Failure() error {
+func (w *Watch) LastRoundError() error {
 	round := &w.rounds
 	_, total, causes := text.Tally(round.missing)
 	var problems []string
@@ -166,7 +166,7 @@ func (w *Watch) Failure() error {
 			"add it to --trust, or use --zone", round.untrusted, len(w.list.rows)))
 	}
 	if w.list.malformed > 0 {
-		lines := text.Counted(w.list.malformed, "line of the list has", "lines of the list have")
+		lines := text.Plural(w.list.malformed, "line of the list has", "lines of the list have")
 		problems = append(problems, lines+" a malformed identifier")
 	}
 

@@ -19,7 +19,7 @@ import (
 //	shared-HASH.db   the newest results of all versions of an unnamed list: see recorddiff.Shared
 
 // StateConfig determines the state file, in which a Watch stores the last results.
-type State struct {
+type StateConfig struct {
 	File   string // if empty, a default path is derived from the other fields
 	Wallet string // the wallet directory, or ""
 
@@ -34,7 +34,7 @@ type State struct {
 const keepUnnamed = 35 * 24 * time.Hour
 
 // openStore opens state.File, or the default state file.
-func (w *Watch) openStore(state State) (err error) {
+func (w *Watch) openStore(state StateConfig) (err error) {
 	path := state.File
 	if path == "" && state.Wallet == "" {
 		return errors.New("there is no wallet directory in which to save the last lookup results")
@@ -44,15 +44,15 @@ func (w *Watch) openStore(state State) (err error) {
 	}
 
 	if !exists(path) && exists(string(w.shared)) {
-		w.env.Say("this list has changed or is new, so it goes on from the last answers of earlier lists. " +
+		w.env.Logf("this list has changed or is new, so it goes on from the last answers of earlier lists. " +
 			"If several jobs watch lists without a file name, give each its own --state")
 	} else if !exists(path) && w.shared != "" {
-		w.env.Say("no earlier answers of this list were found, so this run starts afresh")
+		w.env.Logf("no earlier answers of this list were found, so this run starts afresh")
 	}
 	if w.store, err = recorddiff.Open(path); err != nil {
 		return err
 	}
-	w.env.Say("watching %s; the last answers are in %s", text.Counted(len(w.list.rows), "identifier", "identifiers"), path)
+	w.env.Logf("watching %s; the last answers are in %s", text.Plural(len(w.list.rows), "identifier", "identifiers"), path)
 
 	if w.shared != "" {
 		now := w.env.Now()
@@ -63,7 +63,7 @@ func (w *Watch) openStore(state State) (err error) {
 }
 
 // defaultState returns the paths of the state files to use without --state. shared is empty unless the list is unnamed.
-func (w *Watch) defaultState(state State) (own string, shared recorddiff.Shared) {
+func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.Shared) {
 	dir := filepath.Join(state.Wallet, "watch")
 	hash := sha256.New()
 	fmt.Fprintln(hash, state.Unverified)
@@ -86,7 +86,7 @@ func (w *Watch) defaultState(state State) (own string, shared recorddiff.Shared)
 // sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
 // change. A manual check of one identifier therefore uses another file than a nightly job that reads a pipe, and cannot consume
 // that job's changes.
-func sharedName(state State) string {
+func sharedName(state StateConfig) string {
 	hash := sha256.New()
 	if state.Unverified { // a node's and a resolver's results differ, so keep them apart
 		fmt.Fprintln(hash, "unverified", state.Registry)

@@ -19,12 +19,12 @@ import (
 // Env holds the callbacks and settings that a Watch needs from its caller.
 type Env struct {
 	Now    func() time.Time
-	Say    func(format string, args ...any) // reports a warning or progress
+	Logf   func(format string, args ...any) // reports a warning or progress
 	Report func(Event) error                // writes a line of the output
 
 	// Resolve looks up a request's items, and returns the results in the same order. If the whole request fails, it returns the
 	// results received so far, and the error. Up to three calls run concurrently.
-	Resolve func(context.Context, Request) ([]Answer, error)
+	Resolve func(context.Context, Request) ([]LookupResult, error)
 
 	// NextRound is called before each round but the first.
 	NextRound func()
@@ -36,8 +36,8 @@ type Env struct {
 	// Reread reads the list again. It is called when a file in StateConfig.Lists has changed, if all of them are regular files.
 	Reread func() (List, error)
 
-	Every time.Duration // between round starts; if 0, each pause is as long as a round takes
-	Table bool          // report all kinds of Event, not only changed results
+	RoundInterval time.Duration // between round starts; if 0, each pause is as long as a round takes
+	TableMode     bool          // report all kinds of Event, not only changed results
 }
 
 // Watch resolves a list of identifiers, and reports changes in the results. Only the goroutine that calls Run or Once uses its
@@ -57,7 +57,7 @@ type Watch struct {
 }
 
 // Open returns a Watch for list, and opens its state file.
-func Open(env Env, list List, state State) (*Watch, error) {
+func Open(env Env, list List, state StateConfig) (*Watch, error) {
 	w := &Watch{env: env, jobs: map[priority]*job{}, finished: make(chan *job, len(priorities))}
 	w.rounds = rounds{first: map[string]int{}, warned: map[outage]bool{}}
 	w.list.files = lastingFiles(state.Lists)
@@ -98,7 +98,7 @@ func (w *Watch) run(ctx context.Context, isDone func() bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	if err := w.tellTable(Event{Kind: Start}); err != nil {
+	if err := w.reportInTableMode(Event{Kind: Start}); err != nil {
 		return err
 	}
 	for {
@@ -133,7 +133,7 @@ func (w *Watch) run(ctx context.Context, isDone func() bool) error {
 // idleTime returns how long the loop may wait if nothing happens.
 func (w *Watch) idleTime() time.Duration {
 	idle := checkListEvery
-	if w.env.Table {
+	if w.env.TableMode {
 		idle = heartbeatEvery
 	}
 	if w.rounds.running {

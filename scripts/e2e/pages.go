@@ -12,25 +12,25 @@ import (
 // The manual pages whose commands TestPages cannot run, or can run only in part.
 const (
 	// RunningPage sets up real servers below ServersHeading. scripts/release/check-running.sh runs those commands.
-	Running = "docs/running.md"
+	RunningPage = "docs/running.md"
 	// FirstDayPage needs a release and systemd. scripts/release/check-first-day.sh runs its commands.
-	FirstDay = "docs/guides/first-day.md"
+	FirstDayPage = "docs/guides/first-day.md"
 	// InstallingPage needs a release and root. scripts/release/check.sh runs its commands.
-	Installing = "docs/installing.md"
+	InstallingPage = "docs/installing.md"
 	// UnitsPage continues InstallingPage, and the same script runs its commands.
-	Units = "docs/reference/units.md"
+	UnitsPage = "docs/reference/units.md"
 	// BackupsPage needs three servers and a bucket. TestBackupsPage runs its commands.
-	Backups = "docs/backups.md"
+	BackupsPage = "docs/backups.md"
 	// ContainersPage needs a release and a container engine. The suite "containers" runs its commands.
-	Containers = "docs/guides/containers.md"
+	ContainersPage = "docs/guides/containers.md"
 	// UpgradingPage needs two releases. The suite "runbook" runs its commands.
-	Upgrading = "docs/upgrading.md"
+	UpgradingPage = "docs/upgrading.md"
 	// OlderDataPage needs the packages. scripts/release/check-packages.sh runs its commands.
-	OlderData = "docs/reference/older-data.md"
+	OlderDataPage = "docs/reference/older-data.md"
 )
 
 // ServersHeading is the heading in RunningPage after which the commands need real servers instead of one machine.
-const Servers = "\n## Three servers\n"
+const ServersHeading = "\n## Three servers\n"
 
 // ProcedurePages are the pages with the operator's procedures. Their commands name hosts and need systemd, so the suite "runbook"
 // runs them.
@@ -68,9 +68,9 @@ var (
 func Procedures(t *testing.T) map[string][]string {
 	t.Helper()
 	const founding = "Founding a registry"
-	found := map[string][]string{founding: commandsByTitle(t, Running)[founding]}
+	found := map[string][]string{founding: commandsByTitle(t, RunningPage)[founding]}
 
-	for _, page := range slices.Concat(ProcedurePages, []string{Upgrading}) {
+	for _, page := range slices.Concat(ProcedurePages, []string{UpgradingPage}) {
 		for title, commands := range commandsByTitle(t, page) {
 			if found[title] != nil {
 				t.Fatalf("%s: another page also has commands under %q", page, title)

@@ -32,7 +32,7 @@ func Run(t testing.TB, dir string, env []string, name string, args ...string) st
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
 	defer cancel()
-	out, err := proc.Check(ctx, Command(dir, env, name, args...))
+	out, err := proc.ExecOutput(ctx, Command(dir, env, name, args...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,7 +47,7 @@ type backupTimer struct {
 func (j backupJob) timers() []backupTimer {
 	all := []backupTimer{
 		{name: j.server.name + "-backup", subject: j.what, flags: "--keep 7 --retry 5m", timer: nightlyTimer, service: backupService},
-		{name: j.server.name + "-rehearsal", subject: j.what, timer: weeklyTimer, service: j.rehearsalService()},
+		{name: j.server.name + "-rehearsal", subject: j.what, timer: weeklyTimer, service: j.testRestoreService()},
 	}
 	if j.increment == "" {
 		return all
@@ -62,13 +62,13 @@ func (j backupJob) timers() []backupTimer {
 	})
 }
 
-// rehearsalService returns the unit template for the test restore. A registry's test restore also needs a trust file.
-func (j backupJob) rehearsalService() string {
+// testRestoreService returns the unit template for the test restore. A registry's test restore also needs a trust file.
+func (j backupJob) testRestoreService() string {
 	var trust string
 	if j.what == "registry" {
 		trust = "Environment=DCANN_TRUST=/etc/@NAME@/trust.txt\n"
 	}
-	return strings.Replace(rehearsalService, "@TRUST@", trust, 1)
+	return strings.Replace(testRestoreService, "@TRUST@", trust, 1)
 }
 
 // unitNames returns the names of the job's units, each timer before its service.
@@ -148,7 +148,7 @@ Persistent=true
 WantedBy=timers.target
 `
 
-const rehearsalService = `# Runs once, when its timer starts it: see /usr/share/doc/dcann/docs/reference/units.md. An upgrade replaces this file.
+const testRestoreService = `# Runs once, when its timer starts it: see /usr/share/doc/dcann/docs/reference/units.md. An upgrade replaces this file.
 [Unit]
 Description=DCANN, test restore of the @SUBJECT@
 After=network-online.target

@@ -60,7 +60,7 @@ func TestVersionIsDerivedFromGitTags(t *testing.T) {
 }
 
 // The Windows archive has the program as dcann.exe and the documents, but no man pages.
-func TestZipHasProgramAndDocuments(t *testing.T) {
+func TestWindowsZipContainsBinaryAndDocs(t *testing.T) {
 	r := release{out: t.TempDir(), version: "v1.2.3"}
 	files := []file{text("bin/dcann", []byte("MZ")), text("share/man/man1/dcann.1.gz", nil), text(docDir+"docs/reference/cli.md", nil)}
 	if err := r.writeZip(target{"windows", "arm64"}, files); err != nil {
@@ -78,7 +78,7 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 }
 
 // npm's own tarball has file modes that depend on the umask, and is not sorted by path.
-func TestTarballGetsFixedModesAndOrder(t *testing.T) {
+func TestNPMTarballHasFixedFileModesAndOrder(t *testing.T) {
 	r := release{out: t.TempDir()}
 	packed, err := r.tar([]file{{path: "package/index.js", mode: 0o600}, {path: "package/bytes.js", mode: 0o700}})
 	if err != nil {
@@ -161,7 +161,7 @@ func TestLinksOutsideManualPointToRepository(t *testing.T) {
 }
 
 // The packages' units and scripts refer to manual pages by their installed paths, so every page must be shipped.
-func TestReleaseCarriesEveryPage(t *testing.T) {
+func TestReleaseIncludesEveryManualPage(t *testing.T) {
 	r := release{work: t.TempDir(), commit: "abc"}
 	if err := os.CopyFS(r.source("docs"), os.DirFS("../../docs")); err != nil {
 		t.Fatal(err)
@@ -183,7 +183,7 @@ func TestReleaseCarriesEveryPage(t *testing.T) {
 	}
 }
 
-func TestSwaggerUIHasItsNotices(t *testing.T) {
+func TestSwaggerUILicenceNoticesAreFound(t *testing.T) {
 	var c component
 	if err := c.readNotices([]string{filepath.Join("../..", swaggerUI)}); err != nil {
 		t.Fatal(err)
@@ -193,7 +193,7 @@ func TestSwaggerUIHasItsNotices(t *testing.T) {
 	}
 }
 
-func TestBundledPackagesHaveTheirOwnNotices(t *testing.T) {
+func TestBundledNPMPackagesHaveLicenceNotices(t *testing.T) {
 	r := release{work: t.TempDir()}
 	for _, dir := range bundleDirs {
 		if err := os.CopyFS(r.source(dir), os.DirFS(filepath.Join("../..", dir))); err != nil {
@@ -248,7 +248,7 @@ func TestRoffEscapesHelpText(t *testing.T) {
 
 // A server cannot start as its own user while the user dcann owns its files, so the package must refuse to install. Shell
 // functions fake the user management commands.
-func TestPackageRefusesSharedUser(t *testing.T) {
+func TestPreinstallScriptFailsIfServersShareAUnixUser(t *testing.T) {
 	const fakes = `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }
 		groupadd() { :; }
 		useradd() { for name; do :; done; echo "created $name"; }
@@ -295,7 +295,7 @@ func TestPackageRefusesSharedUser(t *testing.T) {
 	}
 }
 
-func TestLibrariesCarryTheReleasesNumber(t *testing.T) {
+func TestLibraryVersionIsDerivedFromReleaseVersion(t *testing.T) {
 	r := release{work: t.TempDir(), commit: "abcdef0123456789", time: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)}
 	manifest := fstest.MapFS{"registry/client/js/package.json": {Data: []byte(`{"version": "0.19.0"}`)}}
 	if err := os.CopyFS(r.source(), manifest); err != nil {

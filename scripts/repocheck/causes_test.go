@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-func TestManualListsEveryCause(t *testing.T) {
+func TestManualListsEveryErrorCauseCode(t *testing.T) {
 	t.Parallel()
 	const page = "docs/reference/http.md"
 	_, section, _ := strings.Cut(e2e.ReadFile(t, page), "\n## Causes\n")

@@ -33,7 +33,7 @@ var releaseRow = regexp.MustCompile(`(?m)^\| \d+ \| 0\.(\d+)\.0 \| 0\.(\d+)\.0 \
 func TestManualListsEveryRelease(t *testing.T) {
 	t.Parallel()
 	var listed []int
-	for _, row := range releaseRow.FindAllStringSubmatch(e2e.ReadFile(t, e2e.OlderData), -1) {
+	for _, row := range releaseRow.FindAllStringSubmatch(e2e.ReadFile(t, e2e.OlderDataPage), -1) {
 		first, _ := strconv.Atoi(row[1]) // the pattern allows only digits
 		last, _ := strconv.Atoi(row[2])
 		for n := first; n <= last; n++ {
@@ -47,13 +47,13 @@ func TestManualListsEveryRelease(t *testing.T) {
 		want = append(want, n+1)
 	}
 	if !slices.Equal(listed, want) {
-		t.Errorf("the table of %s has the releases %v, want %v: those of scripts/released/commits, and the next", e2e.OlderData, listed, want)
+		t.Errorf("the table of %s has the releases %v, want %v: those of scripts/released/commits, and the next", e2e.OlderDataPage, listed, want)
 	}
 }
 
 // The changelog, the program and the libraries must all have the next release's version. pip and npm use the version to
 // distinguish an upgrade from the installed library.
-func TestNextReleaseHasOneNumber(t *testing.T) {
+func TestNextReleaseVersionIsTheSameEverywhere(t *testing.T) {
 	t.Parallel()
 	want := []string{fmt.Sprintf("0.%d.0", nextRelease(t))}
 

@@ -59,7 +59,7 @@ func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.No
 }
 
 // Programs other than dcann also use the libraries, so advice about commands and flags belongs in an error tag's hint.
-func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
+func TestLibraryMessagesMentionNoCLICommandOrFlag(t *testing.T) {
 	t.Parallel()
 	command := regexp.MustCompile(`\bdcann [a-z]|--[a-z]`)
 	inspectSource(t, taggingLibraries, func(file string, n ast.Node) {
@@ -70,7 +70,7 @@ func TestLibrariesNameNoCommandAndNoFlag(t *testing.T) {
 }
 
 // Each error tag's hint is a format string. It must match the arguments of every call that uses the tag.
-func TestEachTagHasAHintThatTakesItsSubjects(t *testing.T) {
+func TestErrorTagHintFormatsMatchTheirArguments(t *testing.T) {
 	t.Parallel()
 	hints := readHints(t)
 	unused := maps.Clone(hints)

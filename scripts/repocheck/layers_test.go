@@ -108,7 +108,7 @@ func TestOnlyCommandsParseFlags(t *testing.T) {
 }
 
 // The resolver must not import the node packages, even indirectly, because they bring in the database and Raft.
-func TestResolverImportsNoNode(t *testing.T) {
+func TestResolverDoesNotImportNodePackages(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.Root())
 	if packages["resolver/server"] == nil {
@@ -146,7 +146,7 @@ func TestCoreImportsNoApplication(t *testing.T) {
 }
 
 // Each of the gate's internal packages may import only those that come after it in the layer table of apps/gate/DESIGN.md.
-func TestGateImportsFollowItsDesign(t *testing.T) {
+func TestGateImportsFollowDocumentedLayers(t *testing.T) {
 	t.Parallel()
 	const dir = "apps/gate/internal/"
 	_, table, _ := strings.Cut(e2e.ReadFile(t, "apps/gate/DESIGN.md"), "\n| layer | packages |\n")

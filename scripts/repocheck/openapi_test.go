@@ -57,7 +57,7 @@ func (s describedSchema) undescribed(path string) (found []string) {
 
 // A generated client must keep working when a release adds a response member. The servers' own tests still reject unknown
 // members, with an in-memory copy of the schemas.
-func TestOpenAPIAnswersAllowNewMembers(t *testing.T) {
+func TestOpenAPIResponsesAllowAdditionalProperties(t *testing.T) {
 	t.Parallel()
 	for _, path := range openAPIFiles {
 		var file struct {
@@ -68,7 +68,7 @@ func TestOpenAPIAnswersAllowNewMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		walk := answerWalk{components: file.Components, visited: map[string]bool{}}
+		walk := responseWalk{components: file.Components, visited: map[string]bool{}}
 		walk.visit("#/paths", file.Paths)
 		if !walk.visited["#/components/schemas/Problem"] {
 			t.Errorf("%s: the check has not reached the schema Problem", path)
@@ -80,13 +80,13 @@ func TestOpenAPIAnswersAllowNewMembers(t *testing.T) {
 }
 
 // responseWalk finds the response schemas that set additionalProperties to false.
-type answerWalk struct {
+type responseWalk struct {
 	components map[string]map[string]any
 	visited    map[string]bool // the $ref targets already visited
 	closed     []string
 }
 
-func (w *answerWalk) visit(location string, value any) {
+func (w *responseWalk) visit(location string, value any) {
 	list, _ := value.([]any)
 	for _, element := range list {
 		w.visit(location, element)

@@ -13,7 +13,7 @@ import (
 var fence = regexp.MustCompile("(?m)^( *)```(.*)$")
 
 // Each code block must name its language, and no shell block may be indented, because TestPages would then skip it.
-func TestPagesHideNoCommands(t *testing.T) {
+func TestCodeBlocksNameLanguageAndShellBlocksAreUnindented(t *testing.T) {
 	t.Parallel()
 	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}
 	for _, page := range e2e.Pages(t) {
@@ -31,7 +31,7 @@ func TestPagesHideNoCommands(t *testing.T) {
 }
 
 // The manual's index must link to every page, and the README to every page directly in docs.
-func TestIndexListsPages(t *testing.T) {
+func TestManualIndexLinksToEveryPage(t *testing.T) {
 	t.Parallel()
 	const index = "docs/README.md"
 	readme := e2e.ReadFile(t, "README.md")
@@ -64,7 +64,7 @@ func TestRoutesPageListsEveryPath(t *testing.T) {
 }
 
 // The manual describes the current product, so it must not refer to a release by its commit hash.
-func TestPagesNameNoCommits(t *testing.T) {
+func TestManualMentionsNoCommitHashes(t *testing.T) {
 	t.Parallel()
 	releases := regexp.MustCompile(`(?m)^[0-9a-f]{7}`).FindAllString(e2e.ReadFile(t, "scripts/released/commits"), -1)
 	if len(releases) == 0 {

@@ -22,9 +22,9 @@ var zshTraps = map[string]*regexp.Regexp{
 }
 
 // This is a quick static check of the pages. The tests in scripts/e2e/manual paste them into a real zsh.
-func TestGuidesAvoidZshTraps(t *testing.T) {
+func TestGuidesAvoidShellSyntaxThatBreaksInZsh(t *testing.T) {
 	t.Parallel()
-	forLinuxServers := slices.Concat(e2e.ProcedurePages, []string{e2e.Containers, e2e.FirstDay})
+	forLinuxServers := slices.Concat(e2e.ProcedurePages, []string{e2e.ContainersPage, e2e.FirstDayPage})
 	for _, page := range e2e.Pages(t) {
 		text := e2e.ReadFile(t, page)
 		if slices.Contains(forLinuxServers, page) {

@@ -10,7 +10,7 @@ import (
 )
 
 // A country that runs only the registry should not have to audit the applications, or their modules.
-func TestRegistryBuildHasNoApplication(t *testing.T) {
+func TestRegistryOnlyBuildContainsNoApplicationPackages(t *testing.T) {
 	t.Parallel()
 	readImportGraph(t, e2e.Root()) // so that the test cache sees the files that go list reads
 	whole := packagesOfProgram(t, "")

@@ -25,7 +25,7 @@ func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 }
 
 // This test looks for commands that would pass in scripts/e2e/runbook, but are wrong on a real server.
-func TestRunbookSuitsProduction(t *testing.T) {
+func TestRunbookCommandsAreSafeOnProductionServers(t *testing.T) {
 	t.Parallel()
 	mistakes := map[string]*regexp.Regexp{
 		"uses the laptop's copy of a node's settings":   regexp.MustCompile(`--config [A-Z]/`),
@@ -42,8 +42,8 @@ func TestRunbookSuitsProduction(t *testing.T) {
 	}
 }
 
-// TestRestoreOntoNewServersIsShort counts the commands that an operator types. Each line of a loop counts once.
-func TestRestoreOntoNewServersIsShort(t *testing.T) {
+// TestRestoreOntoNewServersNeedsFewCommands counts the commands that an operator types. Each line of a loop counts once.
+func TestRestoreOntoNewServersNeedsFewCommands(t *testing.T) {
 	t.Parallel()
 	sections := []string{
 		"Set up new servers", "Restoring from a bucket", "Start the nodes", "Before you reopen", "The new log", "Checking the result",
@@ -71,7 +71,7 @@ func TestRestoreOntoNewServersIsShort(t *testing.T) {
 
 // An alert must link to every section of docs/runbook.md, which keeps planned work out of that page. Released alert rules link to
 // those sections, so none may be renamed; TestMentionedPagesExist checks the links.
-func TestRunbookHasOnlyAlerts(t *testing.T) {
+func TestEveryRunbookSectionIsLinkedFromAnAlert(t *testing.T) {
 	t.Parallel()
 	linked := firstGroups(`runbook\.md#(\S+)`, e2e.ReadFile(t, "docs/deploy/rules.yaml"))
 	for _, title := range firstGroups(`(?m)^## (.*)$`, e2e.ReadFile(t, "docs/runbook.md")) {

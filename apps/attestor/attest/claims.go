@@ -16,7 +16,7 @@ import (
 // NormaliseClaims selects from known the claims that belong to kind, and converts them to the form that an attestation requires.
 // It derives age_over_18 from birthdate, and name from given_name and family_name. A malformed claim is omitted and reported in
 // the error; the valid claims are still returned.
-func Claims(kind grant.LinkKind, known map[string]any, now time.Time) (claims map[string]any, wrong error) {
+func NormaliseClaims(kind grant.LinkKind, known map[string]any, now time.Time) (claims map[string]any, wrong error) {
 	claims = map[string]any{}
 	for _, name := range kind.Claims() {
 		value, ok := known[name]
@@ -127,7 +127,7 @@ func tidy(name string, value any, now time.Time) any {
 var AddressParts = []string{"formatted", "street_address", "postal_code", "locality", "region", "country"}
 
 // FormatClaims returns the claims of an attestation as one line, such as: phone_number=+33612345678.
-func InWords(a grant.Attested) string {
+func FormatClaims(a grant.Attested) string {
 	var all []string
 	for _, name := range a.Kind.Claims() {
 		switch value := a.Claims[name].(type) {

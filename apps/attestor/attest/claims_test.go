@@ -49,8 +49,8 @@ func TestClaimsAreNormalised(t *testing.T) {
 		if err := json.Unmarshal([]byte(c.input), &input); err != nil {
 			t.Fatal(err)
 		}
-		claims, err := attest.Claims(c.kind, input, now)
-		if got := attest.InWords(grant.Attested{Kind: c.kind, Claims: claims}); got != c.want || (err != nil) != c.wantErr {
+		claims, err := attest.NormaliseClaims(c.kind, input, now)
+		if got := attest.FormatClaims(grant.Attested{Kind: c.kind, Claims: claims}); got != c.want || (err != nil) != c.wantErr {
 			t.Errorf("%s: got %q, %v, want %q, and an error: %t", c.input, got, err, c.want, c.wantErr)
 		}
 	}
@@ -67,7 +67,7 @@ func TestInvalidClaimErrorsNameTheCause(t *testing.T) {
 		{kind: grant.LinkBank, name: "iban", value: "12345678", wantText: "expected two letters"},
 	}
 	for _, c := range tests {
-		claims, err := attest.Claims(c.kind, map[string]any{c.name: c.value}, time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC))
+		claims, err := attest.NormaliseClaims(c.kind, map[string]any{c.name: c.value}, time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC))
 		if len(claims) > 0 || err == nil || !strings.Contains(err.Error(), c.wantText) {
 			t.Errorf("%s: got %v, %v, want no claims and an error with %q", c.value, claims, err, c.wantText)
 		}

@@ -33,17 +33,17 @@ func Origin(domain string) string {
 
 // Metadata is an attestor's OAuth authorization server metadata (RFC 8414).
 type Metadata struct {
-	Issuer         string   `json:"issuer"`
-	Authorize      string   `json:"authorization_endpoint"`
-	Token          string   `json:"token_endpoint"`
-	Scopes         []string `json:"scopes_supported"`
-	ResponseTypes  []string `json:"response_types_supported"`
-	ResponseModes  []string `json:"response_modes_supported"`
-	GrantTypes     []string `json:"grant_types_supported"`
-	Challenges     []string `json:"code_challenge_methods_supported"`
-	AuthMethods    []string `json:"token_endpoint_auth_methods_supported"`
-	AuthAlgorithms []string `json:"token_endpoint_auth_signing_alg_values_supported"`
-	NamesIssuer    bool     `json:"authorization_response_iss_parameter_supported"`
+	Issuer            string   `json:"issuer"`
+	Authorize         string   `json:"authorization_endpoint"`
+	Token             string   `json:"token_endpoint"`
+	Scopes            []string `json:"scopes_supported"`
+	ResponseTypes     []string `json:"response_types_supported"`
+	ResponseModes     []string `json:"response_modes_supported"`
+	GrantTypes        []string `json:"grant_types_supported"`
+	Challenges        []string `json:"code_challenge_methods_supported"`
+	AuthMethods       []string `json:"token_endpoint_auth_methods_supported"`
+	AuthAlgorithms    []string `json:"token_endpoint_auth_signing_alg_values_supported"`
+	SendsIssParameter bool     `json:"authorization_response_iss_parameter_supported"`
 
 	Attestor  registry.ID     `json:"dcann_attestor"`
 	Assurance grant.Assurance `json:"dcann_assurance"`
@@ -51,7 +51,7 @@ type Metadata struct {
 }
 
 // TokenResponse is the response at PathToken: an attestation, or an OAuth error (RFC 6749).
-type Answer struct {
+type TokenResponse struct {
 	Attestation string       `json:"attestation,omitzero"`
 	Error       string       `json:"error,omitzero"`
 	Description string       `json:"error_description,omitzero"`
@@ -59,7 +59,7 @@ type Answer struct {
 }
 
 // IsLoopbackURL reports whether address is an http URL without a fragment that a browser resolves to its own machine.
-func OnLoopback(address string) bool {
+func IsLoopbackURL(address string) bool {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" || u.User != nil {
 		return false

@@ -22,7 +22,7 @@ import (
 )
 
 // Client is a wallet's client for one attestor's server.
-type Attestor struct {
+type Client struct {
 	Kinds []grant.LinkKind // the kinds of identity link that the attestor issues; never empty
 
 	origin    string
@@ -33,14 +33,14 @@ type Attestor struct {
 // Discover fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor controls
 // that address, so transport should guard against requests to internal hosts. Redirects are never followed. The error's kind is
 // NotFound or Unavailable.
-func Discover(ctx context.Context, id registry.ID, domain string, transport http.RoundTripper) (*Attestor, error) {
+func Discover(ctx context.Context, id registry.ID, domain string, transport http.RoundTripper) (*Client, error) {
 	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
 		"ask that attestor to send you the link as a file", id, domain)
 	if domain == "" {
 		return nil, none
 	}
 
-	a := &Attestor{origin: Origin(domain), transport: transport}
+	a := &Client{origin: Origin(domain), transport: transport}
 	var m Metadata
 	answer, err := a.call(ctx, PathMetadata, nil, &m)
 	if err != nil {
@@ -63,7 +63,7 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 }
 
 // call sends a GET request to path, or a POST if form is not nil, and decodes the response if it is JSON.
-func (a *Attestor) call(ctx context.Context, path string, form url.Values, into any) (*http.Response, error) {
+func (a *Client) call(ctx context.Context, path string, form url.Values, into any) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 
@@ -93,12 +93,12 @@ func (a *Attestor) call(ctx context.Context, path string, form url.Values, into 
 type Login struct {
 	URL string // the authorization URL to open in the browser
 
-	attestor                  *Attestor
+	attestor                  *Client
 	redirect, state, verifier string
 }
 
 // BeginLogin starts a login. When the holder has logged in, the attestor sends the browser to redirect.
-func (a *Attestor) Begin(passport registry.ID, kind grant.LinkKind, redirect string) *Login {
+func (a *Client) BeginLogin(passport registry.ID, kind grant.LinkKind, redirect string) *Login {
 	l := &Login{attestor: a, redirect: redirect, state: rand.Text(), verifier: oauth2.GenerateVerifier()}
 	config := oauth2.Config{ClientID: string(passport), RedirectURL: redirect, Scopes: []string{kind.VCT()},
 		Endpoint: oauth2.Endpoint{AuthURL: a.origin + PathAuthorize}}
@@ -126,7 +126,7 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	if err != nil {
 		return nil, err
 	}
-	var got Answer
+	var got TokenResponse
 	_, err = a.call(ctx, PathToken, url.Values{"grant_type": {"authorization_code"}, "code": {answer.Get("code")},
 		"redirect_uri": {l.redirect}, "code_verifier": {l.verifier}, "client_id": {string(by.ID)},
 		"client_assertion_type": {vault.AssertionType}, "client_assertion": {assertion}}, &got)
@@ -149,13 +149,13 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 
 // LogIn runs a login with a browser on this machine (RFC 8252). It calls open with the authorization URL, and waits until the
 // browser is redirected back or ctx is done. It returns the errors of Finish, or the cause of ctx.
-func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
+func (a *Client) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
 	open func(url string)) (*grant.Attestation, error) {
 	listener, err := httpservice.ListenTCP("127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	l := a.Begin(by.ID, kind, "http://"+listener.Addr().String()+"/")
+	l := a.BeginLogin(by.ID, kind, "http://"+listener.Addr().String()+"/")
 
 	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -14,8 +14,8 @@ import (
 // AnswerFile is the name of the file that holds a member's answer, in the member's strand. MaxAnswerSize is its size limit in
 // bytes.
 const (
-	AnswerFile = "answer.json"
-	MaxAnswer  = 1024
+	AnswerFile    = "answer.json"
+	MaxAnswerSize = 1024
 )
 
 // Answer maps each question's name to the index of the range that a member chose.
@@ -30,8 +30,8 @@ func (q *Questions) StrandID(coalition registry.ID) string {
 func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	var members map[string]jsontext.Value
 	var digest registry.Digest
-	if len(text) > MaxAnswer || jws.DecodeJSON(bytes.TrimPrefix(text, []byte("\ufeff")), &members) != nil {
-		return nil, invalid("the comparison answer is not a JSON object of at most %d bytes", MaxAnswer)
+	if len(text) > MaxAnswerSize || jws.DecodeJSON(bytes.TrimPrefix(text, []byte("\ufeff")), &members) != nil {
+		return nil, invalid("the comparison answer is not a JSON object of at most %d bytes", MaxAnswerSize)
 	}
 	if json.Unmarshal(members["questions"], &digest) != nil || digest != q.Digest || len(members) != len(q.By)+2 {
 		return nil, invalid("the comparison answer does not match the questions of %s", q.ID)
@@ -50,7 +50,7 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 }
 
 // EncodeAnswer returns the contents of AnswerFile for a.
-func (q *Questions) File(a Answer) []byte {
+func (q *Questions) EncodeAnswer(a Answer) []byte {
 	text := []byte(`{"questions":"` + q.Digest + `"`) // a digest needs no escapes
 	for _, name := range q.Names() {
 		text = append(text, `,"`+name+`":`+strconv.Itoa(a[name])...)

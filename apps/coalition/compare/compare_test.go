@@ -80,9 +80,9 @@ func TestVectors(t *testing.T) {
 	}
 
 	// An answer holds the index of a range for each question. It survives a round trip, and selects one cell of the table.
-	answer := Answer{"age": 2, "income": 1, Value: 4}
+	answer := Answer{"age": 2, "income": 1, ValueQuestion: 4}
 	const wantCell = (2*3+1)*5 + 4 // income has 3 ranges, and value has 5
-	if got, err := table.ParseAnswer(table.File(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != wantCell {
+	if got, err := table.ParseAnswer(table.EncodeAnswer(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != wantCell {
 		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.Cell(got), err, answer, wantCell)
 	}
 
@@ -90,7 +90,7 @@ func TestVectors(t *testing.T) {
 	other := *table.Questions
 	other.Edges = append(Edges{other.Edges[0] - 1}, other.Edges[1:]...)
 	otherQuestions := rogue.Must(ParseQuestions(rogue.Must(other.Canonical())))
-	if got, err := otherQuestions.ParseAnswer(table.File(answer)); err == nil {
+	if got, err := otherQuestions.ParseAnswer(table.EncodeAnswer(answer)); err == nil {
 		t.Errorf("under other ranges, the answer is read as %v, want an error", got)
 	}
 }
@@ -122,7 +122,7 @@ func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 	}
 
 	// Each edit replaces a substring of the payload. The edited payload is then validly signed.
-	payload := string(rogue.Must(jws.Parse([]byte(text), MaxTable)).Payload())
+	payload := string(rogue.Must(jws.Parse([]byte(text), MaxTableSize)).Payload())
 	for _, edit := range [][2]string{
 		{`"v":1`, `"v":2`},
 		{"ln2", "ln3"},                      // another noise parameter
@@ -181,7 +181,7 @@ func (b biased) ReadByte() (byte, error) {
 }
 
 // The noise that hides individual members must equal k with probability 2^-|k| / 3. A chi-square test checks that.
-func TestNoiseHasItsExactDistribution(t *testing.T) {
+func TestNoiseFollowsDiscreteLaplaceDistribution(t *testing.T) {
 	const limit = 51.2 // critical value for 24 degrees of freedom at p = 0.001
 	draw := func(from io.ByteReader, change func(int64) int64) float64 {
 		counts := make([]int64, 400_000)
@@ -252,14 +252,14 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 
 func FuzzQuestions(f *testing.F) {
 	v, _ := loadVectors(f)
-	f.Add([]byte(v.Questions), rogue.Must(ParseQuestions([]byte(v.Questions))).File(Answer{"age": 1}))
+	f.Add([]byte(v.Questions), rogue.Must(ParseQuestions([]byte(v.Questions))).EncodeAnswer(Answer{"age": 1}))
 	f.Fuzz(func(t *testing.T, questions, answer []byte) {
 		q, err := ParseQuestions(questions)
 		if err != nil {
 			return
 		}
-		if a, err := q.ParseAnswer(answer); err == nil && (q.Cell(a) < 0 || q.Cell(a) >= q.Cells()) {
-			t.Fatalf("the answer %v is in cell %d, want one of the %d cells", a, q.Cell(a), q.Cells())
+		if a, err := q.ParseAnswer(answer); err == nil && (q.Cell(a) < 0 || q.Cell(a) >= q.NumCells()) {
+			t.Fatalf("the answer %v is in cell %d, want one of the %d cells", a, q.Cell(a), q.NumCells())
 		}
 	})
 }

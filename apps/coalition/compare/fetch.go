@@ -52,7 +52,7 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 		return nil, refusal
 	}
 
-	text, err := c.get(ctx, PathQuestions, MaxQuestions)
+	text, err := c.get(ctx, PathQuestions, MaxQuestionsSize)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 
 // Table downloads and verifies the coalition's table. The error's kind is NotFound if no table has been published yet.
 func (c *Coalition) Table(ctx context.Context) (*Table, error) {
-	text, err := c.get(ctx, PathTables, MaxTable)
+	text, err := c.get(ctx, PathTables, MaxTableSize)
 	if err != nil {
 		return nil, err
 	}
@@ -79,13 +79,13 @@ func (c *Coalition) Table(ctx context.Context) (*Table, error) {
 }
 
 func (c *Coalition) get(ctx context.Context, path string, most int) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, offers.FetchTakes)
+	ctx, cancel := context.WithTimeout(ctx, offers.FetchTimeout)
 	defer cancel()
 	return offers.Get(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
 }
 
 // WouldCount reports whether g accepts the coalition's current offer and has no expired identity links.
-func (c *Coalition) Counts(g *grant.Grant, now time.Time) bool {
+func (c *Coalition) WouldCount(g *grant.Grant, now time.Time) bool {
 	return c.Offer.AcceptedBy(&g.Content) == nil && g.Grantee.Epoch == c.Party.Epoch &&
 		!slices.ContainsFunc(g.Shown(), func(a *grant.Attestation) bool { return a.Exp <= now.Unix() })
 }

@@ -28,16 +28,16 @@ const (
 
 // Limits on a coalition's questions.
 const (
-	MaxQuestions = 16 << 10 // bytes
-	MaxBy        = 4
-	MaxRanges    = 32 // per question
-	MaxCells     = 2048
-	maxEdge      = 1e15 // JavaScript numbers represent integers of this size exactly
-	maxWords     = 100  // characters per text
+	MaxQuestionsSize     = 16 << 10 // bytes
+	MaxGroupingQuestions = 4
+	MaxRanges            = 32 // per question
+	MaxCells             = 2048
+	maxEdge              = 1e15 // JavaScript numbers represent integers of this size exactly
+	maxTextLength        = 100  // characters per text
 )
 
 // ValueQuestion is the name of the question on which members are ranked. The other questions only divide them into groups.
-const Value = "value"
+const ValueQuestion = "value"
 
 // Edges holds the lower bounds of one question's ranges, in ascending order. The last range has no upper bound.
 type Edges []int64
@@ -52,7 +52,7 @@ func (e Edges) Range(n int64) int {
 }
 
 // FormatRanges describes the ranges with indexes first to last, such as "18 to under 40".
-func (e Edges) Words(first, last int) string {
+func (e Edges) FormatRanges(first, last int) string {
 	if last == len(e)-1 {
 		return fmt.Sprintf("%d or more", e[first])
 	}
@@ -73,8 +73,8 @@ type Questions struct {
 
 // ParseQuestions parses and validates a questions file. The error's kind is TooLarge or Invalid.
 func ParseQuestions(text []byte) (*Questions, error) {
-	if len(text) > MaxQuestions {
-		return nil, registry.Errorf(registry.TooLarge, "the file of comparison questions has more than %d bytes", MaxQuestions)
+	if len(text) > MaxQuestionsSize {
+		return nil, registry.Errorf(registry.TooLarge, "the file of comparison questions has more than %d bytes", MaxQuestionsSize)
 	}
 	if err := formatversion.CheckJSON("the file of questions", text, 1); err != nil {
 		return nil, invalid("%v", err)
@@ -103,12 +103,12 @@ func (q *Questions) check() error {
 		return invalid("the field 'id' is %.40q: expected 1 to 24 characters of a-z, 0-9 and -, starting with a letter", q.ID)
 	case monthsOf[q.Every] == 0:
 		return invalid("the field 'every' is %.20q: expected month, quarter or year", q.Every)
-	case len(q.By) == 0 || len(q.By) > MaxBy:
-		return invalid("the field 'by', which groups the members, has %d questions: expected 1 to %d", len(q.By), MaxBy)
+	case len(q.By) == 0 || len(q.By) > MaxGroupingQuestions:
+		return invalid("the field 'by', which groups the members, has %d questions: expected 1 to %d", len(q.By), MaxGroupingQuestions)
 	}
 
 	for name := range q.By {
-		reserved := name == Value || name == "questions" || name == "title"
+		reserved := name == ValueQuestion || name == "questions" || name == "title"
 		if !registry.ValidLabel(name) || reserved {
 			return invalid("the field 'by' has the invalid question name %.40q: use only a-z, 0-9 and -; the names 'value', "+
 				"'questions' and 'title' are reserved",
@@ -130,10 +130,10 @@ func (q *Questions) check() error {
 		}
 	}
 
-	if q.Cells() > MaxCells {
+	if q.NumCells() > MaxCells {
 		return invalid("the comparison table would have %d cells: expected at most %d, "+
 			"so give the questions fewer ranges",
-			q.Cells(), MaxCells)
+			q.NumCells(), MaxCells)
 	}
 	return nil
 }
@@ -153,8 +153,8 @@ func (q *Questions) checkTexts() error {
 				language, strings.Join(want, ", "))
 		}
 		for _, name := range want {
-			if n := utf8.RuneCountInString(texts[name]); n == 0 || n > maxWords {
-				return invalid("texts.%s.%s has %d characters: expected 1 to %d", language, name, n, maxWords)
+			if n := utf8.RuneCountInString(texts[name]); n == 0 || n > maxTextLength {
+				return invalid("texts.%s.%s has %d characters: expected 1 to %d", language, name, n, maxTextLength)
 			}
 			if err := names.CheckText(texts[name]); err != nil {
 				return invalid("texts.%s.%s: %v", language, name, err)
@@ -165,18 +165,18 @@ func (q *Questions) checkTexts() error {
 }
 
 // Names returns the question names in the order of a table's dimensions: the keys of By alphabetically, and then ValueQuestion.
-func (q *Questions) Names() []string { return append(slices.Sorted(maps.Keys(q.By)), Value) }
+func (q *Questions) Names() []string { return append(slices.Sorted(maps.Keys(q.By)), ValueQuestion) }
 
 // EdgesOf returns the edges of the named question, or nil if there is no such question.
 func (q *Questions) EdgesOf(name string) Edges {
-	if name == Value {
+	if name == ValueQuestion {
 		return q.Edges
 	}
 	return q.By[name]
 }
 
 // NumCells returns the number of cells in a table.
-func (q *Questions) Cells() int {
+func (q *Questions) NumCells() int {
 	n := len(q.Edges)
 	for _, e := range q.By {
 		n *= len(e)

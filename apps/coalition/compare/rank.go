@@ -3,7 +3,7 @@ package compare
 import "math"
 
 // MinGroupSize is the smallest group for which a rank is computed.
-const MinGroup = 200
+const MinGroupSize = 200
 
 // Group selects members by their answers. It maps a question in Questions.By to the first and last index of the selected ranges.
 // A question that is not in the map matches every range.
@@ -61,7 +61,7 @@ type Rank struct {
 // Rank returns the rank of a member whose answer to ValueQuestion is the range with index value. It returns nil if the group is
 // smaller than MinGroupSize.
 func (d Distribution) Rank(value int) *Rank {
-	if d.Size < MinGroup {
+	if d.Size < MinGroupSize {
 		return nil
 	}
 

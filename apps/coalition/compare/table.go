@@ -16,10 +16,10 @@ import (
 
 // The JWT type and the limits of a signed table.
 const (
-	TypTable = "dcann-benchmark+jwt"
-	MaxTable = 64 << 10 // bytes
-	maxCount = 1e9
-	epsilon  = "ln2"
+	TypTable     = "dcann-benchmark+jwt"
+	MaxTableSize = 64 << 10 // bytes
+	maxCount     = 1e9
+	epsilon      = "ln2"
 )
 
 // Table holds the noisy counts that a coalition publishes for one period.
@@ -93,7 +93,7 @@ var periodPattern = regexp.MustCompile(`^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$`)
 // record, the coalition's verified record, that was not yet retired when the table was issued. The error's kind is TooLarge,
 // Invalid or BadSignature.
 func (q *Questions) VerifyTable(text string, coalition registry.ID, record *registry.Record) (*Table, error) {
-	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(text))), MaxTable)
+	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(text))), MaxTableSize)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 		return nil, invalid("the comparison table is from another coalition, or for other questions")
 	case !t.flatten(c.Counts, q.Names()):
 		return nil, invalid("the comparison table's field 'counts' is invalid: expected a whole number for each of the %d cells",
-			q.Cells())
+			q.NumCells())
 	}
 
 	for _, k := range record.Keys {

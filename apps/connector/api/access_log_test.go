@@ -34,14 +34,14 @@ func (l logLines) take() (text string) {
 }
 
 func newLoggingFixture(t *testing.T) (*fixture, logLines) {
-	s := newFixtureIn(gatetest.Public(t))
+	s := newFixtureIn(gatetest.NewWithHTTPS(t))
 	lines := make(logLines, 1000)
 	log := slog.New(slog.NewTextHandler(lines, nil))
-	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), Ask: scopes.Ask, Log: log})).URL
+	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), ScopeRequest: scopes.Merge, Log: log})).URL
 	return s, lines
 }
 
-func TestAccessLogHasEachCallAndNothingPrivate(t *testing.T) {
+func TestAccessLogRecordsEveryCallWithoutPrivateData(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, lines := newLoggingFixture(t)
 		alice := s.newHolder(s.vault, nil)
@@ -82,7 +82,7 @@ func TestAccessLogHasEachCallAndNothingPrivate(t *testing.T) {
 	})
 }
 
-func TestAccessLogLimitsOnlyRefusals(t *testing.T) {
+func TestAccessLogRateLimitsOnlyRejectedCalls(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s, lines := newLoggingFixture(t)
 		for range 70 {

@@ -24,7 +24,7 @@ import (
 )
 
 // DefaultStallTimeout is the default of Config.StallTimeout.
-const DefaultStall = time.Minute
+const DefaultStallTimeout = time.Minute
 
 // Config holds the API's dependencies and settings.
 type Config struct {
@@ -37,10 +37,10 @@ type Config struct {
 	Resolver *resolver.Resolver
 
 	// ScopeRequest returns the access that a login with the named scopes would request at the given time.
-	Ask func(scopes []string, at time.Time) (grant.Ask, error)
+	ScopeRequest func(scopes []string, at time.Time) (grant.Ask, error)
 
-	Stall time.Duration // limits how long a request may make no progress
-	Log   *slog.Logger  // default: logs are discarded
+	StallTimeout time.Duration // limits how long a request may make no progress
+	Log          *slog.Logger  // default: logs are discarded
 }
 
 //go:embed openapi.yaml
@@ -69,7 +69,7 @@ var routes = map[string]func(*call) error{
 
 // New returns the handler of all paths below /v1/. It does no I/O.
 func New(config Config) http.Handler {
-	config.Stall = cmp.Or(config.Stall, DefaultStall)
+	config.StallTimeout = cmp.Or(config.StallTimeout, DefaultStallTimeout)
 	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
 
 	a := &api{config, map[[sha256.Size]byte]customers.Application{}, newAccessLog(config.Log)}
@@ -104,7 +104,7 @@ func (a *api) handler(handle func(*call) error) http.HandlerFunc {
 
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
-		c := &call{api: a, w: w, r: r.WithContext(ctx), query: r.URL.Query(), stalled: time.AfterFunc(a.Stall, cancel)}
+		c := &call{api: a, w: w, r: r.WithContext(ctx), query: r.URL.Query(), stalled: time.AfterFunc(a.StallTimeout, cancel)}
 		defer c.stalled.Stop()
 
 		err := c.authenticate()

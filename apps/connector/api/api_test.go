@@ -179,19 +179,19 @@ func TestReadsFollowMovedGrantUntilRevoked(t *testing.T) {
 	c := h.grant.Successor(s.Now())
 	c.Aud = to.ID
 	c.Paths = []string{h.path}
-	next := h.Give(to, c)
-	rogue.Must(h.At(s.vault).Replace(s.Context(), h.grant.Name, next))
+	next := h.GiveGrant(to, c)
+	rogue.Must(h.SessionAt(s.vault).Replace(s.Context(), h.grant.Name, next))
 	s.get(h.apiPath+"/files/purchase/2020-01.own.ndjson").expect(200, "moved")
 	s.get(h.apiPath+"/records/purchase").expect(200, "moved")
 
-	rogue.Must(h.At(to).Revoke(s.Context(), next.Name))
+	rogue.Must(h.SessionAt(to).Revoke(s.Context(), next.Name))
 	s.get(h.apiPath+"/records/purchase").expect(403, permanentError("revoked"))
 	s.get(h.apiPath+"/files/purchase/2020-01.own.ndjson").expect(403, permanentError("revoked"))
 }
 
-func TestShortRetryAfterIsAwaitedAndLongOnePassedOn(t *testing.T) {
+func TestRateLimitIsRetriedOnlyIfRetryAfterIsShort(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newFixtureIn(gatetest.Public(t))
+		s := newFixtureIn(gatetest.NewWithHTTPS(t))
 		h := s.newBuyer(s.vault)
 		var refusals atomic.Int32
 		var wait atomic.Value
@@ -217,7 +217,7 @@ func TestShortRetryAfterIsAwaitedAndLongOnePassedOn(t *testing.T) {
 
 func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newFixtureIn(gatetest.Public(t))
+		s := newFixtureIn(gatetest.NewWithHTTPS(t))
 		h := s.newBuyer(s.vault)
 		intercept(s.vault, futureMonth+".own", func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set(vault.HeaderGate, "1")
@@ -228,7 +228,7 @@ func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 
 		for _, format := range []string{"ndjson", "csv"} {
 			a := s.get(h.apiPath + "/records/purchase?format=" + format)
-			_, last, _ := strings.Cut(a.body, "\n"+api.ErrorLine)
+			_, last, _ := strings.Cut(a.body, "\n"+api.ErrorLinePrefix)
 			if a.readErr == nil || !strings.Contains(last, temporaryError("unreachable")) {
 				t.Errorf("%s: got %q and the read error %v, want an error line and an aborted response", format, a.body, a.readErr)
 			}
@@ -245,7 +245,7 @@ func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 	})
 }
 
-func TestAppendsNeedAProofOfTheProvider(t *testing.T) {
+func TestAppendFailsIfProviderRecordCannotBeVerified(t *testing.T) {
 	s := newFixture(t)
 	buyer := s.newBuyer(s.vault)
 	filer := s.newHolder(s.vault, nil)
@@ -253,7 +253,7 @@ func TestAppendsNeedAProofOfTheProvider(t *testing.T) {
 	s.get(buyer.apiPath + "/records/purchase").expect(200)
 	s.get(filer.apiPath + "/files").expect(200)
 
-	s.World.Fail(s.vault.ID, gatetest.Down)
+	s.World.SetFault(s.vault.ID, gatetest.RegistryDown)
 	outage := temporaryError("country-unreachable")
 	s.send("shop", "POST "+buyer.apiPath+"/records/purchase", purchase("c", "2021-01"), "Idempotency-Key", "1").expect(503, outage)
 	s.send("shop", "POST "+filer.apiPath+"/files", "bill", "Idempotency-Key", "2").expect(503, outage)

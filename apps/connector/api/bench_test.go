@@ -34,7 +34,7 @@ var (
 func BenchmarkFile(b *testing.B) {
 	s := newFixture(b)
 	h := s.newHolder(s.vault, nil)
-	kiB := testkit.Size(*fileKiB, 64)
+	kiB := testkit.BenchSize(*fileKiB, 64)
 	s.put(h, "big", strings.Repeat("x", kiB<<10))
 	access := rogue.Must(s.store.Access(s.Context(), "shop", h.ID, s.admit(h, "shop", "files")))
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
@@ -75,9 +75,9 @@ func BenchmarkExport(b *testing.B) {
 	byVault := map[*gatetest.Vault][]*holder{}
 	for range *nVaults {
 		v := s.Vault(unlimited)
-		for range testkit.Size(*nCustomers, 4) / *nVaults {
+		for range testkit.BenchSize(*nCustomers, 4) / *nVaults {
 			h := s.newHolder(v, withShapes)
-			session := h.At(v)
+			session := h.SessionAt(v)
 			for month := 1; month <= 12; month++ {
 				name := fmt.Sprintf("2025-%02d", month)
 				text := purchase("a", name) + purchase("b", name) + purchase("c", name)
@@ -103,7 +103,7 @@ func BenchmarkExport(b *testing.B) {
 			r := rogue.Must(export.Run(s.Context(), s.exportTo("all.ndjson")))
 			exported += time.Since(began)
 			const recordsPerCustomer = 12 * 3
-			customersPerVault := testkit.Size(*nCustomers, 4) / *nVaults
+			customersPerVault := testkit.BenchSize(*nCustomers, 4) / *nVaults
 			if want := customersPerVault * *nVaults * recordsPerCustomer; !r.Finished || r.Records != want {
 				b.Fatalf("got the report %.500s, want a finished export of %d records", fmt.Sprintf("%+v", r), want)
 			}
@@ -121,7 +121,7 @@ func (s *fixture) readDirectly(byVault map[*gatetest.Vault][]*holder) {
 	for v, holders := range byVault {
 		gate := v.Client()
 		next := new(atomic.Int64)
-		for range export.Workers {
+		for range export.WorkersPerVault {
 			workers.Go(func() {
 				for i := next.Add(1); i <= int64(len(holders)); i = next.Add(1) {
 					h := holders[i-1]

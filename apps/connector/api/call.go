@@ -40,14 +40,14 @@ func (c *call) ctx() context.Context { return c.r.Context() }
 // progress extends the deadlines, so that a transfer of any length times out only if it stalls.
 func (c *call) progress() {
 	now := time.Now()
-	if now.Sub(c.renewed) < c.Stall/50 {
+	if now.Sub(c.renewed) < c.StallTimeout/50 {
 		return
 	}
 	c.renewed = now
-	c.stalled.Reset(c.Stall)
+	c.stalled.Reset(c.StallTimeout)
 	connection := http.NewResponseController(c.w)
-	_ = connection.SetReadDeadline(now.Add(2 * c.Stall)) // later than the stall timer, so an error can still be sent
-	_ = connection.SetWriteDeadline(now.Add(2 * c.Stall))
+	_ = connection.SetReadDeadline(now.Add(2 * c.StallTimeout)) // later than the stall timer, so an error can still be sent
+	_ = connection.SetWriteDeadline(now.Add(2 * c.StallTimeout))
 }
 
 func (c *call) writeHeader(status int) {
@@ -80,7 +80,7 @@ func (c *call) json(status int, v any) error {
 }
 
 // checkQuery rejects unknown or repeated query parameters, because a mistyped filter would otherwise silently return too much.
-func (c *call) takes(names ...string) error {
+func (c *call) checkQuery(names ...string) error {
 	if _, err := url.ParseQuery(c.r.URL.RawQuery); err != nil {
 		return grant.Errorf(vault.Invalid, "the query cannot be read: %v", err)
 	}
@@ -95,7 +95,7 @@ func (c *call) takes(names ...string) error {
 
 // customer returns the customer named in the path. It rejects any query parameter that is not listed.
 func (c *call) customer(parameters ...string) (*customers.Customer, error) {
-	if err := c.takes(parameters...); err != nil {
+	if err := c.checkQuery(parameters...); err != nil {
 		return nil, err
 	}
 	passport, err := registry.ParseID(c.r.PathValue("did"))
@@ -106,15 +106,15 @@ func (c *call) customer(parameters ...string) (*customers.Customer, error) {
 	return c.Store.Customer(c.ctx(), c.application.ID, passport)
 }
 
-// MaxPage is the maximum number of customers or events in one response.
-const MaxPage = 1000
+// MaxPageSize is the maximum number of customers or events in one response.
+const MaxPageSize = 1000
 
 func (c *call) page() (after string, limit int, _ error) {
 	limit, err := strconv.Atoi(cmp.Or(c.query.Get("limit"), "100"))
-	if err != nil || limit < 1 || limit > MaxPage {
-		return "", 0, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", MaxPage)
+	if err != nil || limit < 1 || limit > MaxPageSize {
+		return "", 0, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", MaxPageSize)
 	}
-	return c.query.Get("after"), limit, c.takes("after", "limit")
+	return c.query.Get("after"), limit, c.checkQuery("after", "limit")
 }
 
 // maxBody is the size limit of an append, in bytes. The body is held in memory, because customer data must not
@@ -136,12 +136,12 @@ func (c *call) body() ([]byte, error) {
 }
 
 // retryBudget is the total time that one step of a request may spend waiting when a gate asks it to retry.
-const patience = 10 * time.Second
+const retryBudget = 10 * time.Second
 
 // withRetries calls do, and retries it after a rate limit, or a temporary error with a short Retry-After. It stops once the
 // response has started.
-func (c *call) patiently(ctx context.Context, do func() error) error {
-	left := patience // only waits use up the budget, because do itself may be slow
+func (c *call) withRetries(ctx context.Context, do func() error) error {
+	left := retryBudget // only waits use up the budget, because do itself may be slow
 	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
 		if !ok || c.begun || !vault.Temporary(err) || refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {

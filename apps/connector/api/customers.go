@@ -13,7 +13,7 @@ import (
 )
 
 // CustomerPage is one page of the customer list.
-type Customers struct {
+type CustomerPage struct {
 	Customers []Customer  `json:"customers"`
 	Next      registry.ID `json:"next,omitzero"` // the "after" parameter for the next page; empty on the last page
 }
@@ -53,12 +53,12 @@ func (c *call) show(stored *customers.Customer) Customer {
 		shown.SignedIn = stored.SignIns[n-1].Time
 	}
 	for i := range stored.Permissions {
-		shown.Permissions = append(shown.Permissions, c.reachOf(&stored.Permissions[i]).show())
+		shown.Permissions = append(shown.Permissions, c.entitlementOf(&stored.Permissions[i]).show())
 	}
 	return shown
 }
 
-func (r reach) show() Permission {
+func (r entitlement) show() Permission {
 	p := Permission{ID: r.ID, State: r.State, Reason: r.Reason, Scopes: r.Scopes, Offer: r.Offer, Provider: r.Content.Aud,
 		Purpose: r.Content.Purpose, Granted: r.Granted, Expires: r.Expires(), Ended: r.Ended, DeleteBy: r.DeleteBy()}
 	for _, s := range r.scopes {
@@ -96,7 +96,7 @@ func listCustomers(c *call) error {
 		return err
 	}
 
-	var page Customers
+	var page CustomerPage
 	if len(some) > limit {
 		page.Next = some[limit-1].Passport
 		some = some[:limit]

@@ -41,7 +41,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	bob := s.newBuyer(s.vault)
 	revoked := s.newBuyer(s.vault)
 	late := s.newBuyer(other)
-	rogue.Must(revoked.At(s.vault).Revoke(s.Context(), revoked.grant.Name))
+	rogue.Must(revoked.SessionAt(s.vault).Revoke(s.Context(), revoked.grant.Name))
 	var many strings.Builder // more than the export buffers in memory
 	for i := range 600 {
 		many.WriteString(strings.Replace(purchase(fmt.Sprint("m", i), "2020-02"), "{", `{"more":"`+strings.Repeat("x", 900)+`",`, 1))
@@ -75,8 +75,8 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 		// Second run: the other vault fails.
 		intercept(other, futureMonth+".own", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
 		r := rogue.Must(export.Run(s.Context(), config))
-		unread := map[*holder]export.Unread{}
-		for _, u := range r.Unread {
+		unread := map[*holder]export.SkippedCustomer{}
+		for _, u := range r.Skipped {
 			if u.Customer == late.ID {
 				unread[late] = u
 			} else {
@@ -84,13 +84,13 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 			}
 		}
 
-		if r.Finished || len(r.Unread) != 2 {
+		if r.Finished || len(r.Skipped) != 2 {
 			t.Errorf("%s, second run: got %+v, want it unfinished with 2 unread customers", name, r)
 		}
-		if got := unread[late]; got.Reason != vault.Unreachable || !got.Again {
+		if got := unread[late]; got.Reason != vault.Unreachable || !got.Retryable {
 			t.Errorf("%s, customer at the failing vault: got %+v, want unreachable and a retry", name, got)
 		}
-		if got := unread[revoked]; got.Reason != grant.Revoked || got.Again {
+		if got := unread[revoked]; got.Reason != grant.Revoked || got.Retryable {
 			t.Errorf("%s, customer who revoked: got %+v, want revoked and no retry", name, got)
 		}
 
@@ -163,12 +163,12 @@ func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 
 func TestExportStopsCallingDeadVault(t *testing.T) {
 	s := newFixture(t)
-	for range 2 * export.Workers {
+	for range 2 * export.WorkersPerVault {
 		s.admit(s.newHolder(s.vault, withShapes), "shop", "purchases")
 	}
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	r := rogue.Must(export.Run(s.Context(), s.exportTo("all.csv")))
-	if len(r.Unread) != 2*export.Workers || r.Finished || !strings.Contains(fmt.Sprint(r.Unread), "not tried") {
-		t.Errorf("got the report %+v, want all %d customers unread, some of them not tried", r, 2*export.Workers)
+	if len(r.Skipped) != 2*export.WorkersPerVault || r.Finished || !strings.Contains(fmt.Sprint(r.Skipped), "not tried") {
+		t.Errorf("got the report %+v, want all %d customers unread, some of them not tried", r, 2*export.WorkersPerVault)
 	}
 }

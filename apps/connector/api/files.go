@@ -26,7 +26,7 @@ const all = -1
 
 // strand is a strand as accessed under one grant, with the scopes that cover it.
 type strand struct {
-	accessed
+	usableEntitlement
 	location string
 	id       string // an opaque ID that applications see instead of the vault's URL
 }
@@ -72,7 +72,7 @@ func (s strand) shows(name string) bool {
 }
 
 func (s strand) list(ctx context.Context, c *call) (items []vault.Item, _ error) {
-	err := c.patiently(ctx, func() (err error) {
+	err := c.withRetries(ctx, func() (err error) {
 		items, err = s.access.Files(ctx, s.location)
 		return err
 	})
@@ -142,7 +142,7 @@ func getFile(c *call) error {
 		if !s.shows(name) {
 			continue
 		}
-		err := c.patiently(c.ctx(), func() error { return c.pass(s, name) })
+		err := c.withRetries(c.ctx(), func() error { return c.proxyFile(s, name) })
 		if c.begun || !errors.Is(err, vault.NotFound) {
 			return err
 		}
@@ -166,7 +166,7 @@ func copyHeaders(to, from http.Header, names []string) {
 }
 
 // proxyFile streams a file from the vault to the application.
-func (c *call) pass(s strand, name string) error {
+func (c *call) proxyFile(s strand, name string) error {
 	r, err := http.NewRequestWithContext(c.ctx(), c.r.Method, s.location+(&url.URL{Path: name}).EscapedPath(), nil)
 	if err != nil {
 		return grant.Errorf(vault.Invalid, "the file name cannot be used in a URL")
@@ -213,7 +213,7 @@ func appendFile(c *call) error {
 		return err
 	}
 
-	return c.once(func(ctx context.Context, t *attempt) (answer appended, _ error) {
+	return c.once(func(ctx context.Context, t *attempt) (answer appendResponse, _ error) {
 		strands, err := c.strands(customer, "append files", toAppend)
 		if err != nil {
 			return answer, err
@@ -225,21 +225,21 @@ func appendFile(c *call) error {
 				s.id, strands[i].id)
 		}
 
-		if err := c.checkProvider(ctx, s.accessed); err != nil {
+		if err := c.checkProvider(ctx, s.usableEntitlement); err != nil {
 			return answer, err
 		}
 
 		sum := sha256.Sum256(t.body)
 		u := vault.Upload{Size: int64(len(t.body)), Type: c.r.Header.Get("Content-Type"), SHA256: hex.EncodeToString(sum[:])}
-		answer = appended{Permission: s.ID, Strand: s.id}
+		answer = appendResponse{Permission: s.ID, Strand: s.id}
 		try := func() error {
 			name, err := s.appendOnce(ctx, c, t, u)
 			answer.Files = []string{name}
 			return err
 		}
-		err = c.patiently(ctx, try)
+		err = c.withRetries(ctx, try)
 		if errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised) {
-			err = c.patiently(ctx, try) // retry once, because s.access has fetched a new token
+			err = c.withRetries(ctx, try) // retry once, because s.access has fetched a new token
 		}
 		return answer, err
 	})

@@ -116,7 +116,7 @@ func (s *fixture) start() {
 			{ID: "blog", Secret: "blog", Scopes: all},
 		},
 	}))
-	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), Ask: scopes.Ask})).URL
+	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), ScopeRequest: scopes.Merge})).URL
 }
 
 // holder is a passport with one strand, and a grant for it.
@@ -133,12 +133,12 @@ func (s *fixture) newHolder(v *gatetest.Vault, edit func(*holder, *grant.Content
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.path = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 	h.apiPath = "/v1/customers/" + string(h.ID)
-	c := s.Draft(v, s.shop, h.path)
+	c := s.DraftGrant(v, s.shop, h.path)
 	c.Actions = readAndAppend
 	if edit != nil {
 		edit(h, &c)
 	}
-	h.grant = h.Give(v, c)
+	h.grant = h.GiveGrant(v, c)
 	return h
 }
 
@@ -174,7 +174,7 @@ func purchase(id, month string) string {
 func (s *fixture) put(h *holder, name, text string) {
 	s.Helper()
 	u := vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "text/html"}
-	if err := h.At(h.vault).Put(s.Context(), h.path, name, u); err != nil {
+	if err := h.SessionAt(h.vault).Put(s.Context(), h.path, name, u); err != nil {
 		s.Fatal(err)
 	}
 }

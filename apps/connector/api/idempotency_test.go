@@ -20,14 +20,14 @@ func (s *fixture) post(path, key, body string) answer {
 
 func (s *fixture) expectFileCount(h *holder, n int) {
 	s.Helper()
-	if files := rogue.Must(h.At(h.vault).Files(s.Context(), h.path)); len(files) != n {
+	if files := rogue.Must(h.SessionAt(h.vault).Files(s.Context(), h.path)); len(files) != n {
 		s.Errorf("the strand has %v, want %d files", files, n)
 	}
 }
 
 // Repeating a POST with the same idempotency key replays the first response, and stores nothing new. A buyer starts with 3 files.
 // The body has records for two months, so it adds 2 files.
-func TestIdempotencyKeyAppendsOnce(t *testing.T) {
+func TestAppendWithSameIdempotencyKeyIsStoredOnce(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
 	to := h.apiPath + "/records/purchase"

@@ -61,7 +61,7 @@ func listLinks(c *call) error {
 }
 
 // claimsOf returns the link's claims that the scopes request, and whether any scope requests this kind of link.
-func (r reach) claimsOf(shown *grant.Attestation) (claims map[string]any, asked bool) {
+func (r entitlement) claimsOf(shown *grant.Attestation) (claims map[string]any, asked bool) {
 	claims = map[string]any{}
 	for _, s := range r.scopes {
 		for _, l := range s.Links {

@@ -32,7 +32,7 @@ const (
 )
 
 // appendResponse is the response to an append.
-type appended struct {
+type appendResponse struct {
 	Permission string   `json:"permission"`
 	Strand     string   `json:"strand,omitzero"`
 	Files      []string `json:"files"` // the file names that the gate assigned
@@ -42,11 +42,11 @@ type appended struct {
 type keyRow struct {
 	// Request is an HMAC of the request, keyed by the idempotency key. That key is not stored, so someone who reads the
 	// row cannot test a guess of the body.
-	Request []byte    `json:"request"`
-	Began   time.Time `json:"began"`
-	Until   time.Time `json:"until,omitzero"` // the end of the lease, while a connector is working on the request
-	Sent    bool      `json:"sent,omitzero"`  // the vault may already have stored the data
-	Answer  *appended `json:"answer,omitzero"`
+	Request []byte          `json:"request"`
+	Began   time.Time       `json:"began"`
+	Until   time.Time       `json:"until,omitzero"` // the end of the lease, while a connector is working on the request
+	Sent    bool            `json:"sent,omitzero"`  // the vault may already have stored the data
+	Answer  *appendResponse `json:"answer,omitzero"`
 }
 
 // attempt is one attempt at an idempotent append.
@@ -65,7 +65,7 @@ func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals
 
 // once runs an append at most once per idempotency key, and writes the response. It replays the stored response if
 // there is one, and calls do otherwise. do continues even if the application disconnects.
-func (c *call) once(do func(context.Context, *attempt) (appended, error)) error {
+func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {
 		return grant.Errorf(vault.Invalid, "the Idempotency-Key header is required: use up to 255 bytes, such as a new UUID")
@@ -130,7 +130,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 			return err
 		}
 	case !bytes.Equal(t.Request, request):
-		return grant.Errorf(KeyReused, "this Idempotency-Key was used for another body or URL: use a new key for each append")
+		return grant.Errorf(IdempotencyKeyReused, "this Idempotency-Key was used for another body or URL: use a new key for each append")
 	case t.Answer != nil:
 		return nil
 	case now.Before(t.Until):

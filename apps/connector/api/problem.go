@@ -20,23 +20,23 @@ import (
 
 // The API's own error reasons, in addition to those of gates.
 const (
-	WrongSecret    grant.Reason = "wrong-secret"
-	NoCustomer     grant.Reason = "no-customer"
-	NoPermission   grant.Reason = "no-permission"
-	OldCursor      grant.Reason = "old-cursor"
-	KeyReused      grant.Reason = "key-reused"
-	InProgress     grant.Reason = "in-progress"
-	OutcomeUnknown grant.Reason = "outcome-unknown"
+	WrongSecret          grant.Reason = "wrong-secret"
+	NoCustomer           grant.Reason = "no-customer"
+	NoPermission         grant.Reason = "no-permission"
+	CursorExpired        grant.Reason = "old-cursor"
+	IdempotencyKeyReused grant.Reason = "key-reused"
+	InProgress           grant.Reason = "in-progress"
+	OutcomeUnknown       grant.Reason = "outcome-unknown"
 )
 
 var statuses = map[grant.Reason]int{
-	WrongSecret:        http.StatusUnauthorized,
-	NoCustomer:         http.StatusNotFound,
-	OldCursor:          http.StatusGone,
-	KeyReused:          http.StatusUnprocessableEntity,
-	InProgress:         http.StatusConflict,
-	OutcomeUnknown:     http.StatusConflict,
-	vault.Unauthorised: http.StatusForbidden, // the gate rejects the company's key; 401 would blame the application's secret
+	WrongSecret:          http.StatusUnauthorized,
+	NoCustomer:           http.StatusNotFound,
+	CursorExpired:        http.StatusGone,
+	IdempotencyKeyReused: http.StatusUnprocessableEntity,
+	InProgress:           http.StatusConflict,
+	OutcomeUnknown:       http.StatusConflict,
+	vault.Unauthorised:   http.StatusForbidden, // the gate rejects the company's key; 401 would blame the application's secret
 }
 
 // Problem is an error response (RFC 9457).
@@ -52,7 +52,7 @@ type Problem struct {
 
 // ErrorLinePrefix starts the last line of a record stream that has failed. It is followed by a Problem and "}". No record starts
 // this way.
-const ErrorLine = `{"error":`
+const ErrorLinePrefix = `{"error":`
 
 func (c *call) problem(err error) Problem {
 	p := Problem{Reason: grant.ReasonOf(err), Detail: err.Error()}
@@ -63,8 +63,8 @@ func (c *call) problem(err error) Problem {
 		p.Reason = NoCustomer
 	case errors.Is(err, customers.ErrBadCursor):
 		p.Reason = vault.Invalid
-	case errors.Is(err, customers.ErrOldCursor):
-		p.Reason = OldCursor
+	case errors.Is(err, customers.ErrCursorExpired):
+		p.Reason = CursorExpired
 	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
 		p.Reason = vault.Unreachable
 		p.Detail = "no answer came in time: try again later"
@@ -115,7 +115,7 @@ func (c *call) refuse(err error) {
 
 	p := c.problem(err)
 	if p.Status >= http.StatusInternalServerError {
-		requestlog.Claim(c.w) // adds a request ID, which the access log includes
+		requestlog.ClaimFailure(c.w) // adds a request ID, which the access log includes
 	}
 	if p.RetryAfter > 0 {
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))

@@ -25,7 +25,7 @@ func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 	for _, route := range api.Routes() {
 		t.Run(route, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
-				p := &proxyFixture{fixture: newFixtureIn(gatetest.Public(t)), route: route}
+				p := &proxyFixture{fixture: newFixtureIn(gatetest.NewWithHTTPS(t)), route: route}
 				p.vault.Serve(p.proxy.Handler(p.vault.Gate))
 				p.newCustomer()
 				requests := p.try(faultproxy.Rule{}) // without a fault
@@ -70,7 +70,7 @@ func (p *proxyFixture) newCustomer() {
 func (p *proxyFixture) grantAgain(edit func(*grant.Content)) {
 	c := p.customer.grant.Content
 	edit(&c)
-	p.customer.grant = p.customer.Give(p.vault, c)
+	p.customer.grant = p.customer.GiveGrant(p.vault, c)
 	p.permission = p.admit(p.customer, "shop", "purchases")
 }
 
@@ -127,7 +127,7 @@ func (p *proxyFixture) try(rule faultproxy.Rule) (seen []string) {
 // expectStoredOnce checks that the gate has the file named in the response, and that the append was stored only once. A retried
 // record may be in two files, but must be read back once.
 func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
-	files := rogue.Must(p.customer.At(p.vault).Files(p.Context(), p.customer.path))
+	files := rogue.Must(p.customer.SessionAt(p.vault).Files(p.Context(), p.customer.path))
 	named := false
 	for _, f := range files {
 		named = named || strings.Contains(a.body, `"`+f.Name+`"`)
@@ -158,7 +158,7 @@ func (p *proxyFixture) expectRevokedAtGate() {
 
 func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := newFixtureIn(gatetest.Public(t))
+		s := newFixtureIn(gatetest.NewWithHTTPS(t))
 		s.newBuyer(s.vault)
 		var proxy faultproxy.Proxy
 		forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(s.url)))

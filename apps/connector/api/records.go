@@ -83,7 +83,7 @@ func getRecords(c *call) error {
 	}
 
 	bad := 0
-	err = c.patiently(c.ctx(), func() error {
+	err = c.withRetries(c.ctx(), func() error {
 		bad = 0
 		if months.To != "" && months.From > months.To {
 			return nil
@@ -107,7 +107,7 @@ func getRecords(c *call) error {
 		_, _ = c.Write(nil)                // send the HTTP header, so that the count becomes a trailer
 		c.w.Header().Set(TrailerBadLines, strconv.Itoa(bad))
 	case c.begun:
-		fmt.Fprintf(c, "%s%s}\n", ErrorLine, c.problem(err).text())
+		fmt.Fprintf(c, "%s%s}\n", ErrorLinePrefix, c.problem(err).text())
 	default:
 		c.w.Header().Del("Trailer")
 	}
@@ -124,18 +124,18 @@ func appendRecords(c *call) error {
 		return err
 	}
 
-	return c.once(func(ctx context.Context, t *attempt) (appended, error) {
+	return c.once(func(ctx context.Context, t *attempt) (appendResponse, error) {
 		records, first, err := parseRecords(sh, t.body)
 		if err != nil {
-			return appended{}, err
+			return appendResponse{}, err
 		}
 
 		usable, err := c.access(customer, 1, "append the shape "+sh.Name, toRecords(grant.Append, sh))
 		if err != nil {
-			return appended{}, err
+			return appendResponse{}, err
 		}
 		a := usable[0]
-		answer := appended{Permission: a.ID}
+		answer := appendResponse{Permission: a.ID}
 		if first < a.since() {
 			return answer, grant.Errorf(grant.OutsideGrant,
 				"a record is dated %s, but the permission covers only records from %s onwards",
@@ -147,7 +147,7 @@ func appendRecords(c *call) error {
 		}
 
 		for _, month := range records { // a retry is safe, because readers deduplicate signed lines
-			err := c.patiently(ctx, func() error {
+			err := c.withRetries(ctx, func() error {
 				stored, err := a.access.AppendRecords(ctx, sh.Name, month...)
 				t.sent(err)
 				if err == nil {

@@ -55,7 +55,7 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	if refusal == nil {
 		s.accesses.Set(a.Grant().Name, a)
 	}
-	if err := s.noteAnswer(ctx, p, a, refusal); err != nil {
+	if err := s.applyVaultResponse(ctx, p, a, refusal); err != nil {
 		return nil, err
 	}
 	return a, nil
@@ -79,18 +79,18 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 
 	// Drop the cached session, because the vault may allow less than before. Keep it during an outage, because reads cannot open
 	// a new session then.
-	if !Passing(refusal) {
+	if !IsOutage(refusal) {
 		s.accesses.Invalidate(p.Grant)
 	}
 	if refusal == nil && cached != nil {
 		s.accesses.Set(a.Grant().Name, a)
 	}
-	return s.noteAnswer(ctx, p, a, refusal)
+	return s.applyVaultResponse(ctx, p, a, refusal)
 }
 
 // applyVaultResponse updates a permission from the vault's response. It returns refusal, or the store's error if the update
 // fails.
-func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
+func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
 	var note func(*account, *Permission)
 	switch why := grant.ReasonOf(refusal); {
 	case refusal == nil:
@@ -98,12 +98,12 @@ func (s *Store) noteAnswer(ctx context.Context, p *Permission, a *company.Access
 		if g.Name == p.Grant && p.State == Active && !p.lacksText() {
 			return nil
 		}
-		note = func(c *account, p *Permission) { c.saw(p, g) }
+		note = func(c *account, p *Permission) { c.applyWorkingGrant(p, g) }
 	case why == grant.Revoked:
 		note = func(c *account, p *Permission) { c.end(p, Revoked, "", c.t.now) }
 	case why == grant.Expired:
 		return cmp.Or(s.checkExpiry(ctx, p), refusal)
-	case Passing(refusal):
+	case IsOutage(refusal):
 		return refusal
 	default:
 		if voided, err := s.endIfVoided(ctx, p); voided {
@@ -132,7 +132,7 @@ func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool,
 
 // IsOutage reports whether err is a transient failure, which reveals nothing about a permission's state. TooLarge is treated as
 // an outage, because only a proxy would reject a token request as too large.
-func Passing(err error) bool {
+func IsOutage(err error) bool {
 	why := grant.ReasonOf(err)
 	if err == nil || why == grant.Paused {
 		return false
@@ -148,7 +148,7 @@ func (s *Store) GiveUp(ctx context.Context, application string, passport registr
 		case p == nil:
 			c.t.Fail(ErrNotFound)
 		case !p.State.Ended():
-			c.end(p, Revoked, GivenUp, c.t.now)
+			c.end(p, Revoked, ReasonGivenUp, c.t.now)
 		}
 	})
 }
@@ -171,7 +171,7 @@ const giveUpTime = 5 * time.Second
 
 // release calls fn to change an account, and then gives up the grants that no application uses any more.
 func (s *Store) release(ctx context.Context, application string, passport registry.ID, fn func(*person, *account)) error {
-	released := map[Ref]*grant.Grant{}
+	released := map[GrantRef]*grant.Grant{}
 	var now time.Time
 	err := s.db.update(ctx, func(t *tx) {
 		now = t.now

@@ -94,7 +94,7 @@ const (
 func (s State) Ended() bool { return s == Revoked || s == Expired }
 
 // ReasonGivenUp is the Reason of a permission that was ended by its application.
-const GivenUp grant.Reason = "given-up"
+const ReasonGivenUp grant.Reason = "given-up"
 
 // Permission tracks a grant across its successors.
 type Permission struct {
@@ -144,7 +144,7 @@ func (p *Permission) DeleteBy() time.Time {
 }
 
 // setGrant makes g the permission's current grant, and resets the permission to Active.
-func (p *Permission) hold(g *grant.Grant) {
+func (p *Permission) setGrant(g *grant.Grant) {
 	p.Grant = g.Name
 	p.Content = g.Content
 	p.Links = nil
@@ -185,10 +185,10 @@ func (p *Permission) stored() *grant.Grant {
 	return &grant.Grant{Name: p.Grant, Content: p.Content}
 }
 
-func (p *Permission) ref() Ref { return Ref{p.Content.Aud, p.Grant} }
+func (p *Permission) ref() GrantRef { return GrantRef{p.Content.Aud, p.Grant} }
 
 // GrantRef identifies a grant by its provider and grant ID.
-type Ref struct {
+type GrantRef struct {
 	Provider registry.ID
 	Grant    grant.Name
 }

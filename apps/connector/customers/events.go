@@ -50,8 +50,8 @@ type EventData struct {
 
 // The errors of Store.Events.
 var (
-	ErrBadCursor = errors.New("the query parameter 'after' is invalid: expected the id of an event")
-	ErrOldCursor = errors.New("events after the given cursor have expired: list the customers, and continue without a cursor")
+	ErrBadCursor     = errors.New("the query parameter 'after' is invalid: expected the id of an event")
+	ErrCursorExpired = errors.New("events after the given cursor have expired: list the customers, and continue without a cursor")
 )
 
 const idPrefix = "evt_"
@@ -105,7 +105,7 @@ func (s *Store) Events(ctx context.Context, application, after string, limit int
 		}
 		var removed string
 		if after != "" && t.Get(pruned+application, &removed) && after < removed {
-			t.Fail(ErrOldCursor)
+			t.Fail(ErrCursorExpired)
 		}
 	})
 	if err != nil {
@@ -123,20 +123,20 @@ type Outbox struct {
 func (s *Store) Outbox(application string) Outbox { return Outbox{s.db, application} }
 
 // PendingEvent is an undelivered event in an Outbox.
-type Pending struct {
+type PendingEvent struct {
 	ID       string
 	Customer registry.ID
 	Type     EventType
 }
 
 // Time returns when the event was raised.
-func (p Pending) Time() time.Time {
+func (p PendingEvent) Time() time.Time {
 	micros, _ := strconv.ParseInt(strings.TrimPrefix(p.ID, idPrefix), 16, 64)
 	return time.UnixMicro(micros)
 }
 
 // PendingAfter returns a page of the pending events after id, oldest first. An empty page means that there are no more.
-func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) {
+func (o Outbox) PendingAfter(ctx context.Context, id string) (some []PendingEvent, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		pending := scan[registry.ID](t, outbox+o.application+"/", id, page)
 		if len(pending) == 0 {
@@ -157,7 +157,7 @@ func (o Outbox) After(ctx context.Context, id string) (some []Pending, _ error) 
 				value, _ := t.Reader.Get(prefix + r.Key) // a read error is reported later, at delivery
 				kind = typeOf(value)
 			}
-			some = append(some, Pending{r.Key, r.Value, kind})
+			some = append(some, PendingEvent{r.Key, r.Value, kind})
 		}
 	})
 	return some, err
@@ -181,6 +181,6 @@ func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 }
 
 // MarkDelivered removes an event from the outbox.
-func (o Outbox) Taken(ctx context.Context, id string) error {
+func (o Outbox) MarkDelivered(ctx context.Context, id string) error {
 	return o.db.update(ctx, func(t *tx) { t.Delete(outbox + o.application + "/" + id) })
 }

@@ -48,7 +48,7 @@ func (c *account) applyStatus(p *Permission, status company.Status) {
 		c.end(p, Expired, "", p.Expires())
 		return
 	case status.State == company.Active:
-		c.saw(p, status.Grant)
+		c.applyWorkingGrant(p, status.Grant)
 	}
 
 	overdue := c.t.now.Sub(p.Expires())

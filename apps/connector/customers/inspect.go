@@ -11,15 +11,15 @@ import (
 // This file inspects a restored store while no connector is running on it. It writes nothing.
 
 // OutboundContacts lists the servers that a connector would call if it were started on a store.
-type Contacts struct {
+type OutboundContacts struct {
 	Webhooks map[string]int // the number of pending events, for each application that had a webhook
 	Vaults   []registry.ID  // the providers whose grant feeds it would read
 	GiveUps  int            // number of grants, given up by applications, that it would end at those vaults
 }
 
 // ReadOutboundContacts returns the servers that a connector would call if it were started on rows.
-func ReadContacts(ctx context.Context, rows storage.Rows) (Contacts, error) {
-	c := Contacts{Webhooks: map[string]int{}}
+func ReadOutboundContacts(ctx context.Context, rows storage.Rows) (OutboundContacts, error) {
+	c := OutboundContacts{Webhooks: map[string]int{}}
 	err := inspect(ctx, rows, func(t *tx) {
 		for application, hasWebhook := range t.webhooks() {
 			if hasWebhook {
@@ -27,7 +27,7 @@ func ReadContacts(ctx context.Context, rows storage.Rows) (Contacts, error) {
 			}
 		}
 
-		walk(ctx, t, vaults, func(r storage.KeyValue[Vault]) { c.Vaults = append(c.Vaults, registry.ID(r.Key)) })
+		walk(ctx, t, vaults, func(r storage.KeyValue[VaultState]) { c.Vaults = append(c.Vaults, registry.ID(r.Key)) })
 		for _, provider := range c.Vaults {
 			walk(ctx, t, jobs+string(provider)+"/", func(r storage.KeyValue[Job]) {
 				if r.Value.Kind == GiveUpGrant {
@@ -40,22 +40,22 @@ func ReadContacts(ctx context.Context, rows storage.Rows) (Contacts, error) {
 }
 
 // Totals holds the number of rows of each kind in a store. A customer is counted once per application.
-type Counts struct {
+type Totals struct {
 	Customers   int
 	Permissions int
 	Events      int
 }
 
 // Verify checks that this release can decode this package's rows, and counts them.
-func Verify(ctx context.Context, rows storage.Rows) (c Counts, _ error) {
+func Verify(ctx context.Context, rows storage.Rows) (c Totals, _ error) {
 	err := inspect(ctx, rows, func(t *tx) {
 		c.Customers = walk(ctx, t, customers, func(r storage.KeyValue[Customer]) { c.Permissions += len(r.Value.Permissions) })
 		c.Events = walk[Event](ctx, t, events, nil)
 
 		t.Get(keyLastID, new(int64))
 		walk[bool](ctx, t, eventsAbout, nil)
-		walk[Vault](ctx, t, vaults, nil)
-		walk[wire.Cursor](ctx, t, feeds, nil)
+		walk[VaultState](ctx, t, vaults, nil)
+		walk[wire.Cursor](ctx, t, eventStreams, nil)
 		walk[Job](ctx, t, jobs, nil)
 		for _, prefix := range []string{subjects, grants, outbox} {
 			walk[registry.ID](ctx, t, prefix, nil)

@@ -20,15 +20,15 @@ type JobKind string
 
 // The job kinds. Every job is idempotent.
 const (
-	Timer         JobKind = "timer"          // applies a customer's expiry warnings, expiries and retention
-	CheckPassport JobKind = "check-passport" // compares a customer's sign-in keys with the passport's record
-	CheckCountry  JobKind = "check-country"  // schedules CheckPassport for all customers, after a registry's restore
-	CheckGrant    JobKind = "check-grant"    // queries the vault about a permission's grant
-	CheckVault    JobKind = "check-vault"    // schedules CheckGrant for all grants at a vault
-	ResetVault    JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
-	InspectGrant  JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or an answer to an offer
-	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission uses any more
-	EndGrant      JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless its own vault still accepts it
+	ApplyDeadlines JobKind = "timer"          // applies a customer's expiry warnings, expiries and retention
+	CheckPassport  JobKind = "check-passport" // compares a customer's sign-in keys with the passport's record
+	CheckCountry   JobKind = "check-country"  // schedules CheckPassport for all customers, after a registry's restore
+	CheckGrant     JobKind = "check-grant"    // queries the vault about a permission's grant
+	CheckVault     JobKind = "check-vault"    // schedules CheckGrant for all grants at a vault
+	ResetVault     JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
+	InspectGrant   JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or an answer to an offer
+	GiveUpGrant    JobKind = "give-up-grant"  // ends a grant that no permission uses any more
+	EndGrant       JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless its own vault still accepts it
 )
 
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can outlive Forget.
@@ -65,11 +65,11 @@ func (j Job) in(lanes string) Job {
 }
 
 // IsRoutine reports whether the job is part of a scan or a periodic recheck. The caller rate-limits such jobs.
-func (j Job) Routine() bool {
+func (j Job) IsRoutine() bool {
 	return strings.HasPrefix(j.Lane, scanLanes) || strings.HasPrefix(j.Lane, recheckLanes)
 }
 
-func grantJob(kind JobKind, ref Ref, due time.Time) Job {
+func grantJob(kind JobKind, ref GrantRef, due time.Time) Job {
 	j := Job{Kind: kind, Lane: string(ref.Provider), Due: due, Subject: string(ref.Grant), Provider: ref.Provider}
 	if kind == CheckVault || kind == ResetVault {
 		return j.in(scanLanes)
@@ -79,14 +79,14 @@ func grantJob(kind JobKind, ref Ref, due time.Time) Job {
 
 func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
 	j := Job{Kind: kind, Lane: string(passport.Country()), Due: due, Subject: subjectOf(passport)}
-	if kind == Timer {
+	if kind == ApplyDeadlines {
 		j.Lane = localLane
 	}
 	return j
 }
 
 // GrantRef returns the grant that the job works on. It is meaningful only for jobs about a grant.
-func (j Job) Ref() Ref { return Ref{j.Provider, grant.Name(j.Subject)} }
+func (j Job) GrantRef() GrantRef { return GrantRef{j.Provider, grant.Name(j.Subject)} }
 
 // firstDue returns when the job was due before any retry. For EndGrant, that is the time of the revocation.
 func (j Job) firstDue() time.Time { return cmp.Or(j.FirstDue, j.Due) }
@@ -123,9 +123,9 @@ type Jobs struct{ store *Store }
 func (s *Store) Jobs() Jobs { return Jobs{s} }
 
 // DueLanes returns the lanes that have at least one due job.
-func (q Jobs) Lanes(ctx context.Context) (lanes []string, _ error) {
+func (q Jobs) DueLanes(ctx context.Context) (lanes []string, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
-		lanes = slices.DeleteFunc(t.folders(jobs), func(lane string) bool { return len(t.dueJobs(lane, 1)) == 0 })
+		lanes = slices.DeleteFunc(t.keySegments(jobs), func(lane string) bool { return len(t.dueJobs(lane, 1)) == 0 })
 	})
 	return lanes, err
 }
@@ -143,7 +143,7 @@ func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
 		// Only ApplyDeadlines and CheckPassport jobs are scheduled that far ahead. Any other such job was dated by a clock that
 		// was ahead, so run it now.
-		misdated := r.Value.Kind != Timer && r.Value.Kind != CheckPassport && r.Value.Due.Sub(t.now) > longestWait
+		misdated := r.Value.Kind != ApplyDeadlines && r.Value.Kind != CheckPassport && r.Value.Due.Sub(t.now) > longestWait
 		if !r.Value.Due.After(t.now) || misdated {
 			due = append(due, r.Value)
 		}
@@ -152,7 +152,7 @@ func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 }
 
 // IsQueued reports whether a job is still in the queue.
-func (q Jobs) Waits(ctx context.Context, j Job) (waits bool, _ error) {
+func (q Jobs) IsQueued(ctx context.Context, j Job) (waits bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { waits = t.has(j.Key()) })
 	return waits, err
 }
@@ -182,11 +182,11 @@ func (q Jobs) Do(ctx context.Context, j Job) error {
 	case EndGrant:
 		return q.endGrant(ctx, j)
 	case GiveUpGrant:
-		return q.giveUp(ctx, j.Ref())
+		return q.giveUp(ctx, j.GrantRef())
 	case CheckVault, ResetVault, CheckCountry:
 		return q.scanPage(ctx, j)
-	case Timer:
-		return q.editSubject(ctx, j, (*account).age)
+	case ApplyDeadlines:
+		return q.editSubject(ctx, j, (*account).applyDeadlines)
 	}
 	return errors.New("this release does not know this kind of job: a newer release of the connector may have queued it")
 }
@@ -202,15 +202,15 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 			for _, c := range p.accounts {
 				fn(c)
 			}
-			if next := p.timer(); j.Kind == Timer && !next.IsZero() { // Options.Retention may have changed since
-				t.schedule(passportJob(Timer, passport, next))
+			if next := p.timer(); j.Kind == ApplyDeadlines && !next.IsZero() { // Options.Retention may have changed since
+				t.schedule(passportJob(ApplyDeadlines, passport, next))
 			}
 		})
 	})
 }
 
 // permissionUsing returns a live permission that uses this grant, or nil. It prefers a suspended permission.
-func (q Jobs) holding(ctx context.Context, ref Ref) (held *Permission, _ error) {
+func (q Jobs) permissionUsing(ctx context.Context, ref GrantRef) (held *Permission, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		var passport registry.ID
 		if !t.Get(ref.key(), &passport) {
@@ -226,7 +226,7 @@ func (q Jobs) holding(ctx context.Context, ref Ref) (held *Permission, _ error) 
 }
 
 func (q Jobs) checkGrant(ctx context.Context, j Job) error {
-	held, err := q.holding(ctx, j.Ref())
+	held, err := q.permissionUsing(ctx, j.GrantRef())
 	if err != nil || held == nil {
 		return err
 	}
@@ -238,12 +238,12 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 		return q.store.checkExpiry(ctx, held)
 	}
 
-	if j.Routine() {
+	if j.IsRoutine() {
 		err = q.store.recheck(ctx, held)
 	} else {
 		_, err = q.store.connect(ctx, held, nil)
 	}
-	if Passing(err) {
+	if IsOutage(err) {
 		return err
 	}
 	return nil
@@ -263,7 +263,7 @@ const (
 // a working grant, so endGrant first queries the grant's own vault. If an outage leaves it unclear whether that vault is
 // gone, endGrant returns the error, so that the job is retried.
 func (q Jobs) endGrant(ctx context.Context, j Job) error {
-	held, err := q.holding(ctx, j.Ref())
+	held, err := q.permissionUsing(ctx, j.GrantRef())
 	if err != nil || held == nil {
 		return err
 	}
@@ -277,7 +277,7 @@ func (q Jobs) endGrant(ctx context.Context, j Job) error {
 
 	noGate := errors.Is(err, vault.Unreachable) || errors.Is(err, vault.WrongGate)
 	gone := noGate && asking.Err() == nil // after a timeout, the gate may only be waiting for a registry
-	if Passing(err) && !gone {
+	if IsOutage(err) && !gone {
 		if j.Tries < endGrantRetries {
 			return err
 		}
@@ -286,12 +286,12 @@ func (q Jobs) endGrant(ctx context.Context, j Job) error {
 	}
 
 	return q.store.db.update(ctx, func(t *tx) {
-		t.editGrant(j.Ref(), func(c *account, p *Permission) { c.end(p, Revoked, "", j.firstDue()) })
+		t.editGrant(j.GrantRef(), func(c *account, p *Permission) { c.end(p, Revoked, "", j.firstDue()) })
 	})
 }
 
-func (q Jobs) giveUp(ctx context.Context, ref Ref) error {
-	if held, err := q.Holds(ctx, ref); held || err != nil { // the holder has since approved the grant again
+func (q Jobs) giveUp(ctx context.Context, ref GrantRef) error {
+	if held, err := q.GrantInUse(ctx, ref); held || err != nil { // the holder has since approved the grant again
 		return err
 	}
 	_, err := q.store.company.GiveUp(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
@@ -305,7 +305,7 @@ func (q Jobs) giveUp(ctx context.Context, ref Ref) error {
 }
 
 // GrantInUse reports whether an active or suspended permission uses this grant.
-func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
+func (q Jobs) GrantInUse(ctx context.Context, ref GrantRef) (held bool, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { held = t.has(ref.key()) })
 	return held, err
 }
@@ -318,7 +318,7 @@ const fanOutPage = 100
 func (q Jobs) scanPage(ctx context.Context, j Job) error {
 	prefix := subjects
 	if j.Kind != CheckCountry {
-		prefix = Ref{Provider: j.Provider}.key()
+		prefix = GrantRef{Provider: j.Provider}.key()
 	}
 
 	db := q.store.db
@@ -357,7 +357,7 @@ func (q Jobs) scanPage(ctx context.Context, j Job) error {
 // fanOut schedules a check for each of the given rows of scan job j.
 func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 	for _, r := range some {
-		switch ref := (Ref{j.Provider, grant.Name(r.Key)}); j.Kind {
+		switch ref := (GrantRef{j.Provider, grant.Name(r.Key)}); j.Kind {
 		case CheckCountry:
 			t.schedule(passportJob(CheckPassport, r.Value, t.now).in(scanLanes))
 		case ResetVault:
@@ -380,7 +380,7 @@ func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ erro
 }
 
 // PassportStatus is the verified state of a customer's passport.
-type Holder struct {
+type PassportStatus struct {
 	grant.Party
 	Ended   bool      // the passport is erased, or its deactivation is final
 	FinalAt time.Time // when a deactivation that can still be undone becomes final
@@ -389,7 +389,7 @@ type Holder struct {
 // SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
 // holder must come from a proof that was requested at or after asked. A sign-in since then may use a key that is newer than the
 // proof, so it is kept and checked by another job.
-func (q Jobs) SignOut(ctx context.Context, j Job, holder Holder, asked time.Time) error {
+func (q Jobs) SignOut(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
 		before := len(c.SignIns)
@@ -414,7 +414,7 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder Holder, asked time.Time
 
 // StoreSuccessor stores a verified successor grant in each matching permission that was not revoked. It reports whether the grant
 // belongs to any permission.
-func (q Jobs) Succeed(ctx context.Context, g *grant.Grant) (known bool, _ error) {
-	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.succeed(g) || known })
+func (q Jobs) StoreSuccessor(ctx context.Context, g *grant.Grant) (known bool, _ error) {
+	err := q.editSubject(ctx, Job{Subject: subjectOf(g.Iss)}, func(c *account) { known = c.storeSuccessor(g) || known })
 	return known, err
 }

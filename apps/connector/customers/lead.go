@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	leaseTime = 15 * time.Second       // how long until another connector takes over from a dead one
-	glance    = 250 * time.Millisecond // how often a shared store is polled for other connectors' writes
+	leaseTime    = 15 * time.Second       // how long until another connector takes over from a dead one
+	pollInterval = 250 * time.Millisecond // how often a shared store is polled for other connectors' writes
 )
 
 // signal is a broadcast: raise wakes every goroutine that is waiting.
@@ -44,7 +44,7 @@ func (s *Store) Watch(ctx context.Context, fn func()) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	if s.db.shared {
-		tick.Reset(glance)
+		tick.Reset(pollInterval)
 	}
 
 	for ctx.Err() == nil {
@@ -66,7 +66,7 @@ type lease struct {
 // RunAsLeader runs work, until ctx ends, in only one of the connectors that share the store: the one that holds the lease called
 // name. work must return once its context is done. It is called again if this connector regains the lease. The connectors' clocks
 // must agree within a few seconds.
-func (s *Store) Lead(ctx context.Context, name string, work func(context.Context)) {
+func (s *Store) RunAsLeader(ctx context.Context, name string, work func(context.Context)) {
 	if !s.db.shared {
 		work(ctx)
 		return

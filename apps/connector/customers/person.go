@@ -14,7 +14,7 @@ import (
 )
 
 // expiryWarning is how long before a grant's expiry EventExpiring is raised. It is capped at half of the grant's lifetime.
-const warning = 7 * 24 * time.Hour
+const expiryWarning = 7 * 24 * time.Hour
 
 // maxPermissions bounds the size of a customer's row, because a holder can issue any number of grants.
 const maxPermissions = 50
@@ -75,10 +75,10 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 
 	if next := p.timer(); !next.Equal(timer) {
 		if !timer.IsZero() {
-			t.Delete(passportJob(Timer, passport, timer).Key())
+			t.Delete(passportJob(ApplyDeadlines, passport, timer).Key())
 		}
 		if !next.IsZero() {
-			t.schedule(passportJob(Timer, passport, next))
+			t.schedule(passportJob(ApplyDeadlines, passport, next))
 		}
 	}
 
@@ -92,7 +92,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 }
 
 // editGrant calls fn for each live permission that uses this grant.
-func (t *tx) editGrant(ref Ref, fn func(*account, *Permission)) {
+func (t *tx) editGrant(ref GrantRef, fn func(*account, *Permission)) {
 	var passport registry.ID
 	if !t.Get(ref.key(), &passport) {
 		return
@@ -118,7 +118,7 @@ func (p *person) live(yield func(*account, *Permission) bool) {
 }
 
 // held returns the grants of the permissions that have not ended.
-func (p *person) held() (refs []Ref) {
+func (p *person) held() (refs []GrantRef) {
 	for _, permission := range p.live {
 		if !slices.Contains(refs, permission.ref()) {
 			refs = append(refs, permission.ref())
@@ -160,18 +160,18 @@ func (p *person) timer() (next time.Time) {
 func (c *account) due(p *Permission) time.Time {
 	switch {
 	case p.State.Ended():
-		return p.DeleteBy().Add(c.t.options.Keep)
+		return p.DeleteBy().Add(c.t.options.Retention)
 	case p.Overdue:
 		return time.Time{}
 	case p.Warned:
 		return p.Expires()
 	}
-	return p.Expires().Add(-min(warning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
+	return p.Expires().Add(-min(expiryWarning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
 }
 
 // applyDeadlines applies time-based changes to the customer's permissions. It warns about upcoming expiries, schedules a check of
 // overdue permissions (expiry.go), and drops those that ended long ago.
-func (c *account) age() {
+func (c *account) applyDeadlines() {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
 		case p.State.Ended() || p.Overdue || c.due(p).After(c.t.now):
@@ -206,8 +206,8 @@ func (c *account) admit(a Admission) (id string) {
 		c.Permissions = append(c.Permissions, Permission{ID: id, Granted: c.t.now})
 		p = &c.Permissions[len(c.Permissions)-1]
 		fallthrough
-	case p.Reason == GivenUp && a.Key != "": // another application kept the grant alive, and the holder consents again
-		p.hold(a.Grant)
+	case p.Reason == ReasonGivenUp && a.Key != "": // another application kept the grant alive, and the holder consents again
+		p.setGrant(a.Grant)
 		p.Scopes = nil
 		p.Offer = a.Offer
 		p.Subscribed = false
@@ -215,7 +215,7 @@ func (c *account) admit(a Admission) (id string) {
 	case p.State == Revoked:
 		c.t.Fail(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
 	default:
-		c.saw(p, a.Grant)
+		c.applyWorkingGrant(p, a.Grant)
 	}
 
 	p.Scopes = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Scopes, a.Scopes))))
@@ -239,24 +239,24 @@ func (c *account) makeRoom() {
 
 // storeSuccessor stores the verified grant g in the permission whose grant it replaces. It reports whether g belongs to any
 // permission.
-func (c *account) succeed(g *grant.Grant) bool {
+func (c *account) storeSuccessor(g *grant.Grant) bool {
 	p := c.permissionOf(g)
 	if p != nil {
-		c.saw(p, g)
+		c.applyWorkingGrant(p, g)
 	}
 	return p != nil
 }
 
 // applyWorkingGrant updates p after a vault has issued a token for the verified grant g. It adopts g if g is a successor, or
 // resumes p if it was suspended.
-func (c *account) saw(p *Permission, g *grant.Grant) {
+func (c *account) applyWorkingGrant(p *Permission, g *grant.Grant) {
 	if p.Grant == g.Name && !p.State.Ended() && p.lacksText() {
 		p.keepText(g)
 	}
 
 	switch {
 	case p.State != Revoked && p.precedes(g):
-		p.hold(g)
+		p.setGrant(g)
 		c.raise(EventReplaced, p)
 	case !p.inactiveSince().IsZero(): // the gate may lag behind the registry, which is authoritative
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
@@ -307,7 +307,7 @@ func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 // applyPassport applies the passport's status from a proof that was requested at or after asked. If the passport is not active,
 // each live permission is suspended. A permission gets a deletion deadline only once the passport has ended permanently. If the
 // passport is active again, the grant is checked at the vault.
-func (c *account) applyPassport(holder Holder, asked time.Time) {
+func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	active := holder.Record != nil
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
@@ -328,7 +328,7 @@ func (c *account) applyPassport(holder Holder, asked time.Time) {
 			p.Closed = time.Time{}
 			p.Inactive = time.Time{}
 			c.raise(EventResumed, p)
-			c.t.schedule(grantJob(CheckGrant, p.ref(), c.t.now.Add(settle)))
+			c.t.schedule(grantJob(CheckGrant, p.ref(), c.t.now.Add(gateCacheTime)))
 		}
 	}
 }

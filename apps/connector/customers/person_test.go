@@ -64,20 +64,20 @@ func (h *fixture) login(application, scope string, g *grant.Grant) (string, erro
 }
 
 // applyFeedPage applies n as the next page in the grant feed of g's vault.
-func (h *fixture) applyNews(g *grant.Grant, n customers.News) {
+func (h *fixture) applyFeedPage(g *grant.Grant, n customers.FeedPage) {
 	v, _, _ := h.Sources().Vault(h.Context(), g.Aud)
 	n.After = v.Cursor
 	n.Next = v.Cursor + "+"
-	rogue.Must(0, h.Sources().Apply(h.Context(), g.Aud, n))
+	rogue.Must(0, h.Sources().ApplyFeedPage(h.Context(), g.Aud, n))
 }
 
 func (h *fixture) revoke(g *grant.Grant) {
 	receipt := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
-	h.applyNews(g, customers.News{Receipts: []*grant.Receipt{receipt}})
+	h.applyFeedPage(g, customers.FeedPage{Receipts: []*grant.Receipt{receipt}})
 }
 
 func (h *fixture) change(g *grant.Grant) {
-	h.applyNews(g, customers.News{Changed: []grant.Name{g.Name}})
+	h.applyFeedPage(g, customers.FeedPage{Changed: []grant.Name{g.Name}})
 }
 
 // expectEvents compares the types of an application's events with want, a space-separated list.
@@ -104,7 +104,7 @@ func TestSuccessorGrantMayStartInLaterMonth(t *testing.T) {
 
 	g = h.move(g)
 	g.Since = "2026-06"
-	rogue.Must(h.Jobs().Succeed(t.Context(), g))
+	rogue.Must(h.Jobs().StoreSuccessor(t.Context(), g))
 	h.revoke(g)
 	h.expectEvents("shop", "granted replaced revoked")
 }
@@ -135,7 +135,7 @@ func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
 
 // The shop gives up a permission that has an offer and the subscribing scope "news". A later login for "purchases" alone must
 // restore neither the offer nor that scope, so a data change raises no event.
-func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
+func TestNarrowerLoginDoesNotRestoreRelinquishedScopes(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()
 	rogue.Must(h.login("club", "purchases", g)) // keeps the grant alive
@@ -160,7 +160,7 @@ func TestPermissionsPerPassportAreLimited(t *testing.T) {
 		rogue.Must(h.login("shop", "purchases", last))
 	}
 
-	if _, err := h.login("shop", "purchases", h.newGrant()); err == nil || customers.Passing(err) {
+	if _, err := h.login("shop", "purchases", h.newGrant()); err == nil || customers.IsOutage(err) {
 		t.Errorf("login for a 51st permission: got %v, want a permanent error", err)
 	}
 

@@ -19,7 +19,7 @@ const (
 // early after skipping maxSkipped undelivered events. The next call resumes there, even after a restart.
 func (s *Store) Prune(ctx context.Context) error {
 	var applications []string
-	err := s.db.view(ctx, func(t *tx) { applications = t.folders(events) })
+	err := s.db.view(ctx, func(t *tx) { applications = t.keySegments(events) })
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (s *Store) pruneApplication(ctx context.Context, application string) error 
 	}
 
 	s.db.options.Log.Info("many old events wait for a webhook, so their check goes on later",
-		"application", application, "checked_until", Pending{ID: next}.Time())
+		"application", application, "checked_until", PendingEvent{ID: next}.Time())
 	return nil
 }
 
@@ -62,7 +62,7 @@ func (t *tx) pruneBatch(application string) (next string, skipped int) {
 
 	old := 0
 	for _, r := range scan[Event](t, events+application+"/", after, batch) {
-		if t.now.Sub(r.Value.Timestamp) < t.options.Keep {
+		if t.now.Sub(r.Value.Timestamp) < t.options.Retention {
 			break
 		}
 		old++

@@ -15,7 +15,7 @@ import (
 // Prune removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered events, and the
 // next run resumes there, even after the store is reopened.
 func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		ctx := t.Context()
 		rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		defer rows.Close()
@@ -36,7 +36,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		}
 
 		raised := rogue.Must(s.Events(ctx, "shop", "", all))
-		time.Sleep(DefaultKeep)
+		time.Sleep(DefaultRetention)
 
 		// Before each run, the event at index delivered is marked as delivered. removed is the expected total of pruned events
 		// after the run.
@@ -47,7 +47,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		}
 
 		for run, step := range steps {
-			rogue.Must(0, s.Outbox("shop").Taken(ctx, raised[step.delivered].ID))
+			rogue.Must(0, s.Outbox("shop").MarkDelivered(ctx, raised[step.delivered].ID))
 			rogue.Must(0, start().Prune(ctx))
 			if got := len(raised) - rogue.Must(Verify(ctx, rows)).Events; got != step.removed {
 				t.Errorf("after run %d, %d events are removed, want %d", run+1, got, step.removed)

@@ -21,20 +21,20 @@ const format = 1
 // The row keys and key prefixes. Each comment has the form "rest of the key: value". Values are JSON. A subject is the SHA-256 of
 // a passport ID, and a time is in microseconds; both are hexadecimal.
 const (
-	keyFormat   = "connector"  // formatRow
-	keyLastID   = "last-event" // the timestamp in the newest event's ID
-	customers   = "customer/"  // application/passport: Customer
-	subjects    = "subject/"   // subject: the passport, while it is a customer of any application
-	grants      = "grant/"     // provider/grant ID: the passport, while a live permission uses this grant
-	events      = "event/"     // application/id: Event
-	eventsAbout = "about/"     // application/passport/id: true
-	outbox      = "outbox/"    // application/id: the passport, until the webhook is delivered
-	pruned      = "pruned/"    // application: the ID of the newest event that Prune has removed
-	pruning     = "pruning/"   // application: the ID of the event after which an unfinished Prune resumes
-	vaults      = "vault/"     // provider: VaultState
-	feeds       = "feed/"      // country: the cursor in its registry's event stream
-	jobs        = "job/"       // lane/time/kind/subject: Job
-	leases      = "lease/"     // name: lease
+	keyFormat    = "connector"  // formatRow
+	keyLastID    = "last-event" // the timestamp in the newest event's ID
+	customers    = "customer/"  // application/passport: Customer
+	subjects     = "subject/"   // subject: the passport, while it is a customer of any application
+	grants       = "grant/"     // provider/grant ID: the passport, while a live permission uses this grant
+	events       = "event/"     // application/id: Event
+	eventsAbout  = "about/"     // application/passport/id: true
+	outbox       = "outbox/"    // application/id: the passport, until the webhook is delivered
+	pruned       = "pruned/"    // application: the ID of the newest event that Prune has removed
+	pruning      = "pruning/"   // application: the ID of the event after which an unfinished Prune resumes
+	vaults       = "vault/"     // provider: VaultState
+	eventStreams = "feed/"      // country: the cursor in its registry's event stream
+	jobs         = "job/"       // lane/time/kind/subject: Job
+	leases       = "lease/"     // name: lease
 )
 
 type formatRow struct {
@@ -58,7 +58,7 @@ func customerKey(application string, passport registry.ID) string {
 	return customers + application + "/" + string(passport)
 }
 
-func (r Ref) key() string { return grants + string(r.Provider) + "/" + string(r.Grant) }
+func (r GrantRef) key() string { return grants + string(r.Provider) + "/" + string(r.Grant) }
 
 func subjectOf(passport registry.ID) string { return wire.Subject(passport.Subject()).String() }
 
@@ -141,7 +141,7 @@ func scan[T any](t *tx, prefix, after string, limit int) []storage.KeyValue[T] {
 }
 
 // keySegments returns the distinct path segments that directly follow prefix in the row keys. It reads one row per segment.
-func (t *tx) folders(prefix string) (names []string) {
+func (t *tx) keySegments(prefix string) (names []string) {
 	for after := ""; ; {
 		first := scan[any](t, prefix, after, 1)
 		if len(first) == 0 {

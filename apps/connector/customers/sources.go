@@ -14,7 +14,7 @@ import (
 )
 
 // gateCacheTime is how long a gate may keep using a cached record after the record has changed.
-const settle = resolver.DefaultRefresh + 30*time.Second
+const gateCacheTime = resolver.DefaultRefresh + 30*time.Second
 
 // Sources stores the connector's cursors in the vaults' grant feeds and the registries' event streams, and applies their entries.
 type Sources struct{ db *db }
@@ -22,9 +22,9 @@ type Sources struct{ db *db }
 func (s *Store) Sources() Sources { return Sources{s.db} }
 
 // VaultState is the connector's stored state for one provider's vault.
-type Vault struct {
-	Cursor   string `json:"cursor,omitzero"`   // the position in the gate's grant feed
-	Standing string `json:"standing,omitzero"` // see Sources.SetAccreditationDigest
+type VaultState struct {
+	Cursor              string `json:"cursor,omitzero"`   // the position in the gate's grant feed
+	AccreditationDigest string `json:"standing,omitzero"` // see Sources.SetAccreditationDigest
 
 	// While the page after Cursor is partly applied, Applying identifies the page and Applied counts its finished steps.
 	Applying string `json:"applying,omitzero"`
@@ -33,7 +33,7 @@ type Vault struct {
 
 func (t *tx) addVault(provider registry.ID) {
 	if !t.has(vaults + string(provider)) {
-		t.Put(vaults+string(provider), Vault{})
+		t.Put(vaults+string(provider), VaultState{})
 		t.woke = true
 	}
 }
@@ -46,7 +46,7 @@ func (s Sources) AddVault(ctx context.Context, provider registry.ID) error {
 // Vaults returns the providers whose grant feeds the connector reads.
 func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
-		for _, r := range scan[Vault](t, vaults, "", all) {
+		for _, r := range scan[VaultState](t, vaults, "", all) {
 			providers = append(providers, registry.ID(r.Key))
 		}
 	})
@@ -54,61 +54,61 @@ func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) 
 }
 
 // Vault returns a provider's stored state, or ErrNotFound. used reports whether any live permission is at that provider.
-func (s Sources) Vault(ctx context.Context, provider registry.ID) (v Vault, used bool, _ error) {
+func (s Sources) Vault(ctx context.Context, provider registry.ID) (v VaultState, used bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.Get(vaults+string(provider), &v) {
 			t.Fail(ErrNotFound)
 		}
-		used = len(scan[any](t, Ref{Provider: provider}.key(), "", 1)) > 0
+		used = len(scan[any](t, GrantRef{Provider: provider}.key(), "", 1)) > 0
 	})
 	return v, used, err
 }
 
 // SetAccreditationDigest stores a digest of those parts of the provider's and the company's accreditations that grants depend on.
 // If the digest has changed, it schedules a check of all grants at the vault.
-func (s Sources) Stand(ctx context.Context, provider registry.ID, digest string) error {
-	if v, _, err := s.Vault(ctx, provider); err != nil || v.Standing == digest {
+func (s Sources) SetAccreditationDigest(ctx context.Context, provider registry.ID, digest string) error {
+	if v, _, err := s.Vault(ctx, provider); err != nil || v.AccreditationDigest == digest {
 		return err
 	}
 	return s.db.update(ctx, func(t *tx) {
-		var v Vault
+		var v VaultState
 		t.Get(vaults+string(provider), &v)
-		if v.Standing != digest && v.Standing != "" {
-			t.schedule(grantJob(CheckVault, Ref{Provider: provider}, t.now.Add(settle)))
+		if v.AccreditationDigest != digest && v.AccreditationDigest != "" {
+			t.schedule(grantJob(CheckVault, GrantRef{Provider: provider}, t.now.Add(gateCacheTime)))
 		}
-		v.Standing = digest
+		v.AccreditationDigest = digest
 		t.Put(vaults+string(provider), v)
 	})
 }
 
 // FeedPage is one page of a gate's grant feed.
-type News struct {
-	After, Next string           // the cursors before and after the page
-	Receipts    []*grant.Receipt // already verified by the caller
-	Doubted     []grant.Name     // grants whose receipts are invalid, for example after a key was stolen
-	Changed     []grant.Name     // grants whose data has changed
-	Origins     []vault.Origin   // the gate's unverified statements about revoked successors
-	Reset       bool             // the gate has lost entries that the connector had already read
+type FeedPage struct {
+	After, Next         string           // the cursors before and after the page
+	Receipts            []*grant.Receipt // already verified by the caller
+	WithInvalidReceipts []grant.Name     // grants whose receipts are invalid, for example after a key was stolen
+	Changed             []grant.Name     // grants whose data has changed
+	Origins             []vault.Origin   // the gate's unverified statements about revoked successors
+	Reset               bool             // the gate has lost entries that the connector had already read
 }
 
 // ErrPageAlreadyApplied means that another connector has already applied the page of the grant feed.
-var ErrOvertaken = errors.New("another connector instance has already stored this page of changes")
+var ErrPageAlreadyApplied = errors.New("another connector instance has already stored this page of changes")
 
 // ApplyFeedPage applies a page of a vault's grant feed. Any work that needs a network request becomes a job.
 //
 // It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or another connector
 // resumes the same page where it stopped. A page that has grown meanwhile may raise EventChanged again.
-func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error {
+func (s Sources) ApplyFeedPage(ctx context.Context, provider registry.ID, n FeedPage) error {
 	steps := n.steps(provider)
 	// The ID includes the counts, so that it changes if a receipt has become invalid since the page was last read.
 	id := fmt.Sprintf("%s %d %d", n.Next, len(n.Receipts), len(steps))
 
 	for done := 0; ; {
 		err := s.db.update(ctx, func(t *tx) {
-			var v Vault
+			var v VaultState
 			t.Get(vaults+string(provider), &v)
 			if v.Cursor != n.After {
-				t.Fail(ErrOvertaken)
+				t.Fail(ErrPageAlreadyApplied)
 			}
 			if v.Applying == id {
 				done = max(done, v.Applied)
@@ -134,7 +134,7 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 }
 
 // steps returns the writes that a page requires. Receipts come first, because they may be revocations.
-func (n News) steps(provider registry.ID) (steps []func(*tx)) {
+func (n FeedPage) steps(provider registry.ID) (steps []func(*tx)) {
 	origins := map[grant.Name]vault.Origin{}
 	for _, o := range n.Origins {
 		origins[o.Grant] = o
@@ -145,26 +145,26 @@ func (n News) steps(provider registry.ID) (steps []func(*tx)) {
 			continue
 		}
 		steps = append(steps, func(t *tx) {
-			t.receipt(Ref{provider, r.Grant}, r)
+			t.receipt(GrantRef{provider, r.Grant}, r)
 			if o, ok := origins[r.Grant]; ok && r.Event == grant.EventRevoked {
 				t.successorRevoked(o, time.Unix(min(r.Iat, t.now.Unix()), 0))
 			}
 		})
 	}
 
-	for _, name := range n.Doubted {
-		steps = append(steps, func(t *tx) { t.schedule(grantJob(CheckGrant, Ref{provider, name}, t.now)) })
+	for _, name := range n.WithInvalidReceipts {
+		steps = append(steps, func(t *tx) { t.schedule(grantJob(CheckGrant, GrantRef{provider, name}, t.now)) })
 	}
 	for _, name := range n.Changed {
-		steps = append(steps, func(t *tx) { t.editGrant(Ref{provider, name}, (*account).changed) })
+		steps = append(steps, func(t *tx) { t.editGrant(GrantRef{provider, name}, (*account).changed) })
 	}
 	if n.Reset {
-		steps = append(steps, func(t *tx) { t.schedule(grantJob(ResetVault, Ref{Provider: provider}, t.now)) })
+		steps = append(steps, func(t *tx) { t.schedule(grantJob(ResetVault, GrantRef{Provider: provider}, t.now)) })
 	}
 	return steps
 }
 
-func (t *tx) receipt(ref Ref, r *grant.Receipt) {
+func (t *tx) receipt(ref GrantRef, r *grant.Receipt) {
 	switch r.Event {
 	case grant.EventRevoked:
 		t.editGrant(ref, func(c *account, p *Permission) { c.end(p, Revoked, "", time.Unix(r.Iat, 0)) })
@@ -197,10 +197,10 @@ func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 }
 
 // EventStreamCursors returns the event stream cursor for each country that has hosted a customer's passport.
-func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
+func (s Sources) EventStreamCursors(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
 	cursors := map[registry.Country]wire.Cursor{}
 	err := s.db.view(ctx, func(t *tx) {
-		for _, r := range scan[wire.Cursor](t, feeds, "", all) {
+		for _, r := range scan[wire.Cursor](t, eventStreams, "", all) {
 			cursors[registry.Country(r.Key)] = r.Value
 		}
 	})
@@ -209,10 +209,10 @@ func (s Sources) Feeds(ctx context.Context) (map[registry.Country]wire.Cursor, e
 
 // AddEventStream makes the connector follow a country's event stream from the given cursor, unless it already follows that
 // stream.
-func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wire.Cursor) error {
+func (s Sources) AddEventStream(ctx context.Context, country registry.Country, after wire.Cursor) error {
 	return s.db.update(ctx, func(t *tx) {
-		if !t.has(feeds + string(country)) {
-			t.Put(feeds+string(country), after)
+		if !t.has(eventStreams + string(country)) {
+			t.Put(eventStreams+string(country), after)
 			t.woke = true
 		}
 	})
@@ -220,31 +220,31 @@ func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wi
 
 // DropEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which adds the stream
 // again. The scan runs in that country's scan lane, so it schedules checks no faster than the registry can serve them.
-func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
+func (s Sources) DropEventStream(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
-		t.Delete(feeds + string(country))
+		t.Delete(eventStreams + string(country))
 		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now}.in(scanLanes))
 	})
 }
 
 // IsAboutCustomer reports whether a registry event is about a customer's passport.
-func (s Sources) Concerns(ctx context.Context, e wire.Event) (known bool, _ error) {
+func (s Sources) IsAboutCustomer(ctx context.Context, e wire.Event) (known bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) { known = t.has(subjects + e.Subject.String()) })
 	return known, err
 }
 
 // ApplyRegistryEvent stores the cursor of a registry event. If the event is about a customer, it schedules an immediate check of
 // the sign-ins, and a check of the grants once the gates have seen the change.
-func (s Sources) Advance(ctx context.Context, country registry.Country, e wire.Event) error {
+func (s Sources) ApplyRegistryEvent(ctx context.Context, country registry.Country, e wire.Event) error {
 	return s.db.update(ctx, func(t *tx) {
-		t.Put(feeds+string(country), e.Cursor)
+		t.Put(eventStreams+string(country), e.Cursor)
 		var passport registry.ID
 		if !t.Get(subjects+e.Subject.String(), &passport) {
 			return
 		}
 		t.schedule(Job{Kind: CheckPassport, Lane: string(country), Due: t.now, Subject: subjectOf(passport), Size: e.Position + 1})
 		for _, ref := range t.load(passport).held() {
-			t.schedule(grantJob(CheckGrant, ref, t.now.Add(settle)))
+			t.schedule(grantJob(CheckGrant, ref, t.now.Add(gateCacheTime)))
 		}
 	})
 }

@@ -43,7 +43,7 @@ func newStore(t *testing.T) (*customers.Store, *time.Time) {
 	return s, now
 }
 
-func TestOpenRefusesOtherStores(t *testing.T) {
+func TestOpenRejectsForeignNewerOrDamagedStore(t *testing.T) {
 	// Each store has one row: a key and its value.
 	tests := map[string][2]string{
 		"not a connector's": {"gate", "x"},
@@ -84,11 +84,11 @@ func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	s, now := newStore(t)
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
-	*now = now.Add(customers.DefaultKeep - 90*time.Minute) // the first two events have expired
+	*now = now.Add(customers.DefaultRetention - 90*time.Minute) // the first two events have expired
 	rogue.Must(0, s.Prune(t.Context()))
 	for after, want := range map[string]error{
 		"":        nil,
-		all[0].ID: customers.ErrOldCursor,
+		all[0].ID: customers.ErrCursorExpired,
 		all[1].ID: nil,
 		"7":       customers.ErrBadCursor,
 	} {
@@ -101,18 +101,18 @@ func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 
 // The feed page revokes grant 1, and reports changed data for grants 1 and 2. It must take effect only if it comes from the
 // grants' vault, did(0).
-func TestNewsPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
+func TestFeedPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
-	page := customers.News{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
-	rogue.Must(0, s.Sources().Apply(t.Context(), did(9), page))
+	page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
+	rogue.Must(0, s.Sources().ApplyFeedPage(t.Context(), did(9), page))
 	if got := rogue.Must(s.Events(t.Context(), "shop", "", 9)); len(got) != 3 {
 		t.Fatalf("another vault has raised %v, want no event", got[3:])
 	}
 
-	rogue.Must(0, s.Sources().Apply(t.Context(), did(0), page))
-	if err := s.Sources().Apply(t.Context(), did(0), page); err != customers.ErrOvertaken {
-		t.Errorf("applying the page again: got %v, want ErrOvertaken", err)
+	rogue.Must(0, s.Sources().ApplyFeedPage(t.Context(), did(0), page))
+	if err := s.Sources().ApplyFeedPage(t.Context(), did(0), page); err != customers.ErrPageAlreadyApplied {
+		t.Errorf("applying the page again: got %v, want ErrPageAlreadyApplied", err)
 	}
 
 	got := rogue.Must(s.Events(t.Context(), "shop", "", 9))[3:]
@@ -124,7 +124,7 @@ func TestNewsPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	}
 }
 
-func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
+func TestWebhooksAreQueuedForApplicationConfiguredElsewhere(t *testing.T) {
 	rows := newRows(t)
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))
@@ -137,14 +137,14 @@ func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 
 	// The revocation is applied by the connector that is not configured with the application club.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
-	rogue.Must(0, older.Sources().Apply(t.Context(), did(0), customers.News{Next: "a", Receipts: []*grant.Receipt{revoked}}))
-	if got := rogue.Must(newer.Outbox("club").After(t.Context(), "")); len(got) != 2 {
+	rogue.Must(0, older.Sources().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
+	if got := rogue.Must(newer.Outbox("club").PendingAfter(t.Context(), "")); len(got) != 2 {
 		t.Errorf("%d webhooks wait, want granted and revoked", len(got))
 	}
 }
 
 // The first event is already delivered, so the outbox and the event list start at different events. The second event is damaged.
-func TestOutboxHasTypesBesideDamagedEvent(t *testing.T) {
+func TestDamagedEventDoesNotBlockOutboxListing(t *testing.T) {
 	ctx := t.Context()
 	rows := newRows(t)
 	shop := customers.Application{ID: "shop", WebhookURL: "https://shop.example/"}
@@ -155,10 +155,10 @@ func TestOutboxHasTypesBesideDamagedEvent(t *testing.T) {
 	}
 
 	all := rogue.Must(s.Events(ctx, "shop", "", 9))
-	rogue.Must(0, s.Outbox("shop").Taken(ctx, all[0].ID))
+	rogue.Must(0, s.Outbox("shop").MarkDelivered(ctx, all[0].ID))
 	rogue.Must(0, rows.Update(ctx, func(tx storage.Tx) error { return tx.Put("event/shop/"+all[1].ID, []byte(`{"id`)) }))
 
-	got, err := s.Outbox("shop").After(ctx, "")
+	got, err := s.Outbox("shop").PendingAfter(ctx, "")
 	if err != nil || len(got) != 2 || got[0].Type != "" || got[1].Type != customers.EventGranted {
 		t.Errorf("got %v and the error %v, want an event without a type, and then one of the type granted", got, err)
 	}

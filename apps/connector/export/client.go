@@ -22,7 +22,7 @@ import (
 )
 
 // stallLimit is the timeout for a stalled connector. It is longer than the connector's own timeout for a vault.
-const stallLimit = 3 * api.DefaultStall
+const stallLimit = 3 * api.DefaultStallTimeout
 
 // get sends a GET request to the connector's API, and calls take if the status is 200. Otherwise it returns the API's Problem. A
 // non-nil error aborts the whole export. A response with an unexpected media type is assumed to come from a proxy.
@@ -33,7 +33,7 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+r.Secret)
-	answer, err := stall.Idle{Next: r.Transport, Limit: stallLimit, Stalled: stall.Error(stallLimit)}.RoundTrip(request)
+	answer, err := stall.Idle{Next: r.Transport, Limit: stallLimit, StallError: stall.Error(stallLimit)}.RoundTrip(request)
 	if err != nil {
 		return nil, r.gone(err)
 	}
@@ -65,8 +65,8 @@ func (r *run) gone(err error) error {
 func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 	byVault := map[registry.ID][]registry.ID{}
 	for after := registry.ID(""); ; {
-		var page api.Customers
-		query := url.Values{"after": {string(after)}, "limit": {strconv.Itoa(api.MaxPage)}}
+		var page api.CustomerPage
+		query := url.Values{"after": {string(after)}, "limit": {strconv.Itoa(api.MaxPageSize)}}
 		refusal, err := r.get(ctx, "/v1/customers", wire.TypeJSON, query, func(answer *http.Response) error {
 			if err := json.UnmarshalRead(answer.Body, &page); err != nil {
 				return r.gone(err)
@@ -118,7 +118,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 		lines.Buffer(nil, company.MaxRecordFile)
 		for header := r.CSV; lines.Scan(); header = false {
 			line := lines.Bytes()
-			if problem, failed := bytes.CutPrefix(line, []byte(api.ErrorLine)); failed {
+			if problem, failed := bytes.CutPrefix(line, []byte(api.ErrorLinePrefix)); failed {
 				got.refusal = new(api.Problem)
 				if json.Unmarshal(bytes.TrimSuffix(problem, []byte("}")), got.refusal) != nil {
 					return r.gone(errors.New("the last line of the response is truncated"))

@@ -24,7 +24,7 @@ import (
 )
 
 // WorkersPerVault is the number of customers that are read concurrently from one vault.
-const Workers = 8
+const WorkersPerVault = 8
 
 // Config specifies what to export, from which connector, and to which file.
 type Config struct {
@@ -41,20 +41,20 @@ type Config struct {
 }
 
 // SkippedCustomer identifies a customer whose records could not be read, and why.
-type Unread struct {
-	Customer registry.ID  `json:"customer"`
-	Reason   grant.Reason `json:"reason"`
-	Detail   string       `json:"detail"`
-	Again    bool         `json:"again"` // a retry may succeed, so the export stays unfinished
+type SkippedCustomer struct {
+	Customer  registry.ID  `json:"customer"`
+	Reason    grant.Reason `json:"reason"`
+	Detail    string       `json:"detail"`
+	Retryable bool         `json:"again"` // a retry may succeed, so the export stays unfinished
 }
 
 // Result summarises one run of an export.
 type Result struct {
-	Customers int      `json:"customers"` // customers in the file, including those from earlier runs
-	Records   int      `json:"records"`   // written by this run
-	BadLines  int      `json:"badLines"`  // malformed lines that this run skipped
-	Unread    []Unread `json:"unread"`    // sorted by customer ID
-	Finished  bool     `json:"finished"`  // if false, the next run resumes the export
+	Customers int               `json:"customers"` // customers in the file, including those from earlier runs
+	Records   int               `json:"records"`   // written by this run
+	BadLines  int               `json:"badLines"`  // malformed lines that this run skipped
+	Skipped   []SkippedCustomer `json:"unread"`    // sorted by customer ID
+	Finished  bool              `json:"finished"`  // if false, the next run resumes the export
 }
 
 type run struct {
@@ -90,15 +90,15 @@ func Run(ctx context.Context, config Config) (Result, error) {
 	for _, ids := range byVault {
 		rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] }) // so that a few failing customers cannot stop every run
 		l := &lane{ids: ids}
-		for range min(Workers, len(ids)) {
+		for range min(WorkersPerVault, len(ids)) {
 			workers.Go(func() { r.work(ctx, l) })
 		}
 	}
 	workers.Wait()
 
 	r.result.Customers = r.out.customers
-	r.result.Finished = ctx.Err() == nil && !slices.ContainsFunc(r.result.Unread, func(u Unread) bool { return u.Again })
-	slices.SortFunc(r.result.Unread, func(a, b Unread) int { return cmp.Compare(a.Customer, b.Customer) })
+	r.result.Finished = ctx.Err() == nil && !slices.ContainsFunc(r.result.Skipped, func(u SkippedCustomer) bool { return u.Retryable })
+	slices.SortFunc(r.result.Skipped, func(a, b SkippedCustomer) int { return cmp.Compare(a.Customer, b.Customer) })
 	err = r.out.close(r.result.Finished)
 	return r.result, cmp.Or(context.Cause(ctx), err)
 }
@@ -136,7 +136,7 @@ func (r *run) work(ctx context.Context, l *lane) {
 		got := reading{refusal: &api.Problem{Reason: vault.Unreachable, Temporary: true,
 			Detail: "not tried: the customer's vault has failed for several customers in a row"}}
 		var err error
-		if l.outages.Load() < Workers {
+		if l.outages.Load() < WorkersPerVault {
 			s.reset()
 			got, err = r.read(ctx, l.ids[i], s)
 			if got.refusal != nil && slices.Contains(outages, got.refusal.Reason) {
@@ -162,7 +162,7 @@ func (r *run) count(id registry.ID, got reading) {
 	defer r.mu.Unlock()
 	if p := got.refusal; p != nil {
 		final := !p.Temporary && (p.Status == http.StatusForbidden && p.Reason != vault.Unauthorised || p.Reason == api.NoCustomer)
-		r.result.Unread = append(r.result.Unread, Unread{id, p.Reason, p.Detail, !final})
+		r.result.Skipped = append(r.result.Skipped, SkippedCustomer{id, p.Reason, p.Detail, !final})
 	} else {
 		r.result.Records += got.records
 		r.result.BadLines += got.bad

@@ -45,7 +45,7 @@ type code struct {
 func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	answer := r.URL.Query()
 	var id string
-	if !keys.open(asState, answer.Get("state"), &id) {
+	if !keys.decrypt(asState, answer.Get("state"), &id) {
 		return errNoLogin
 	}
 	l, ok := p.loginOf(r, keys, id)
@@ -59,16 +59,16 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 
 	c, err := p.admit(r.Context(), l, answer)
 	if err != nil {
-		return p.turnBack(w, r, l, err)
+		return p.redirectWithError(w, r, l, err)
 	}
-	encrypted, err := keys.seal(asCode, c)
+	encrypted, err := keys.encrypt(asCode, c)
 	if err != nil {
 		return err
 	}
 
 	p.signedIn.Add(1)
 	p.jar.set(w, cookieWorked, "1", walletMemory)
-	return p.back(w, l, url.Values{"code": {encrypted}})
+	return p.redirectToApplication(w, l, url.Values{"code": {encrypted}})
 }
 
 // burn invalidates a login whose response arrived in a browser without the login's cookie. An attacker may have

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-func TestInvalidWalletAnswersAreRejected(t *testing.T) {
+func TestInvalidWalletResponsesAreRejected(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	bob := s.Passport()
@@ -54,7 +54,7 @@ func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 		s.expectErrorRedirect(b.send(c.answer(request), nil), "access_denied", c.refusal)
 	}
 
-	s.Fail(s.alice.ID, gatetest.Down)
+	s.SetFault(s.alice.ID, gatetest.RegistryDown)
 	s.expectErrorRedirect(b.send(approvalURL(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
 	if rows := append(s.rows("customer/"), s.rows("login/outcome/")...); len(rows) > 0 {
 		t.Errorf("refused answers have left the rows %q, want none", rows)
@@ -127,7 +127,7 @@ func TestLoginFailsAfterOwnershipChange(t *testing.T) {
 	s.config.Epoch = 2 // the new owner's connector
 	s.restart()
 	s.signIn()
-	s.Refresh()
+	s.ExpireCaches()
 	s.expectErrorRedirect(b.send(approvalURL(s.alice, b.begin("openid email"), old), nil), "access_denied", "epoch-changed")
 }
 

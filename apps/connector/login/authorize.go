@@ -75,7 +75,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 	}
 
 	if err := p.begin(w, r, keys, l, app, asked); err != nil {
-		return p.turnBack(w, r, l, err)
+		return p.redirectWithError(w, r, l, err)
 	}
 	p.begun.Add(1)
 
@@ -106,7 +106,7 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	}
 
 	p.dropUnknownScopes(l, app)
-	encrypted, err := keys.seal(asCookie, l)
+	encrypted, err := keys.encrypt(asCookie, l)
 	switch {
 	case err != nil:
 		return err
@@ -211,7 +211,7 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 // request builds and signs the request to the wallet. The request is too large to keep in a cookie, so it is rebuilt later to
 // check the wallet's response.
 func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
-	ask, err := p.config.Scopes.Ask(l.Scopes, time.Unix(l.Began, 0))
+	ask, err := p.config.Scopes.Merge(l.Scopes, time.Unix(l.Began, 0))
 	if err != nil {
 		return nil, oidc.ErrInvalidScope().WithDescription("%v", err)
 	}
@@ -227,7 +227,7 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 	if err == nil {
 		err = p.checkEpoch(ctx, false)
 	}
-	if err != nil && (grant.ReasonOf(err) == "" || !customers.Passing(err)) {
+	if err != nil && (grant.ReasonOf(err) == "" || !customers.IsOutage(err)) {
 		p.config.Log.Warn("the request to the customer's wallet "+
 			"could not be created for this login", "application", l.Application, "error", err)
 		return nil, oidc.ErrUnauthorizedClient().WithDescription("%v", err)
@@ -254,7 +254,7 @@ func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 // its redirect URI must still be configured.
 func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bool) {
 	l := new(login)
-	if !keys.open(asCookie, p.jar.get(r, cookieLogin+id), l) || l.ID != id || !p.now().Before(l.expires()) {
+	if !keys.decrypt(asCookie, p.jar.get(r, cookieLogin+id), l) || l.ID != id || !p.now().Before(l.expires()) {
 		return nil, false
 	}
 	app, _ := p.config.Store.Application(l.Application)
@@ -270,7 +270,7 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	}
 	if r.PostForm.Has("cancel") {
 		p.jar.dropLogin(w, l.ID)
-		return p.turnBack(w, r, l, errCancelled)
+		return p.redirectWithError(w, r, l, errCancelled)
 	}
 
 	typed := r.PostFormValue("wallet")
@@ -283,13 +283,13 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 
 // toWallet redirects the browser to the wallet with the signed request, and appends hint to the link.
 func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet, l *login, wallet, hint string) error {
-	state, err := keys.seal(asState, l.ID)
+	state, err := keys.encrypt(asState, l.ID)
 	if err != nil {
 		return err
 	}
 	request, err := p.request(r.Context(), l, state)
 	if err != nil {
-		return p.turnBack(w, r, l, err)
+		return p.redirectWithError(w, r, l, err)
 	}
 	if size := len(url.QueryEscape(wallet)); size <= grant.MaxURL && size+cookieExtra <= headerRoom(w) {
 		p.jar.set(w, cookieWallet, wallet, walletMemory)

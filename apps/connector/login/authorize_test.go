@@ -57,7 +57,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 	}
 }
 
-func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
+func TestWalletChooserRequiresHTTPSAndRemembersLastChoice(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	page := b.authorize()
@@ -142,7 +142,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 }
 
 // Merged scopes request all their actions, shapes and links, with the shortest lifetime and the longest history.
-func TestScopesMergeIntoOnePermission(t *testing.T) {
+func TestScopesMergeIntoOneGrantRequest(t *testing.T) {
 	with := func(s login.Scope, edit func(*login.Scope)) login.Scope {
 		edit(&s)
 		return s
@@ -168,7 +168,7 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 	}
 
 	now := time.Date(2026, 3, 31, 12, 0, 0, 0, time.UTC)
-	ask := func(names string) (grant.Ask, error) { return scopes.Ask(strings.Fields(names), now) }
+	ask := func(names string) (grant.Ask, error) { return scopes.Merge(strings.Fields(names), now) }
 	want := grant.Ask{
 		Life:  30,
 		Links: mobile,
@@ -198,7 +198,7 @@ func TestScopesMergeIntoOnePermission(t *testing.T) {
 	}
 }
 
-func TestReturningCustomerSkipsChooser(t *testing.T) {
+func TestReturningCustomerSkipsWalletChooser(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	holder := s.Passport()
@@ -218,7 +218,7 @@ func TestReturningCustomerSkipsChooser(t *testing.T) {
 	s.expectResponse(b.authorize(), 200, "Last used")
 }
 
-func TestChooserNamesEachWalletInWords(t *testing.T) {
+func TestWalletChooserShowsLocalisedLabelsForUnnamedWallets(t *testing.T) {
 	s := newFixture(t)
 	s.config.Wallets = append(s.config.Wallets, login.Wallet{Name: "plain.example", URL: "https://plain.example/"})
 	s.restart()
@@ -240,7 +240,7 @@ func TestChooserNamesEachWalletInWords(t *testing.T) {
 }
 
 // Only the subject of id_token_hint can finish the login, even after the key that signed the hint has been rotated out.
-func TestIDTokenHintAdmitsOnlyItsSubject(t *testing.T) {
+func TestIDTokenHintRestrictsLoginToItsSubject(t *testing.T) {
 	s := newFixture(t)
 	hint := s.redeem(s.signIn()).json()["id_token"].(string)
 	other := s.Passport()
@@ -284,7 +284,7 @@ func TestPromptConsentReachesWallet(t *testing.T) {
 	}
 }
 
-func TestOnlyResourceMayBeRepeated(t *testing.T) {
+func TestAuthorizeRejectsRepeatedParametersExceptResource(t *testing.T) {
 	s := newFixture(t)
 	repeat := func(name string) reply {
 		query := url.Values{"client_id": {"shop"}, "redirect_uri": {callback}, "response_type": {"code"}, "scope": {"openid"},

@@ -15,7 +15,7 @@ import (
 )
 
 // redirectWithError ends a login by sending an OAuth error to the application's redirect URI.
-func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, err error) error {
+func (p *Provider) redirectWithError(w http.ResponseWriter, r *http.Request, l *login, err error) error {
 	reason := grant.ReasonOf(err)
 	refusal, ok := errors.AsType[*oidc.Error](err)
 	switch {
@@ -23,7 +23,7 @@ func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, er
 		p.denied.Add(1)
 	case ok:
 		p.refused.Add(1)
-	case customers.Passing(err):
+	case customers.IsOutage(err):
 		p.failure(r.Context(), err)
 		refusal = &oidc.Error{ErrorType: "temporarily_unavailable", Description: outage(err)}
 	default:
@@ -31,7 +31,7 @@ func (p *Provider) turnBack(w http.ResponseWriter, r *http.Request, l *login, er
 		p.config.Log.Info("a login was refused", "application", l.Application, "reason", reason) // err may identify the holder
 		refusal = oidc.ErrAccessDenied().WithDescription("%s: %v", reason, err)
 	}
-	return p.back(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})
+	return p.redirectToApplication(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})
 }
 
 // failure counts and logs an outage. If the error has a reason, it logs only the reason, because the message may
@@ -68,7 +68,7 @@ func describe(text string) string {
 
 // redirectToApplication sends the browser to the application's redirect URI, with the given parameters, the state and the issuer
 // (RFC 9207).
-func (p *Provider) back(w http.ResponseWriter, l *login, answer url.Values) error {
+func (p *Provider) redirectToApplication(w http.ResponseWriter, l *login, answer url.Values) error {
 	answer.Set("iss", p.config.Issuer)
 	if l.State != "" {
 		answer.Set("state", l.State)

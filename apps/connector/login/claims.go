@@ -40,7 +40,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	}
 	claims[claimPermission] = a.Permission
 
-	ask, _ := p.config.Scopes.Ask(strings.Fields(a.Scope), p.now()) // the grant may cover more than the login requested
+	ask, _ := p.config.Scopes.Merge(strings.Fields(a.Scope), p.now()) // the grant may cover more than the login requested
 	ctx, cancel := context.WithTimeout(ctx, vaultTime)
 	defer cancel()
 	for _, name := range StandardShapes {
@@ -48,7 +48,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 			continue
 		}
 		record, err := p.currentRecord(ctx, a, name)
-		if customers.Passing(err) && !errors.Is(err, grant.TooFrequent) && !errors.Is(err, vault.Damaged) {
+		if customers.IsOutage(err) && !errors.Is(err, grant.TooFrequent) && !errors.Is(err, vault.Damaged) {
 			return nil, err
 		}
 		addClaims(claims, name, record)

@@ -271,12 +271,12 @@ func (s *fixture) storeAndGrant(p gatetest.Passport, r *grant.Request, records .
 			s.put(p, paths[i], name, records[i])
 		}
 	}
-	return p.Give(s.vault, r.Approve(s.vault.ID, paths, 1, 0, s.Now()))
+	return p.GiveGrant(s.vault, r.Approve(s.vault.ID, paths, 1, 0, s.Now()))
 }
 
 func (s *fixture) put(p gatetest.Passport, path, shape, record string) {
 	upload := vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}
-	if err := p.At(s.vault).Put(s.Context(), path, shape+"/current.ndjson", upload); err != nil {
+	if err := p.SessionAt(s.vault).Put(s.Context(), path, shape+"/current.ndjson", upload); err != nil {
 		s.Fatal(err)
 	}
 }

@@ -34,14 +34,14 @@ const (
 )
 
 type storedKey struct {
-	RSA  []byte `json:"rsa"`  // PKCS #1
-	Seal []byte `json:"seal"` // for XChaCha20-Poly1305
+	RSA           []byte `json:"rsa"`  // PKCS #1
+	EncryptionKey []byte `json:"seal"` // for XChaCha20-Poly1305
 }
 
 // key holds the signing and encryption keys of one period.
 type key struct {
-	jwk  jose.JSONWebKey // the private signing key
-	seal []byte
+	jwk           jose.JSONWebKey // the private signing key
+	encryptionKey []byte
 }
 
 // keySet holds the keys of the current, next and previous period, in that order. The previous key may be absent.
@@ -120,13 +120,13 @@ func parseKey(row string, value []byte) (key, error) {
 	}
 
 	private, err := x509.ParsePKCS1PrivateKey(stored.RSA)
-	if err != nil || len(stored.Seal) != chacha20poly1305.KeySize {
+	if err != nil || len(stored.EncryptionKey) != chacha20poly1305.KeySize {
 		return key{}, damaged
 	}
 	jwk := jose.JSONWebKey{Key: private, Algorithm: string(jose.RS256), Use: "sig"}
 	thumbprint, err := jwk.Thumbprint(crypto.SHA256)
 	jwk.KeyID = base64.RawURLEncoding.EncodeToString(thumbprint)
-	return key{jwk, stored.Seal}, err
+	return key{jwk, stored.EncryptionKey}, err
 }
 
 // create stores a key for a period, unless another connector has already done so. It deletes the keys of periods
@@ -224,12 +224,12 @@ type use string
 const asCookie, asState, asCode use = "cookie", "state", "code"
 
 // encrypt encodes v as JSON, and encrypts and authenticates it.
-func (s *keySet) seal(as use, v any) (string, error) {
+func (s *keySet) encrypt(as use, v any) (string, error) {
 	plain, err := json.Marshal(v)
 	if err != nil {
 		return "", err
 	}
-	aead, err := chacha20poly1305.NewX(s.keys[0].seal)
+	aead, err := chacha20poly1305.NewX(s.keys[0].encryptionKey)
 	if err != nil {
 		return "", err
 	}
@@ -238,14 +238,14 @@ func (s *keySet) seal(as use, v any) (string, error) {
 }
 
 // decrypt decrypts text into v. It returns false unless encrypt created the text for the same use.
-func (s *keySet) open(as use, text string, v any) bool {
+func (s *keySet) decrypt(as use, text string, v any) bool {
 	const n = chacha20poly1305.NonceSizeX
 	encrypted, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil || len(encrypted) < n {
 		return false
 	}
 	for _, k := range s.keys {
-		aead, _ := chacha20poly1305.NewX(k.seal) // keyring.read has checked the size
+		aead, _ := chacha20poly1305.NewX(k.encryptionKey) // keyring.read has checked the size
 		if plain, err := aead.Open(nil, encrypted[:n], encrypted[n:], []byte(as)); err == nil {
 			return json.Unmarshal(plain, v) == nil
 		}

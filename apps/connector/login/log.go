@@ -13,7 +13,7 @@ const lineRate, lineBurst = 1.0 / 60, 10
 
 // RateLimitLog returns a logger that rate-limits each distinct message. The limit is needed because anyone can make a login or a
 // token request fail, and each failure logs a line.
-func LimitLog(log *slog.Logger) *slog.Logger {
+func RateLimitLog(log *slog.Logger) *slog.Logger {
 	return slog.New(limitedLog{log.Handler(), limit.NewBuckets[string](lineRate, lineBurst)})
 }
 

@@ -51,17 +51,17 @@ func languageOf(r *http.Request) string {
 }
 
 // pageError is an error that is shown to the user on a page, because it cannot be returned to an application.
-type stop struct {
+type pageError struct {
 	status int
 	text   string // a key of texts
 	detail string // in English, for the operator
 }
 
-func (s *stop) Error() string { return texts["en"][s.text] + s.detail }
+func (s *pageError) Error() string { return texts["en"][s.text] + s.detail }
 
-var errNoLogin = &stop{http.StatusBadRequest, "noLogin", ""}
+var errNoLogin = &pageError{http.StatusBadRequest, "noLogin", ""}
 
-func misconfigured(detail string) error { return &stop{http.StatusBadRequest, "setUp", detail} }
+func misconfigured(detail string) error { return &pageError{http.StatusBadRequest, "setUp", detail} }
 
 // view is the page template's data. A page shows an error, a form that posts to the application, a redirect, or the wallet
 // chooser.
@@ -116,11 +116,11 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 
 	act := func(w http.ResponseWriter, r *http.Request) error {
 		if inBackground(r) {
-			return &stop{http.StatusForbidden, "background", ""}
+			return &pageError{http.StatusForbidden, "background", ""}
 		}
 		if wait := p.pages.Take(p.config.Clients.Source(r), 1, p.now()); wait > 0 {
 			w.Header().Set("Retry-After", strconv.Itoa(int(wait.Seconds())+1))
-			return &stop{http.StatusTooManyRequests, "tooMany", ""}
+			return &pageError{http.StatusTooManyRequests, "tooMany", ""}
 		}
 		keys, err := p.keys.current(r.Context())
 		if err != nil {
@@ -136,7 +136,7 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 
 		err := act(w, r)
-		s, ok := errors.AsType[*stop](err)
+		s, ok := errors.AsType[*pageError](err)
 		switch {
 		case err == nil:
 			return
@@ -144,7 +144,7 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 			p.refused.Add(1)
 		default:
 			p.failure(r.Context(), err)
-			s = &stop{http.StatusServiceUnavailable, "notNow", ""}
+			s = &pageError{http.StatusServiceUnavailable, "notNow", ""}
 		}
 
 		if s.status == http.StatusBadRequest { // other statuses mean a flood or an outage, so skip the registry lookup

@@ -41,7 +41,7 @@ func TestCancelReturnsAccessDeniedAndEndsTheLogin(t *testing.T) {
 
 // The company's name must be HTML-escaped and isolated in <bdi>. A registry rejects names with direction marks, but accepts
 // right-to-left letters.
-func TestPagesNameTheCompanyAsText(t *testing.T) {
+func TestLoginPagesEscapeCompanyName(t *testing.T) {
 	s := newFixture(t)
 	s.expectResponse(s.browser().authorize(), 200, "<bdi>Shop</bdi>")
 
@@ -92,7 +92,7 @@ func TestErrorPageOmitsASuspendedCompany(t *testing.T) {
 	s.expectResponse(s.browser().send(expired, nil), 400, "<bdi>Shop</bdi>")
 
 	s.shop.Accredit(registry.OrgSuspended, 1)
-	s.Refresh() // the cached record expires
+	s.ExpireCaches() // the cached record expires
 	page := s.browser().send(expired, nil)
 	if page.StatusCode != 400 || strings.Contains(page.body, "<bdi>") || linkTarget.MatchString(page.body) {
 		t.Errorf("got %d, want 400 without the company's name and link:\n%s", page.StatusCode, page.body)

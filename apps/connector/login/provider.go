@@ -66,7 +66,7 @@ func New(c Config) (*Provider, error) {
 	c.Issuer = strings.TrimSuffix(c.Issuer, "/")
 	c.Epoch = cmp.Or(c.Epoch, 1)
 	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
-	c.Log = LimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
+	c.Log = RateLimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
 
 	if err := c.validate(); err != nil {
 		return nil, err
@@ -90,9 +90,9 @@ func (p *Provider) Mount(mux *http.ServeMux) {
 
 	mux.Handle("GET "+base+pathDiscovery, library)
 	mux.Handle("GET "+base+pathKeys, library)
-	mux.Handle("POST "+base+pathToken, challenging(`Basic realm="connector"`, p.takeSecret(library)))
+	mux.Handle("POST "+base+pathToken, withOAuthHeaders(`Basic realm="connector"`, p.normaliseSecret(library)))
 	for _, method := range []string{"GET ", "POST "} {
-		mux.Handle(method+base+pathUserinfo, challenging(`Bearer error="invalid_token"`, library))
+		mux.Handle(method+base+pathUserinfo, withOAuthHeaders(`Bearer error="invalid_token"`, library))
 		mux.Handle(method+base+pathAuthorize, p.page(p.authorize))
 	}
 	mux.Handle("POST "+base+pathWallet, p.page(p.choose))
@@ -107,7 +107,7 @@ func (p *Provider) Stats() Stats {
 func (p *Provider) now() time.Time { return p.config.Store.Now() }
 
 // withOAuthHeaders adds what zitadel/oidc omits: a body size limit, Cache-Control: no-store, and WWW-Authenticate on a 401.
-func challenging(challenge string, next http.Handler) http.Handler {
+func withOAuthHeaders(challenge string, next http.Handler) http.Handler {
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
 		next.ServeHTTP(challenger{w, challenge}, r)

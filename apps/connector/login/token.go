@@ -96,7 +96,7 @@ func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentia
 
 // normaliseSecret rejects a client secret in the URL, and URL-encodes the secret in Basic credentials if the client has not.
 // zitadel/oidc decodes the secret, as RFC 6749 requires, but many clients do not encode it.
-func (p *Provider) takeSecret(next http.Handler) http.Handler {
+func (p *Provider) normaliseSecret(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("client_secret") {
 			const advice = "the token request has client_secret in its URL, where proxies log it: " +
@@ -129,7 +129,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 		return nil, err
 	}
 	var c code
-	if !keys.open(asCode, asked.Code, &c) || c.Login.Application != application {
+	if !keys.decrypt(asCode, asked.Code, &c) || c.Login.Application != application {
 		return nil, oidc.ErrInvalidGrant().WithDescription("the code was not issued to this application: send it whole, with the login's client_id")
 	}
 

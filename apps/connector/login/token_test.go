@@ -86,7 +86,7 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	s.expectJSON(s.idToken(s.redeem(s.signIn()).json()), fmt.Sprintf(`{"sub":%q}`, s.alice.ID))
 
 	// After a revocation, userinfo returns only the IDs, and the connector has kept no personal data.
-	rogue.Must(s.alice.At(s.vault).Revoke(t.Context(), g.Name))
+	rogue.Must(s.alice.SessionAt(s.vault).Revoke(t.Context(), g.Name))
 	s.expectJSON(s.userinfo(tokens["access_token"]).json(), identity+"}")
 	storeAndLog := strings.Join(s.rows(""), "\n") + s.log.String()
 	for _, personal := range []string{"Ada Byron", "ada@example.org", `"Bonn"`, "Leipzig"} {
@@ -210,7 +210,7 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 
 // Signing keys rotate every keyPeriod, and live in the store. /keys lists the current key, then the next one, and then the
 // previous one if there is one.
-func TestKeysRotateAndAreShared(t *testing.T) {
+func TestSigningKeysRotateAndSurviveRestart(t *testing.T) {
 	s := newFixtureWithoutKeys(t)
 	published := func() (ids []string) {
 		set := s.browser().send(issuer+"/keys", nil).json()
@@ -252,7 +252,7 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 	}
 }
 
-func TestRotateKeysEndsOldKeysAtAllConnectors(t *testing.T) {
+func TestRotateKeysInvalidatesOldKeysOnAllConnectors(t *testing.T) {
 	s := newFixture(t)
 	other := rogue.Must(login.New(s.config))
 	oldKey := s.browser().send(issuer+"/keys", nil).json()["keys"].([]any)[0].(map[string]any)["kid"].(string)

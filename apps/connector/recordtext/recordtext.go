@@ -106,12 +106,12 @@ func cellsOf(record []byte, columns []string) []string {
 // escapeControls replaces control characters, bidirectional controls and line separators with \uXXXX escapes, which do not change
 // the meaning of JSON.
 func escapeControls(text string) string {
-	if !strings.ContainsFunc(text, steers) {
+	if !strings.ContainsFunc(text, isControl) {
 		return text
 	}
 	var b strings.Builder
 	for _, r := range text {
-		if steers(r) {
+		if isControl(r) {
 			fmt.Fprintf(&b, `\u%04x`, r)
 		} else {
 			b.WriteRune(r)
@@ -120,6 +120,6 @@ func escapeControls(text string) string {
 	return b.String()
 }
 
-func steers(r rune) bool {
+func isControl(r rune) bool {
 	return (r < ' ' || r > '~') && unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }

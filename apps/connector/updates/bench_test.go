@@ -31,7 +31,7 @@ var nOthers = flag.Int("others", 100_000, "customers who revoke nothing in Bench
 // The b.N customers who revoke are real. The other customers exist only in the connector's store, not at any gate or registry.
 // The run without them is the baseline.
 func BenchmarkRevocation(b *testing.B) {
-	for _, n := range []int{0, testkit.Size(*nOthers, 100)} {
+	for _, n := range []int{0, testkit.BenchSize(*nOthers, 100)} {
 		b.Run(fmt.Sprintf("others=%d", n), func(b *testing.B) { revocations(b, n) })
 	}
 }
@@ -45,7 +45,7 @@ func revocations(b *testing.B, others int) {
 
 	s.listen()
 	s.addFakeCustomers(others, vaults)
-	s.Refresh()
+	s.ExpireCaches()
 	s.start()
 	holders := make([]*holder, b.N)
 	sessions := make([]*vault.Session, b.N)
@@ -54,11 +54,11 @@ func revocations(b *testing.B, others int) {
 	}
 
 	for i, h := range holders {
-		sessions[i] = h.At(h.vault)
+		sessions[i] = h.SessionAt(h.vault)
 		rogue.Must(sessions[i].Token(b.Context()))
 	}
 
-	s.Pass(11 * time.Second)
+	s.Advance(11 * time.Second)
 	s.awaitJobs()
 
 	began := map[registry.ID]time.Time{}
@@ -99,7 +99,7 @@ func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 		Applications: []customers.Application{{ID: "shop"}},
 	}))
 
-	model := *rogue.Must(s.Draft(s.vault, s.shop, "purchases").Sign(s.Passport().Grant))
+	model := *rogue.Must(s.DraftGrant(s.vault, s.shop, "purchases").Sign(s.Passport().Grant))
 	var writers sync.WaitGroup
 	const width = 500
 	for first := range width {

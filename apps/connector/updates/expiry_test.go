@@ -17,22 +17,22 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestExpiryAtDeadVaultWaitsSevenDays(t *testing.T) {
+func TestExpiryIsDelayedSevenDaysWhileVaultIsDown(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		renewed := s.newCustomer(s.vault)
 
 		s.stop()
-		s.Pass(89 * day)
-		next := renewed.Give(s.vault, renewed.grant.Successor(s.Now()))
-		rogue.Must(renewed.At(s.vault).Replace(s.Context(), renewed.grant.Name, next))
+		s.Advance(89 * day)
+		next := renewed.GiveGrant(s.vault, renewed.grant.Successor(s.Now()))
+		rogue.Must(renewed.SessionAt(s.vault).Replace(s.Context(), renewed.grant.Name, next))
 		lost := s.newHolder(s.Vault(nil), func(c *grant.Content) { c.Exp = c.Iat + 86400 })
 		s.admit("shop", lost)
 		takeDown(s.vault)
 		takeDown(lost.vault)
 
-		s.Pass(7 * day)
+		s.Advance(7 * day)
 		s.start()
 		for _, overdue := range []*holder{h, renewed, lost} {
 			if got := s.expectEvents(overdue, "granted", "suspended"); got.Reason != grant.Expired || !got.DeleteBy.IsZero() {
@@ -46,12 +46,12 @@ func TestExpiryAtDeadVaultWaitsSevenDays(t *testing.T) {
 		s.expectEvents(renewed, "granted", "suspended", "replaced")
 		s.expectEvents(lost, "granted", "suspended")
 
-		s.Pass(day)
+		s.Advance(day)
 		s.expectEvents(lost, "granted", "suspended", "expired")
 	})
 }
 
-func TestVaultsClockExpiresNoPermission(t *testing.T) {
+func TestWrongVaultClockDoesNotExpireGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -77,7 +77,7 @@ func TestVaultsClockExpiresNoPermission(t *testing.T) {
 	})
 }
 
-func TestOwnClockExpiresNoPermission(t *testing.T) {
+func TestWrongConnectorClockDoesNotExpireGrant(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -95,7 +95,7 @@ func TestOwnClockExpiresNoPermission(t *testing.T) {
 	})
 }
 
-func TestRevocationOfLostGrantEndsPermission(t *testing.T) {
+func TestRevocationIsReportedForGrantLostInGateRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		journal := filepath.Join(t.TempDir(), "revocations")
@@ -109,11 +109,11 @@ func TestRevocationOfLostGrantEndsPermission(t *testing.T) {
 		s.revoke(h)
 		rogue.Must(0, v.Gate.Close())
 		v.Config.Rows, v.Config.Blobs = nil, nil
-		s.Stores(&v.Config)
+		s.FillStores(&v.Config)
 		entries := bytes.NewReader(rogue.Must(os.ReadFile(journal)))
 		rogue.Must(gate.Restore(s.Context(), &backup, v.Config.Rows, v.Config.Blobs, gate.RestoreOptions{Journals: []io.Reader{entries}}))
-		v.Serve(v.Sibling())
-		s.Pass(time.Minute)
+		v.Serve(v.NewSiblingGate())
+		s.Advance(time.Minute)
 
 		s.start()
 		s.notify(v.ID)

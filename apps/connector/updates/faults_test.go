@@ -46,7 +46,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 			}
 		}
 
-		s.World.Fail(s.vault.ID, gatetest.Down)
+		s.World.SetFault(s.vault.ID, gatetest.RegistryDown)
 		if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
 			t.Errorf("notice while the registry is down: got status %d, want 503 so that the gate retries", got)
 		}
@@ -64,7 +64,7 @@ func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
 	defer private.Close()
 
 	s.notify(s.Provider(private.URL + "/").ID)
-	testkit.Eventually(t, "the fetch fails", func() bool { return s.news.Stats().FetchFailures > 0 })
+	testkit.Eventually(t, "the fetch fails", func() bool { return s.updater.Stats().FetchFailures > 0 })
 	if reached.Load() {
 		t.Error("the connector has connected to a private address")
 	}
@@ -116,10 +116,10 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 
 		requests := countRequests(s.vault)
 		began := time.Now()
-		before := s.news.Stats().Fetches
-		testkit.Eventually(t, "ten polls", func() bool { return s.news.Stats().Fetches >= before+10 })
+		before := s.updater.Stats().Fetches
+		testkit.Eventually(t, "ten polls", func() bool { return s.updater.Stats().Fetches >= before+10 })
 		s.stop()
-		fetches := int64(s.news.Stats().Fetches - before)
+		fetches := int64(s.updater.Stats().Fetches - before)
 		intervals := int64(time.Since(began) / s.poll)
 		if requests.Load() > fetches+1 || fetches > intervals+2 {
 			t.Errorf("got %d requests and %d fetches in %d intervals, want about one of each per interval", requests.Load(), fetches, intervals)
@@ -180,9 +180,9 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 
 		// Restore the backup into empty stores. Sibling starts a new gate on them.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-		s.Stores(&s.vault.Config)
+		s.FillStores(&s.vault.Config)
 		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
-		s.vault.Serve(s.vault.Sibling())
+		s.vault.Serve(s.vault.NewSiblingGate())
 		s.notify(s.vault.ID)
 		if got := s.expectEvents(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
 			t.Errorf("a grant in the backup is suspended as %q, want %q", got.Reason, grant.Paused)
@@ -197,7 +197,7 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 }
 
 // After a gate is restored, its grant feed rewinds. Without rewind=short, a new revocation would queue behind all old receipts.
-func TestConnectorAsksForShortRewind(t *testing.T) {
+func TestGrantFeedRequestsUseShortRewind(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
 		var requests atomic.Int32

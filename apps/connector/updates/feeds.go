@@ -36,7 +36,7 @@ func (f *feeds) run(ctx context.Context) {
 
 	followed := map[registry.Country]bool{}
 	f.config.Store.Watch(ctx, func() {
-		cursors, _ := f.config.Store.Sources().Feeds(ctx) // the job runner logs store errors
+		cursors, _ := f.config.Store.Sources().EventStreamCursors(ctx) // the job runner logs store errors
 		for country := range cursors {
 			if !followed[country] {
 				followed[country] = true
@@ -51,7 +51,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions
-			err = f.config.Store.Sources().DropFeed(ctx, country)
+			err = f.config.Store.Sources().DropEventStream(ctx, country)
 		}
 
 		pause = min(2*pause+time.Second, f.config.Poll)
@@ -72,7 +72,7 @@ func (f *feeds) fail(country registry.Country, err error) {
 
 func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	sources := f.config.Store.Sources()
-	cursors, err := sources.Feeds(ctx)
+	cursors, err := sources.EventStreamCursors(ctx)
 	after, ok := cursors[country]
 	if !ok {
 		return err
@@ -93,12 +93,12 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
 	return nodes.Events(ctx, follow, func(e wire.Event) error {
 		f.failing.set(string(country), nil)
-		concerns, err := sources.Concerns(ctx, e)
+		concerns, err := sources.IsAboutCustomer(ctx, e)
 		if err != nil || !concerns && time.Since(stored) < time.Minute {
 			return err
 		}
 		stored = time.Now()
-		return sources.Advance(ctx, country, e)
+		return sources.ApplyRegistryEvent(ctx, country, e)
 	})
 }
 
@@ -114,7 +114,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	}
 
 	for {
-		followed, err := c.Store.Sources().Feeds(ctx)
+		followed, err := c.Store.Sources().EventStreamCursors(ctx)
 		if err != nil {
 			return err
 		}
@@ -142,7 +142,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 			return nil
 		}
 		// Another job may add the feed first, at a position later than this proof, so loop and fetch the record again.
-		if err := c.Store.Sources().AddFeed(ctx, home, wire.Cursor{Next: size}); err != nil {
+		if err := c.Store.Sources().AddEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}
 	}
@@ -150,8 +150,8 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 
 // holderOf converts the result of a passport lookup into a Holder. It does not set Ended for a passport that is not found,
 // because the passport may reappear after a registry restore.
-func holderOf(result *resolver.Result, err error) customers.Holder {
-	holder := customers.Holder{Party: resolver.Party(result, err)}
+func holderOf(result *resolver.Result, err error) customers.PassportStatus {
+	holder := customers.PassportStatus{Party: resolver.Party(result, err)}
 	gone, ok := errors.AsType[*resolver.Error](err)
 	if !ok || gone.Result == nil {
 		return holder

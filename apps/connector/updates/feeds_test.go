@@ -18,12 +18,12 @@ func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		deactivated, active := s.newCustomer(s.vault), s.newCustomer(s.vault)
-		s.Pass(11 * time.Second) // let the checks scheduled by the sign-in become due
+		s.Advance(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
 		// A restored registry rejects the connector's cursor, so the connector receives no event for the deactivation.
 		deactivated.Deactivate()
-		s.feed <- func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Conflict) }
+		s.feed <- func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.Conflict) }
 		s.expectEvents(deactivated, "granted", "signed-out", "suspended")
 		s.announce(active.ID) // returns once the connector has reconnected to the event stream
 		s.awaitJobs()
@@ -37,7 +37,7 @@ func TestFinalDeactivationSetsDeleteBy(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
-		s.Pass(11 * time.Second) // let the checks scheduled by the sign-in become due
+		s.Advance(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
 		takeDown(s.vault)
@@ -51,21 +51,21 @@ func TestFinalDeactivationSetsDeleteBy(t *testing.T) {
 
 		// Run the job with the active record, as after a recovery.
 		job := customers.Job{Subject: wire.Subject(h.ID.Subject()).String()}
-		rogue.Must(0, s.store.Jobs().SignOut(s.Context(), job, customers.Holder{Party: grant.Party{Record: &h.Record.Record}}, s.Now()))
+		rogue.Must(0, s.store.Jobs().SignOut(s.Context(), job, customers.PassportStatus{Party: grant.Party{Record: &h.Record.Record}}, s.Now()))
 		if got := s.expectEvents(h, "granted", "signed-out", "suspended", "resumed"); !got.DeleteBy.IsZero() {
 			t.Errorf("after the recovery: got the event %+v, want no DeleteBy", got)
 		}
 	})
 }
 
-func TestDeactivationThatCanBeUndoneSetsNoDeleteBy(t *testing.T) {
+func TestDeleteByIsUnsetUntilDeactivationIsFinal(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		weaker := testkit.Key()
 		h.Rotation = append(h.Rotation, weaker.Public().Multikey())
 		h.Update()
-		s.Pass(11 * time.Second) // let the checks scheduled by the sign-in become due
+		s.Advance(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
 		h.DeactivateBy(weaker)

@@ -56,10 +56,10 @@ type fixture struct {
 
 // connector is one running instance of the updater and the webhook sender.
 type connector struct {
-	store *customers.Store
-	news  *updates.News
-	mux   *http.ServeMux
-	stop  func()
+	store   *customers.Store
+	updater *updates.Updater
+	mux     *http.ServeMux
+	stop    func()
 }
 
 // newFixture returns a fixture with a running connector. Call it, or newStoppedFixture, within gatetest.Bubble.
@@ -70,7 +70,7 @@ func newFixture(t *testing.T) *fixture {
 }
 
 func newStoppedFixture(t *testing.T) *fixture {
-	s := newFixtureIn(gatetest.Public(t))
+	s := newFixtureIn(gatetest.NewWithHTTPS(t))
 	s.transport = s.Transport
 	return s
 }
@@ -95,7 +95,7 @@ func newFixtureIn(w *gatetest.World) *fixture {
 
 	s.rows = rows
 	s.webhook = application.URL
-	s.World.Fail(gatetest.Events, func(w http.ResponseWriter, r *http.Request) {
+	s.World.SetFault(gatetest.EventStreamID, func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case answer := <-s.feed:
 			answer(w, r)
@@ -151,7 +151,7 @@ func (s *fixture) startOn(rows storage.Rows) *connector {
 		},
 	}))
 
-	c.news = rogue.Must(updates.New(updates.Config{
+	c.updater = rogue.Must(updates.New(updates.Config{
 		Store:     c.store,
 		Company:   shop,
 		ID:        s.shop.ID,
@@ -164,13 +164,13 @@ func (s *fixture) startOn(rows storage.Rows) *connector {
 		URL:       "https://shop.example/id",
 	}))
 
-	c.news.Mount(c.mux)
+	c.updater.Mount(c.mux)
 	s.public.Store(c.mux)
 	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Transport: s.transport, Log: log}))
 
 	ctx, cancel := context.WithCancel(s.Context())
 	var running sync.WaitGroup
-	running.Go(func() { c.news.Run(ctx) })
+	running.Go(func() { c.updater.Run(ctx) })
 	running.Go(func() { sender.Run(ctx) })
 	c.stop = func() {
 		cancel()
@@ -205,12 +205,12 @@ type holder struct {
 func (s *fixture) newHolder(v *gatetest.Vault, edits ...func(*grant.Content)) *holder {
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.strand = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases)
-	c := s.Draft(v, s.shop, h.strand.Strand.Path)
+	c := s.DraftGrant(v, s.shop, h.strand.Strand.Path)
 	c.Retention = 30
 	for _, edit := range edits {
 		edit(&c)
 	}
-	h.grant = h.Give(v, c)
+	h.grant = h.GiveGrant(v, c)
 	return h
 }
 
@@ -243,7 +243,9 @@ func (s *fixture) acceptOffer(v *gatetest.Vault, edits ...func(*grant.Content)) 
 
 func subscribe(c *grant.Content) { c.Actions = append(c.Actions, grant.Subscribe) }
 
-func (s *fixture) revoke(h *holder) { rogue.Must(h.At(h.vault).Revoke(s.Context(), h.grant.Name)) }
+func (s *fixture) revoke(h *holder) {
+	rogue.Must(h.SessionAt(h.vault).Revoke(s.Context(), h.grant.Name))
+}
 
 // move deposits a successor to the holder's grant at another vault, without informing the old vault.
 func (s *fixture) move(h *holder, to *gatetest.Vault) *holder {
@@ -252,14 +254,14 @@ func (s *fixture) move(h *holder, to *gatetest.Vault) *holder {
 	c := h.grant.Successor(s.Now())
 	c.Aud = to.ID
 	c.Paths = []string{next.strand.Strand.Path}
-	next.grant = h.Give(to, c)
+	next.grant = h.GiveGrant(to, c)
 	return next
 }
 
 // replace is like move, but also tells the old vault about the successor grant.
 func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 	next := s.move(h, to)
-	rogue.Must(h.At(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
+	rogue.Must(h.SessionAt(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
 	return next
 }
 
@@ -267,13 +269,13 @@ func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 // connector has forgotten the gates' clock offsets.
 func (s *fixture) passAtGates(d time.Duration) {
 	time.Sleep(11 * time.Minute)
-	s.Pass(d)
+	s.Advance(d)
 }
 
 // awaitJobs waits until no job is due.
 func (s *fixture) awaitJobs() {
 	s.Helper()
-	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().Lanes(s.Context()))) == 0 })
+	testkit.Eventually(s.TB, "no job is due", func() bool { return len(rogue.Must(s.store.Jobs().DueLanes(s.Context()))) == 0 })
 }
 
 // drain waits until the connector has processed a vault's whole grant feed. To find the end of the feed, it adds one more
@@ -372,4 +374,4 @@ func countRequests(v *gatetest.Vault) *atomic.Int64 {
 	return n
 }
 
-func takeDown(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.Down)) }
+func takeDown(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.RegistryDown)) }

@@ -51,7 +51,7 @@ func (r *runner) run(ctx context.Context) {
 
 	var store failures
 	r.config.Store.Watch(ctx, func() {
-		lanes, err := r.config.Store.Jobs().Lanes(ctx)
+		lanes, err := r.config.Store.Jobs().DueLanes(ctx)
 		if store.set("", err) && err != nil && ctx.Err() == nil {
 			r.config.Log.Error("cannot read the store", why(err))
 		}
@@ -95,11 +95,11 @@ func (r *runner) fill(ctx context.Context, lane string) {
 // attempt runs a job, and stores the outcome. It returns only store and context errors, not the job's own.
 func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	queue := r.config.Store.Jobs()
-	if waits, err := queue.Waits(ctx, j); !waits { // the job has finished since fill read it
+	if waits, err := queue.IsQueued(ctx, j); !waits { // the job has finished since fill read it
 		return err
 	}
 
-	if j.Routine() && !r.awaitTurn(ctx) {
+	if j.IsRoutine() && !r.awaitTurn(ctx) {
 		return ctx.Err()
 	}
 
@@ -115,7 +115,7 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	}
 
 	r.counts.jobFailures.Add(1)
-	if j.Tries >= maxOutages || j.Tries >= maxRefusals && !customers.Passing(err) {
+	if j.Tries >= maxOutages || j.Tries >= maxRefusals && !customers.IsOutage(err) {
 		r.config.Log.Warn("a job has failed too often, and is dropped", "kind", j.Kind, "lane", j.Lane, why(err))
 		return queue.Done(ctx, j)
 	}
@@ -148,7 +148,7 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 
 	switch j.Kind {
 	case customers.InspectGrant:
-		err := r.inspect(ctx, j.Ref())
+		err := r.inspect(ctx, j.GrantRef())
 		switch grant.ReasonOf(err) {
 		case grant.Revoked, grant.Expired, grant.EpochChanged, company.OfferEnded, company.WrongAnswer:
 			return nil
@@ -164,16 +164,16 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 
 // inspect fetches a grant, and stores it if it replaces a known grant or accepts an offer. It ignores other grants, because a
 // grant that was requested during a login is stored only by that login.
-func (r *runner) inspect(ctx context.Context, ref customers.Ref) error {
+func (r *runner) inspect(ctx context.Context, ref customers.GrantRef) error {
 	queue := r.config.Store.Jobs()
-	if held, err := queue.Holds(ctx, ref); held || err != nil {
+	if held, err := queue.GrantInUse(ctx, ref); held || err != nil {
 		return err
 	}
 	access, err := r.config.Company.Resume(ctx, &grant.Grant{Name: ref.Grant, Content: grant.Content{Aud: ref.Provider}})
 	if err != nil {
 		return err
 	}
-	if known, err := queue.Succeed(ctx, access.Grant()); known || err != nil {
+	if known, err := queue.StoreSuccessor(ctx, access.Grant()); known || err != nil {
 		return err
 	}
 	return r.offers.accept(ctx, access.Grant())

@@ -22,7 +22,7 @@ func (s *fixture) revokeUnseenSuccessor(h *holder) *gatetest.Vault {
 
 	next := s.Vault(nil)
 	s.revoke(s.move(h, next))
-	s.Refresh() // makes the old gate query the registry again too
+	s.ExpireCaches() // makes the old gate query the registry again too
 	return next
 }
 
@@ -45,12 +45,12 @@ func limitRate(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.Stat
 
 func badGateway(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
 
-func TestAbandonedMoveKeepsPermissionThroughOutage(t *testing.T) {
+func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
 	outages := map[string]func(*fixture, *holder){
-		"no proof of the holder":   func(s *fixture, h *holder) { s.World.Fail(h.ID, gatetest.Down) },
-		"no proof of the provider": func(s *fixture, h *holder) { s.World.Fail(h.vault.ID, gatetest.Down) },
-		"silent registry":          func(s *fixture, h *holder) { s.World.Fail(h.ID, staySilent) },
-		"lying registry":           func(s *fixture, h *holder) { s.World.Fail(h.ID, gatetest.Lying) },
+		"no proof of the holder":   func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RegistryDown) },
+		"no proof of the provider": func(s *fixture, h *holder) { s.World.SetFault(h.vault.ID, gatetest.RegistryDown) },
+		"silent registry":          func(s *fixture, h *holder) { s.World.SetFault(h.ID, staySilent) },
+		"lying registry":           func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RegistryLying) },
 		"rate limit":               func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(limitRate)) },
 		"silent vault":             func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(staySilent)) },
 	}
@@ -69,8 +69,8 @@ func TestAbandonedMoveKeepsPermissionThroughOutage(t *testing.T) {
 					t.Fatal("no job is left to ask the old vault again")
 				}
 
-				s.World.Fail(h.ID, nil)
-				s.World.Fail(h.vault.ID, nil)
+				s.World.SetFault(h.ID, nil)
+				s.World.SetFault(h.vault.ID, nil)
 				h.vault.Serve(h.vault.Gate)
 				testkit.Within(t, 2*time.Minute, testkit.Condition("the job has ended", func() bool { return !s.hasEndGrantJob() }))
 				s.expectEvents(h, "granted")
@@ -80,7 +80,7 @@ func TestAbandonedMoveKeepsPermissionThroughOutage(t *testing.T) {
 	}
 }
 
-func TestRevokedSuccessorEndsPermissionAtVaultThatIsGone(t *testing.T) {
+func TestRevokedSuccessorRevokesGrantIfOldVaultIsGone(t *testing.T) {
 	endings := map[string]func(*fixture){
 		"broken connection":       func(s *fixture) { s.vault.Serve(http.HandlerFunc(hangUp)) },
 		"proxy without a gate":    func(s *fixture) { s.vault.Serve(http.HandlerFunc(badGateway)) },
@@ -106,7 +106,7 @@ func TestRevokedSuccessorEndsPermissionAtVaultThatIsGone(t *testing.T) {
 }
 
 // The runner drops a job that keeps failing, but that must not lose a revocation.
-func TestEndlessOutageDelaysRevocationByADayAndKeepsItsDate(t *testing.T) {
+func TestLongOutageDelaysRevocationOneDayButNotDeleteBy(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
@@ -114,12 +114,12 @@ func TestEndlessOutageDelaysRevocationByADayAndKeepsItsDate(t *testing.T) {
 		revoked := s.Now()
 
 		h.vault.Serve(http.HandlerFunc(limitRate))
-		s.Pass(2 * day) // time while the connector is stopped does not count towards the wait
+		s.Advance(2 * day) // time while the connector is stopped does not count towards the wait
 		s.learnFrom(next)
 
 		var waited time.Duration
 		for s.hasEndGrantJob() && waited < 2*day {
-			s.Pass(30 * time.Minute)
+			s.Advance(30 * time.Minute)
 			waited += 30 * time.Minute
 			s.awaitJobs()
 		}

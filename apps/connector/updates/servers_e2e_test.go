@@ -149,7 +149,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	reader := rogue.Must(updates.New(updates.Config{Store: store, Company: shop, Resolver: r, Trust: trust}))
 	running.Go(func() { reader.Run(ctx) })
 	testkit.Eventually(t, "the first check is done", func() bool {
-		return len(rogue.Must(store.Sources().Feeds(ctx))) == 1 && len(rogue.Must(store.Jobs().Lanes(ctx))) == 0
+		return len(rogue.Must(store.Sources().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.Jobs().DueLanes(ctx))) == 0
 	})
 
 	// Remove the phone's key.

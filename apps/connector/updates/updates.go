@@ -57,7 +57,7 @@ type Config struct {
 }
 
 // Updater runs the connector's background work, and provides the HTTP handlers that trigger it.
-type News struct {
+type Updater struct {
 	config  Config
 	vaults  *vaults
 	feeds   *feeds
@@ -69,12 +69,12 @@ type News struct {
 type counts struct{ notices, noticesRefused, fetches, fetchFailures, jobFailures atomic.Uint64 }
 
 // New validates the offers and returns an Updater. It does no I/O.
-func New(c Config) (*News, error) {
+func New(c Config) (*Updater, error) {
 	c.Poll = cmp.Or(c.Poll, DefaultPoll)
 	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 
-	n := &News{config: c}
+	n := &Updater{config: c}
 	n.vaults = newVaults(c, &n.counts)
 	n.feeds = &feeds{config: c}
 	n.notices = newNotices(c, n.vaults, &n.counts)
@@ -86,17 +86,17 @@ func New(c Config) (*News, error) {
 }
 
 // Mount adds the public routes for notices, and for offers if there are any.
-func (n *News) Mount(mux *http.ServeMux) {
+func (n *Updater) Mount(mux *http.ServeMux) {
 	mux.Handle("POST "+vault.PathNotices, n.notices)
 	n.offers.mount(mux)
 }
 
 // Run does the background work until ctx is canceled.
-func (n *News) Run(ctx context.Context) {
+func (n *Updater) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	all.Go(func() { n.vaults.run(ctx) })
-	n.config.Store.Lead(ctx, "news", func(ctx context.Context) {
+	n.config.Store.RunAsLeader(ctx, "news", func(ctx context.Context) {
 		var leading sync.WaitGroup
 		defer leading.Wait()
 		leading.Go(func() { n.vaults.poll(ctx) })
@@ -106,7 +106,7 @@ func (n *News) Run(ctx context.Context) {
 	})
 }
 
-func (n *News) prune(ctx context.Context) {
+func (n *Updater) prune(ctx context.Context) {
 	for again := true; again; again = timeutil.Sleep(ctx, time.Hour) {
 		if err := n.config.Store.Prune(ctx); err != nil && ctx.Err() == nil {
 			n.config.Log.Warn("cannot remove old events", why(err))
@@ -124,14 +124,14 @@ type Stats struct {
 	FeedsFailing  int // registries whose event stream is currently failing
 }
 
-func (n *News) Stats() Stats {
+func (n *Updater) Stats() Stats {
 	c := &n.counts
 	return Stats{c.notices.Load(), c.noticesRefused.Load(), c.fetches.Load(), c.fetchFailures.Load(), c.jobFailures.Load(),
 		n.vaults.failing.count(), n.feeds.failing.count()}
 }
 
 // VaultFailureCauses lists the distinct errors of the vaults counted in Stats.VaultsFailing.
-func (n *News) VaultCauses() string {
+func (n *Updater) VaultFailureCauses() string {
 	var causes []string
 	for _, stored := range n.vaults.failing.names.Range {
 		err := stored.(error)

@@ -72,19 +72,19 @@ func (v *vaults) poll(ctx context.Context) {
 			v.wake(provider)
 		}
 		for _, provider := range providers {
-			v.stand(ctx, provider)
+			v.storeAccreditation(ctx, provider)
 		}
 	}
 }
 
 // storeAccreditation stores a digest of the provider's and the company's accreditation. After a failure, the next poll tries
 // again.
-func (v *vaults) stand(ctx context.Context, provider registry.ID) {
+func (v *vaults) storeAccreditation(ctx context.Context, provider registry.ID) {
 	vault := resolver.Party(v.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	own := resolver.Party(v.config.Resolver.Find(ctx, string(v.config.ID), resolver.Query{RecordOnly: true}))
 	facts, err := json.Marshal([]any{vault.ActiveProvider(), own.OrgStatus, own.Epoch, own.Uses})
 	if err == nil && vault.Unproved == nil && own.Unproved == nil {
-		_ = v.sources.Stand(ctx, provider, fmt.Sprintf("%.16x", sha256.Sum256(facts)))
+		_ = v.sources.SetAccreditationDigest(ctx, provider, fmt.Sprintf("%.16x", sha256.Sum256(facts)))
 	}
 }
 
@@ -126,9 +126,9 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	v.counts.fetches.Add(1)
 	news, more, err := v.page(ctx, provider, row.Cursor)
 	if err == nil && (news.Next != news.After || news.Reset) {
-		v.empty.Give(provider, 1, time.Now())
-		err = v.sources.Apply(ctx, provider, news)
-		if errors.Is(err, customers.ErrOvertaken) {
+		v.empty.Refund(provider, 1, time.Now())
+		err = v.sources.ApplyFeedPage(ctx, provider, news)
+		if errors.Is(err, customers.ErrPageAlreadyApplied) {
 			more = true
 			err = nil
 		}
@@ -151,25 +151,25 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 		v.config.Log.Info("a vault's change feed is readable again after a failure", "provider", provider)
 	}
 
-	if row.Standing == "" {
-		v.stand(ctx, provider)
+	if row.AccreditationDigest == "" {
+		v.storeAccreditation(ctx, provider)
 	}
 	return more, err
 }
 
-func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (_ customers.News, more bool, _ error) {
+func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (_ customers.FeedPage, more bool, _ error) {
 	page, err := v.config.Company.Changes(ctx, provider, after)
 	if err != nil {
-		return customers.News{}, false, err
+		return customers.FeedPage{}, false, err
 	}
 	if page.Forged != nil {
 		v.config.Log.Warn("a vault lists a receipt without a valid signature of its provider", "provider", provider)
 	}
 
-	news := customers.News{After: after, Next: page.Next, Changed: page.Changed, Reset: page.Reset, Origins: page.Origins}
+	news := customers.FeedPage{After: after, Next: page.Next, Changed: page.Changed, Reset: page.Reset, Origins: page.Origins}
 	for _, r := range page.Receipts {
 		if r.Void {
-			news.Doubted = append(news.Doubted, r.Grant)
+			news.WithInvalidReceipts = append(news.WithInvalidReceipts, r.Grant)
 		} else {
 			news.Receipts = append(news.Receipts, r.Receipt)
 		}

@@ -27,13 +27,13 @@ type queue struct {
 	deliver func(ctx context.Context, id string) (taken bool, wait time.Duration)
 
 	mu           sync.Mutex
-	lines        map[registry.ID]*line
+	backlogs     map[registry.ID]*customerBacklog
 	first, retry ready
 	down         time.Time // the time of the first failure since the last success, or zero
 }
 
 // customerBacklog holds the pending events of one customer, in order.
-type line struct {
+type customerBacklog struct {
 	customer   registry.ID
 	ids        []string
 	revocation string    // the ID of the last revocation in ids, if any
@@ -41,11 +41,11 @@ type line struct {
 	failed     time.Time // the time of the first failed attempt for that event
 	timer      *time.Timer
 	deferred   bool          // the timer was set by Retry-After
-	place      *list.Element // the element in a ready list, or nil
+	element    *list.Element // the element in a ready list, or nil
 }
 
 // urgent reports whether the backlog contains a revocation.
-func (l *line) urgent() bool { return l.ids[0] <= l.revocation }
+func (l *customerBacklog) urgent() bool { return l.ids[0] <= l.revocation }
 
 // ready holds the customer backlogs that are waiting for a worker. Urgent backlogs go first, and each list is first in, first
 // out.
@@ -55,36 +55,36 @@ type ready struct {
 	changed        *sync.Cond
 }
 
-func (r *ready) push(l *line) {
+func (r *ready) push(l *customerBacklog) {
 	if l.urgent() {
-		l.place = r.urgent.PushBack(l)
+		l.element = r.urgent.PushBack(l)
 	} else {
-		l.place = r.others.PushBack(l)
+		l.element = r.others.PushBack(l)
 	}
 	r.changed.Signal()
 }
 
 // promote moves a backlog that has just become urgent to the urgent list.
-func (r *ready) promote(l *line) {
-	r.others.Remove(l.place)
+func (r *ready) promote(l *customerBacklog) {
+	r.others.Remove(l.element)
 	r.push(l)
 }
 
 func newQueue(deliver func(context.Context, string) (bool, time.Duration)) *queue {
-	q := &queue{deliver: deliver, lines: map[registry.ID]*line{}}
+	q := &queue{deliver: deliver, backlogs: map[registry.ID]*customerBacklog{}}
 	q.first = ready{width: workers, changed: sync.NewCond(&q.mu)}
 	q.retry = ready{width: minRetries, changed: sync.NewCond(&q.mu)}
 	return q
 }
 
-func (q *queue) add(events []customers.Pending) {
+func (q *queue) add(events []customers.PendingEvent) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, e := range events {
-		l := q.lines[e.Customer]
+		l := q.backlogs[e.Customer]
 		if l == nil {
-			l = &line{customer: e.Customer, ids: []string{e.ID}}
-			q.lines[e.Customer] = l
+			l = &customerBacklog{customer: e.Customer, ids: []string{e.ID}}
+			q.backlogs[e.Customer] = l
 			q.first.push(l)
 		} else {
 			l.ids = append(l.ids, e.ID)
@@ -96,7 +96,7 @@ func (q *queue) add(events []customers.Pending) {
 		wasUrgent := l.urgent()
 		l.revocation = e.ID
 		switch {
-		case l.place == nil:
+		case l.element == nil:
 			q.wake(l)
 		case wasUrgent:
 		case l.failures == 0:
@@ -108,7 +108,7 @@ func (q *queue) add(events []customers.Pending) {
 }
 
 // wake cancels a backlog's backoff, unless the application requested the wait with Retry-After.
-func (q *queue) wake(l *line) {
+func (q *queue) wake(l *customerBacklog) {
 	if l.timer != nil && !l.deferred && l.timer.Stop() {
 		q.retry.push(l)
 	}
@@ -125,7 +125,7 @@ func (q *queue) noteOutcome(taken bool) {
 	}
 
 	if time.Since(q.down) >= minOutage {
-		for _, l := range q.lines {
+		for _, l := range q.backlogs {
 			q.wake(l)
 		}
 	}
@@ -148,7 +148,7 @@ func (q *queue) run(ctx context.Context) {
 
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, l := range q.lines {
+	for _, l := range q.backlogs {
 		if l.timer != nil {
 			l.timer.Stop()
 		}
@@ -175,7 +175,7 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 }
 
 // next waits for a ready backlog, and returns it with the ID of its first event. It returns nil once ctx has ended.
-func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
+func (q *queue) next(ctx context.Context, from *ready) (*customerBacklog, string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for (from.urgent.Len()+from.others.Len() == 0 || from.busy >= from.width) && ctx.Err() == nil {
@@ -190,12 +190,12 @@ func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 	if waiting.Len() == 0 {
 		waiting = &from.others
 	}
-	l := waiting.Remove(waiting.Front()).(*line)
-	l.place = nil
+	l := waiting.Remove(waiting.Front()).(*customerBacklog)
+	l.element = nil
 	return l, l.ids[0]
 }
 
-func (q *queue) settle(l *line, taken bool, wait time.Duration) {
+func (q *queue) settle(l *customerBacklog, taken bool, wait time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
@@ -223,7 +223,7 @@ func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 		})
 		l.failures++
 	case len(l.ids) == 1:
-		delete(q.lines, l.customer)
+		delete(q.backlogs, l.customer)
 	default:
 		l.ids = l.ids[1:]
 		l.failures = 0
@@ -232,14 +232,14 @@ func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 }
 
 // backlog returns the number of pending events, the oldest one, and whether any has been failing for failingAfter.
-func (q *queue) backlog() (n int, oldest customers.Pending, failing bool) {
+func (q *queue) backlog() (n int, oldest customers.PendingEvent, failing bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, l := range q.lines {
+	for _, l := range q.backlogs {
 		failing = failing || l.failures > 0 && time.Since(l.failed) >= failingAfter
 		n += len(l.ids)
 		if oldest.ID == "" || l.ids[0] < oldest.ID {
-			oldest = customers.Pending{ID: l.ids[0], Customer: l.customer}
+			oldest = customers.PendingEvent{ID: l.ids[0], Customer: l.customer}
 		}
 	}
 	return n, oldest, failing

@@ -13,7 +13,7 @@ import (
 
 // The application is down for ten minutes, and returns a Retry-After of one hour for customer c. Then revocations arrive for
 // customers a and c. Only c's events must keep waiting.
-func TestRevocationAndRecoveryEndTheBackoff(t *testing.T) {
+func TestRevocationAndRecoveryCancelBackoffButNotRetryAfter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var up atomic.Bool
 		q := newQueue(func(_ context.Context, id string) (bool, time.Duration) {
@@ -23,11 +23,11 @@ func TestRevocationAndRecoveryEndTheBackoff(t *testing.T) {
 			return up.Load(), 0
 		})
 		go q.run(t.Context())
-		q.add([]customers.Pending{{ID: "1", Customer: "a"}, {ID: "2", Customer: "b"}, {ID: "3", Customer: "c"}})
+		q.add([]customers.PendingEvent{{ID: "1", Customer: "a"}, {ID: "2", Customer: "b"}, {ID: "3", Customer: "c"}})
 		time.Sleep(10 * time.Minute)
 
 		up.Store(true)
-		q.add([]customers.Pending{
+		q.add([]customers.PendingEvent{
 			{ID: "4", Customer: "a", Type: customers.EventRevoked},
 			{ID: "5", Customer: "c", Type: customers.EventRevoked},
 		})
@@ -38,9 +38,9 @@ func TestRevocationAndRecoveryEndTheBackoff(t *testing.T) {
 	})
 }
 
-func TestRevocationsKeepTheirOrder(t *testing.T) {
+func TestRevocationsAreDequeuedFirstAndInOrder(t *testing.T) {
 	q := newQueue(nil)
-	q.add([]customers.Pending{
+	q.add([]customers.PendingEvent{
 		{ID: "1", Customer: "a"},
 		{ID: "2", Customer: "b", Type: customers.EventRevoked},
 		{ID: "3", Customer: "c", Type: customers.EventRevoked},

@@ -126,7 +126,7 @@ func signersOf(secrets string) (signers []*standardwebhooks.Webhook, ok bool) {
 // Run delivers events until ctx ends. If several connectors share a store, only one delivers at a time.
 func (s *Sender) Run(ctx context.Context) {
 	defer s.client.CloseIdleConnections()
-	s.store.Lead(ctx, "webhooks", func(ctx context.Context) {
+	s.store.RunAsLeader(ctx, "webhooks", func(ctx context.Context) {
 		var all sync.WaitGroup
 		for _, e := range s.endpoints {
 			all.Go(func() { e.run(ctx, s.store) })
@@ -149,7 +149,7 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	after := ""
 	store.Watch(ctx, func() {
 		for {
-			some, err := e.outbox.After(ctx, after)
+			some, err := e.outbox.PendingAfter(ctx, after)
 			if err != nil || len(some) == 0 { // package updates logs store errors
 				return
 			}
@@ -171,7 +171,7 @@ func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time
 	}
 	if err == nil {
 		e.delivered.Add(1)
-		err = e.outbox.Taken(context.WithoutCancel(ctx), id)
+		err = e.outbox.MarkDelivered(context.WithoutCancel(ctx), id)
 	}
 
 	if err != nil && ctx.Err() == nil {
@@ -241,7 +241,7 @@ func (s *Sender) Stats() map[string]Stats {
 	for _, e := range s.endpoints {
 		stats := Stats{Delivered: e.delivered.Load(), Failed: e.failed.Load()}
 		if q := e.queue.Load(); q != nil {
-			var oldest customers.Pending
+			var oldest customers.PendingEvent
 			stats.Pending, oldest, stats.Failing = q.backlog()
 			if stats.Pending > 0 {
 				stats.Oldest = s.store.Now().Sub(oldest.Time())

@@ -46,7 +46,7 @@ func openStore(t *testing.T, a customers.Application) *customers.Store {
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
 	return rogue.Must(customers.Open(t.Context(), rows, nil,
-		customers.Options{Applications: []customers.Application{a}, Keep: time.Hour}))
+		customers.Options{Applications: []customers.Application{a}, Retention: time.Hour}))
 }
 
 // withSender runs test with a running Sender. status returns the application's HTTP status for each customer's webhooks.
@@ -209,7 +209,7 @@ func (s *fixture) acceptSlowly() {
 
 // 32 workers deliver 320 new webhooks in ten seconds. Retries may take three seconds longer, while their concurrency grows from 4
 // to 32.
-func TestFailedWebhooksDrainAsFastAsFreshOnes(t *testing.T) {
+func TestRetriesReachThroughputOfFirstAttempts(t *testing.T) {
 	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		const n = 320
 		for i := range n {
@@ -226,7 +226,7 @@ func TestFailedWebhooksDrainAsFastAsFreshOnes(t *testing.T) {
 
 // The last of 320 customers revokes a grant while every customer's first event is still queued, either for its first attempt or
 // for a retry. That customer's events must be delivered ahead of the others.
-func TestRevocationPassesOtherCustomersWebhooks(t *testing.T) {
+func TestRevocationIsDeliveredAheadOfOtherCustomersEvents(t *testing.T) {
 	for _, outage := range []bool{false, true} {
 		withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 			if !outage {
@@ -240,8 +240,8 @@ func TestRevocationPassesOtherCustomersWebhooks(t *testing.T) {
 			s.acceptSlowly()
 
 			revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: grant.Name(fmt.Sprint(n)), Event: grant.EventRevoked}}
-			page := customers.News{Next: "a", Receipts: []*grant.Receipt{revoked}}
-			rogue.Must(0, s.store.Sources().Apply(s.Context(), passport(-1), page))
+			page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}
+			rogue.Must(0, s.store.Sources().ApplyFeedPage(s.Context(), passport(-1), page))
 
 			var got []customers.EventType
 			for _, e := range s.deliveredAfter(3 * time.Second) {
@@ -301,7 +301,7 @@ func TestNewRejectsBadURLOrSecret(t *testing.T) {
 }
 
 // Standard Webhooks says to stop after 410, but an event may tell the application to delete data.
-func TestGoneIsRetried(t *testing.T) {
+func TestWebhookIsRetriedAfterStatus410(t *testing.T) {
 	var restored atomic.Bool
 	status := func(registry.ID) int {
 		if restored.Load() {

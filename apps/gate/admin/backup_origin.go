@@ -17,7 +17,7 @@ func originBeside(journal string) originFile { return originFile(journal + ".ori
 
 // ReadJournalOrigin returns the ID, owner and timeline that the gate last recorded for the revocation journal at the given path.
 // It returns the zero value if there is no valid record.
-func ReadOrigin(journal string) backups.JournalOrigin { return originBeside(journal).read() }
+func ReadJournalOrigin(journal string) backups.JournalOrigin { return originBeside(journal).read() }
 
 // read returns the zero origin if the file is missing or damaged.
 func (f originFile) read() (origin backups.JournalOrigin) {
@@ -40,7 +40,7 @@ func (f originFile) write(origin backups.JournalOrigin) error {
 	if err := durable.Replace(string(f), text, 0o600); err != nil {
 		return err
 	}
-	fileowner.Give(string(f))
+	fileowner.ChownToDirOwner(string(f))
 	return nil
 }
 

@@ -16,28 +16,28 @@ import (
 // Paths on the admin socket. Each accepts a POST with a Call as JSON. PathInvite, PathCustomer, PathSetCustomer, PathBlock and
 // PathErase are supported for providers' own programs (docs/apps/gate-admin.md), so they must stay compatible.
 const (
-	PathInvite      = "/v1/invite"
-	PathInviteList  = "/v1/invitations/add" // returns an array with one Invitation for each of Call.Invitations
-	PathInvitations = "/v1/invitations"     // returns an array of gate.Invitation, in any order
-	PathCancel      = "/v1/invitations/cancel"
-	PathCustomers   = "/v1/customers" // returns an array of gate.Customer
-	PathCustomer    = "/v1/customers/show"
-	PathSetCustomer = "/v1/customers/set"
-	PathPurge       = "/v1/customers/purge"
-	PathErase       = "/v1/customers/erase"
-	PathPlaces      = "/v1/places" // returns one gate.PlaceInfo per line
-	PathAddPlace    = "/v1/places/add"
-	PathRemovePlace = "/v1/places/remove"
-	PathBlock       = "/v1/block"
-	PathRemoveFile  = "/v1/files/remove"
-	PathDamaged     = "/v1/files/damaged" // returns an array of gate.DamagedFile
-	PathOrphans     = "/v1/files/orphans"
-	PathPromote     = "/v1/promote"
-	PathRotate      = "/v1/rotate-secret"
-	PathBackup      = "/v1/backup"
-	PathBackupDone  = PathBackup + lastbackup.ReportPath
-	PathJournal     = PathBackup + "/journal" // returns a JournalStatus
-	PathJournalDone = PathJournal + lastbackup.ReportPath
+	PathInvite           = "/v1/invite"
+	PathInviteList       = "/v1/invitations/add" // returns an array with one Invitation for each of Call.Invitations
+	PathInvitations      = "/v1/invitations"     // returns an array of gate.Invitation, in any order
+	PathCancelInvitation = "/v1/invitations/cancel"
+	PathCustomers        = "/v1/customers" // returns an array of gate.Customer
+	PathCustomer         = "/v1/customers/show"
+	PathSetCustomer      = "/v1/customers/set"
+	PathPurge            = "/v1/customers/purge"
+	PathErase            = "/v1/customers/erase"
+	PathFolders          = "/v1/places" // returns one gate.FolderInfo per line
+	PathAddFolder        = "/v1/places/add"
+	PathRemoveFolder     = "/v1/places/remove"
+	PathBlock            = "/v1/block"
+	PathRemoveFile       = "/v1/files/remove"
+	PathDamagedFiles     = "/v1/files/damaged" // returns an array of gate.DamagedFile
+	PathOrphans          = "/v1/files/orphans"
+	PathPromote          = "/v1/promote"
+	PathRotateSecret     = "/v1/rotate-secret"
+	PathBackup           = "/v1/backup"
+	PathBackupDone       = PathBackup + lastbackup.ReportPath
+	PathJournal          = PathBackup + "/journal" // returns a JournalStatus
+	PathJournalDone      = PathJournal + lastbackup.ReportPath
 )
 
 // Call is the request body of every admin call. Each path reads only the fields that it needs.
@@ -76,7 +76,7 @@ type Invitation struct {
 }
 
 // AddFolderResponse is the response to PathAddFolder.
-type AddedPlace struct {
+type AddFolderResponse struct {
 	Passport registry.ID `json:"passport"`
 	ID       string      `json:"id"`
 	Path     string      `json:"path"`
@@ -85,7 +85,7 @@ type AddedPlace struct {
 }
 
 // EraseResponse is the response to PathErase.
-type Erased struct {
+type EraseResponse struct {
 	Passport registry.ID `json:"passport"`
 	Known    bool        `json:"known"` // the store had this customer
 

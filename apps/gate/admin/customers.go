@@ -33,7 +33,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		}
 		return all, err
 	})
-	reply(PathCancel, func(ctx context.Context, c Call) (any, error) { return c, cs.Cancel(ctx, c.ID) })
+	reply(PathCancelInvitation, func(ctx context.Context, c Call) (any, error) { return c, cs.CancelInvitation(ctx, c.ID) })
 
 	reply(PathCustomer, func(ctx context.Context, c Call) (_ any, err error) {
 		if c.Passport == "" && c.ID != "" {
@@ -44,7 +44,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		return cs.Get(ctx, c.Passport)
 	})
 	reply(PathSetCustomer, func(ctx context.Context, c Call) (any, error) {
-		if err := cs.Change(ctx, c.Passport, c.Profile.Apply); err != nil {
+		if err := cs.UpdateProfile(ctx, c.Passport, c.Profile.Apply); err != nil {
 			return nil, err
 		}
 		return cs.Get(ctx, c.Passport)
@@ -63,7 +63,7 @@ func (c Call) valid() time.Duration {
 	return time.Duration(min(max(c.ValidSeconds, -century), century)) * time.Second
 }
 
-func invitationOf(result gate.Invited) Invitation {
+func invitationOf(result gate.InvitationResult) Invitation {
 	if result.Refusal != nil {
 		return Invitation{Refusal: result.Refusal.Error()}
 	}
@@ -104,11 +104,11 @@ func UsageIn(c gate.Customer, month string) gate.Usage {
 }
 
 // erase handles PathErase.
-func erase(ctx context.Context, cs *gate.Customers, c Call) (_ Erased, err error) {
+func erase(ctx context.Context, cs *gate.Customers, c Call) (_ EraseResponse, err error) {
 	var confirmed []string
 	if c.FilesDeleted {
 		if confirmed, err = cs.ConfirmDeleted(ctx, c.Passport); err != nil {
-			return Erased{}, err
+			return EraseResponse{}, err
 		}
 	}
 
@@ -122,19 +122,19 @@ func erase(ctx context.Context, cs *gate.Customers, c Call) (_ Erased, err error
 	return result, err
 }
 
-func eraseCustomer(ctx context.Context, cs *gate.Customers, c Call) (Erased, error) {
+func eraseCustomer(ctx context.Context, cs *gate.Customers, c Call) (EraseResponse, error) {
 	if !c.Quick {
 		known, err := cs.Erase(ctx, c.Passport)
-		return Erased{Passport: c.Passport, Known: known}, err
+		return EraseResponse{Passport: c.Passport, Known: known}, err
 	}
 
 	done, err := cs.BeginErase(ctx, c.Passport)
-	result := Erased{Passport: c.Passport, Known: done.Known, Searching: done.Searching}
-	if done.Held != nil {
-		result.Held = done.Held.Error()
+	result := EraseResponse{Passport: c.Passport, Known: done.Known, Searching: done.Searching}
+	if done.DeletionBlocked != nil {
+		result.Held = done.DeletionBlocked.Error()
 	}
-	if done.Undecided != nil {
-		result.Undecided = done.Undecided.Error()
+	if done.GrantsPending != nil {
+		result.Undecided = done.GrantsPending.Error()
 	}
 	return result, err
 }

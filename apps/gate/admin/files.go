@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// listDamaged handles PathDamaged.
+// listDamaged handles PathDamagedFiles.
 func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer) error {
 	if checkFirst {
-		if err := g.Scrub(ctx); err != nil {
+		if err := g.CheckIntegrity(ctx); err != nil {
 			return err
 		}
 	}
@@ -28,7 +28,7 @@ func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer
 // findOrphans handles PathOrphans.
 func findOrphans(ctx context.Context, g *gate.Gate, c Call) ([]gate.Orphan, error) {
 	if c.Quick {
-		small, err := g.Customers().SearchesAtOnce(ctx)
+		small, err := g.Customers().IsSmallVault(ctx)
 		if err != nil {
 			return nil, err
 		}

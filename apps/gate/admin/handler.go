@@ -24,7 +24,7 @@ import (
 func Handler(g *gate.Gate, backup *Backups) http.Handler {
 	mux := http.NewServeMux()
 	route := func(path string, do func(context.Context, Call, http.ResponseWriter) error) {
-		mux.Handle("POST "+path, answer(func(r *http.Request, c Call, w http.ResponseWriter) error { return do(r.Context(), c, w) }))
+		mux.Handle("POST "+path, handleCall(func(r *http.Request, c Call, w http.ResponseWriter) error { return do(r.Context(), c, w) }))
 	}
 	reply := func(path string, do func(context.Context, Call) (any, error)) {
 		route(path, func(ctx context.Context, c Call, w http.ResponseWriter) error {
@@ -40,25 +40,25 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 	}
 
 	customerRoutes(g.Customers(), reply)
-	reply(PathAddPlace, func(ctx context.Context, c Call) (any, error) {
-		p, err := g.AddPlace(ctx, c.Passport, c.ID, c.Path)
+	reply(PathAddFolder, func(ctx context.Context, c Call) (any, error) {
+		p, err := g.AddFolder(ctx, c.Passport, c.ID, c.Path)
 		if p.Folder == p.Path {
 			p.Path = c.Path
 			p.Folder = ""
 		}
-		return AddedPlace{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
+		return AddFolderResponse{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
 	})
 	reply(PathOrphans, func(ctx context.Context, c Call) (any, error) { return findOrphans(ctx, g, c) })
-	change(PathRemovePlace, func(ctx context.Context, c Call) error {
+	change(PathRemoveFolder, func(ctx context.Context, c Call) error {
 		if c.KeepFiles {
-			return g.UnassignPlace(ctx, c.Path)
+			return g.UnassignFolder(ctx, c.Path)
 		}
-		return g.RemovePlace(ctx, c.Path)
+		return g.RemoveFolder(ctx, c.Path)
 	})
-	change(PathBlock, func(ctx context.Context, c Call) error { return g.Block(ctx, c.Passport, c.Blocked) })
+	change(PathBlock, func(ctx context.Context, c Call) error { return g.SetBlocked(ctx, c.Passport, c.Blocked) })
 	change(PathRemoveFile, func(ctx context.Context, c Call) error { return g.RemoveFile(ctx, c.Path) })
 	change(PathPromote, func(ctx context.Context, _ Call) error { return g.Promote(ctx) })
-	change(PathRotate, func(ctx context.Context, _ Call) error { return g.RotateSecret(ctx) })
+	change(PathRotateSecret, func(ctx context.Context, _ Call) error { return g.RotateSecret(ctx) })
 
 	route(PathCustomers, func(ctx context.Context, c Call, w http.ResponseWriter) error {
 		return listCustomers(ctx, g.Customers(), c, w)
@@ -66,8 +66,8 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 	route(PathInvitations, func(ctx context.Context, _ Call, w http.ResponseWriter) error {
 		return writeArray(w, func(write func(gate.Invitation) error) error { return g.Customers().EachInvitation(ctx, write) })
 	})
-	route(PathPlaces, func(ctx context.Context, c Call, w http.ResponseWriter) error {
-		return g.Places(ctx, gate.PlaceFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.PlaceInfo) error {
+	route(PathFolders, func(ctx context.Context, c Call, w http.ResponseWriter) error {
+		return g.EachFolder(ctx, gate.FolderFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.FolderInfo) error {
 			line, err := json.Marshal(p)
 			if err == nil {
 				_, err = w.Write(append(line, '\n'))
@@ -75,10 +75,10 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 			return err
 		})
 	})
-	route(PathDamaged, func(ctx context.Context, c Call, w http.ResponseWriter) error { return listDamaged(ctx, g, c.Scrub, w) })
+	route(PathDamagedFiles, func(ctx context.Context, c Call, w http.ResponseWriter) error { return listDamaged(ctx, g, c.Scrub, w) })
 
 	route(PathBackup, backup.serveBackup)
-	mux.Handle("POST "+PathBackup+lastbackup.ComparePath, answer(backup.serveCompare))
+	mux.Handle("POST "+PathBackup+lastbackup.ComparePath, handleCall(backup.serveCompare))
 	change(PathBackupDone, func(context.Context, Call) error { return backup.lastBackup.Set(time.Now()) })
 	reply(PathJournal, backup.describeJournal)
 	change(PathJournalDone, func(context.Context, Call) error { return backup.lastJournal.Set(time.Now()) })
@@ -116,7 +116,7 @@ func (c Call) logged(route string) Call {
 }
 
 // handleCall returns a handler that decodes and logs a Call, and passes it to do, which writes the response.
-func answer(do func(*http.Request, Call, http.ResponseWriter) error) http.Handler {
+func handleCall(do func(*http.Request, Call, http.ResponseWriter) error) http.Handler {
 	return adminrpc.Stream(adminrpc.StallLimit, func(w http.ResponseWriter, r *http.Request) error {
 		var c Call
 		const maxBody = 8 << 20 // room for a batch of invitations

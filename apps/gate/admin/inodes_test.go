@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestInodesAreLowOnlyBelowATenthOfAKnownCount(t *testing.T) {
+func TestInodesAreLowWhenUnderTenPercentAreFree(t *testing.T) {
 	for name, c := range map[string]struct {
 		inodes
 		wantKnown, wantLow bool

@@ -63,19 +63,19 @@ func NewMonitor(metrics prometheus.Registerer, dirs ...string) *Monitor {
 	return m
 }
 
-// ObserveRequest records a finished request in the metrics. It is the callback for gate.Config.OnAnswer.
-func (m *Monitor) Count(route string, status int, reason grant.Reason, took time.Duration) {
+// ObserveRequest records a finished request in the metrics. It is the callback for gate.Config.OnResponse.
+func (m *Monitor) ObserveRequest(route string, status int, reason grant.Reason, took time.Duration) {
 	m.requests.WithLabelValues(route, strconv.Itoa(status), string(reason)).Inc()
 	m.seconds.WithLabelValues(route).Observe(took.Seconds())
 }
 
 // Run polls the gate's readiness until ctx ends.
 func (m *Monitor) Run(ctx context.Context, g *gate.Gate, log *slog.Logger) {
-	timeutil.Every(ctx, readyEvery, func() { m.look(ctx, g, log) })
+	timeutil.Every(ctx, readyEvery, func() { m.poll(ctx, g, log) })
 }
 
 // poll runs the gate's readiness checks once, stores the result, and logs new warnings.
-func (m *Monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
+func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	asking, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	old := m.health.Load()
@@ -101,7 +101,7 @@ func (m *Monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 // Checks returns the readiness checks from the last poll, plus a check that polling itself is not stuck.
 func (m *Monitor) Checks() readiness.List {
 	last := m.health.Load().checks
-	err := m.Stuck()
+	err := m.CheckResponsive()
 	if err == nil && last == nil {
 		err = fmt.Errorf("the gate %w", readiness.ErrStarting)
 	}
@@ -109,7 +109,7 @@ func (m *Monitor) Checks() readiness.List {
 }
 
 // CheckResponsive returns an error if no readiness poll has finished recently, as when the gate's disk hangs.
-func (m *Monitor) Stuck() error {
+func (m *Monitor) CheckResponsive() error {
 	if since := time.Since(m.health.Load().at); since > 2*readyTimeout {
 		return fmt.Errorf("the store has not answered for %s", since.Round(time.Second))
 	}
@@ -117,12 +117,12 @@ func (m *Monitor) Stuck() error {
 }
 
 // ReservedPath returns the URL path prefix of the gate's own routes, which no customer's folder may use.
-func (m *Monitor) Reserved() string { return m.health.Load().reserved }
+func (m *Monitor) ReservedPath() string { return m.health.Load().reserved }
 
 // WithOpenAPI returns a handler that serves the gate's OpenAPI file, and passes all other requests to next.
 func (m *Monitor) WithOpenAPI(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != m.Reserved()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {
+		if r.URL.Path != m.ReservedPath()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -19,13 +19,13 @@ import (
 type journals struct {
 	Live []*os.File // the gates' own journal files, and plain copies that the operator has named
 
-	pieces     []piece
-	skipped    []string  // paths of the last change files of old branches that the restore cannot decrypt
-	backupTime time.Time // zero if the backup's name has no date
+	changeFiles []changeFile
+	skipped     []string  // paths of the last change files of old branches that the restore cannot decrypt
+	backupTime  time.Time // zero if the backup's name has no date
 }
 
 // isLive reports whether one of js.Live already contains the journal up to the end of the change file p.
-func (js *journals) isLive(p piece) bool {
+func (js *journals) isLive(p changeFile) bool {
 	return slices.ContainsFunc(js.Live, func(f *os.File) bool {
 		id, err := JournalID(f)
 		return err == nil && id == p.Journal && isIn(p.End, f)
@@ -34,32 +34,32 @@ func (js *journals) isLive(p piece) bool {
 
 // lacking is given the change files of one timeline. It returns one change file for each journal that is not yet in js and has
 // entries that js.Live lacks.
-func (js *journals) lacking(changeFiles []piece) (lacked []piece) {
+func (js *journals) lacking(changeFiles []changeFile) (lacked []changeFile) {
 	for _, ofJournal := range byJournal(changeFiles) {
-		added := slices.ContainsFunc(js.pieces, func(p piece) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
+		added := slices.ContainsFunc(js.changeFiles, func(p changeFile) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
 		if !added {
-			lacked = append(lacked, slices.DeleteFunc(backups.TipsOf(ofJournal), js.isLive)...)
+			lacked = append(lacked, slices.DeleteFunc(backups.JournalBranchTips(ofJournal), js.isLive)...)
 		}
 	}
-	return backups.LastPieces(lacked)
+	return backups.LastJournalChangeFiles(lacked)
 }
 
-func (js *journals) add(changeFiles []piece) {
-	js.pieces = append(js.pieces, changeFiles...)
-	slices.SortStableFunc(js.pieces, backups.ComparePieces)
+func (js *journals) add(changeFiles []changeFile) {
+	js.changeFiles = append(js.changeFiles, changeFiles...)
+	slices.SortStableFunc(js.changeFiles, backups.CompareJournalChangeFiles)
 }
 
 // addNamed adds the change file at location, which must be in c, and all earlier change files of the same journal and timeline.
 // If withLater is set, it adds the later ones too.
 func (js *journals) addNamed(c backups.Catalog, location string, withLater bool) error {
-	i := slices.IndexFunc(c.Pieces, func(p piece) bool { return p.Name == path.Base(location) })
+	i := slices.IndexFunc(c.JournalChanges, func(p changeFile) bool { return p.Name == path.Base(location) })
 	if i < 0 {
 		return backups.Usagef("--replay: %s has no file %s: dcann backup list shows what it has", c, path.Base(location))
 	}
 
-	named := c.Pieces[i]
-	js.add(backups.FilterPieces(c.Pieces, func(p piece) bool {
-		return p.JournalOrigin == named.JournalOrigin && (withLater || backups.ComparePieces(p, named) <= 0)
+	named := c.JournalChanges[i]
+	js.add(backups.FilterJournalChangeFiles(c.JournalChanges, func(p changeFile) bool {
+		return p.JournalOrigin == named.JournalOrigin && (withLater || backups.CompareJournalChangeFiles(p, named) <= 0)
 	}))
 	return nil
 }
@@ -68,14 +68,14 @@ func (js *journals) addNamed(c backups.Catalog, location string, withLater bool)
 // operators made with rsync.
 var datedCopyName = regexp.MustCompile(`^journal-\d{4}-?\d\d-?\d\d`)
 
-func piecesOf(c backups.Catalog, timeline string) []piece {
-	return backups.FilterPieces(c.Pieces, func(p piece) bool { return p.Timeline == timeline })
+func changeFilesOf(c backups.Catalog, timeline string) []changeFile {
+	return backups.FilterJournalChangeFiles(c.JournalChanges, func(p changeFile) bool { return p.Timeline == timeline })
 }
 
 // replayFlags returns the --replay flags that would add the journal entries of timeline t that js lacks, or "" if it lacks none.
 func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 	var flags []string
-	for _, p := range js.lacking(piecesOf(c, t.ID)) {
+	for _, p := range js.lacking(changeFilesOf(c, t.ID)) {
 		flags = append(flags, "--replay "+text.ShellWord(p.Path()))
 	}
 	return strings.Join(flags, " ")
@@ -86,7 +86,7 @@ const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If th
 // addOwnJournals replaces addJournals when the backup's name has no timeline. It adds the journals of the timeline given by
 // --timeline. Without that flag, it adds the journals of the timelines in served, and fails if another timeline has entries that
 // js lacks: only the operator knows whether those come from a test restore or from a gate whose machine is lost.
-func addOwnJournals(ch *backups.Choice, c backups.Catalog, served []string, js *journals) error {
+func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
 		own = []string{ch.Timeline}
@@ -98,11 +98,11 @@ func addOwnJournals(ch *backups.Choice, c backups.Catalog, served []string, js *
 		return backups.Usagef("--timeline is %.30q, which no file beside the backup or in backup-dir has: "+
 			"dcann backup list shows them", ch.Timeline)
 	}
-	js.add(backups.FilterPieces(c.Pieces, func(p piece) bool { return slices.Contains(own, p.Timeline) }))
+	js.add(backups.FilterJournalChangeFiles(c.JournalChanges, func(p changeFile) bool { return slices.Contains(own, p.Timeline) }))
 
 	others = slices.DeleteFunc(others, func(t backups.Timeline) bool { return js.replayFlags(c, t) == "" })
 	lacksEntries := func(t backups.Timeline) bool {
-		return slices.ContainsFunc(piecesOf(c, t.ID), func(p piece) bool { return hasEntries(p) && !js.isLive(p) })
+		return slices.ContainsFunc(changeFilesOf(c, t.ID), func(p changeFile) bool { return hasEntries(p) && !js.isLive(p) })
 	}
 	if ch.Timeline == "" && slices.ContainsFunc(others, lacksEntries) {
 		return unknownTimelinesError(others, served)
@@ -125,11 +125,11 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 // addJournals adds the journals of the backup's timeline to js. If another timeline has entries from after the backup, the
 // operator must choose whether to replay them: file names cannot distinguish a test restore from a real one, whose revocations
 // must be kept.
-func addJournals(ch *backups.Choice, plan backups.Plan, b backups.Backup, js *journals) error {
+func addJournals(ch *backups.RestoreSelector, plan backups.Plan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
-	c := plan.Catalog.Of(plan.Timeline.Owner)
+	c := plan.Catalog.WithSeriesPrefix(plan.Timeline.Owner)
 	js.backupTime = b.Time
-	js.add(piecesOf(c, plan.Timeline.ID))
+	js.add(changeFilesOf(c, plan.Timeline.ID))
 
 	var undecided []backups.Timeline
 	var replay []string
@@ -171,7 +171,7 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 // warnOfPlainCopies warns about plain copies of journals that have no change files, such as those written by 0.14.0. A restore
 // does not select such copies, because they do not identify their owner.
 func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
-	stored := byJournal(c.Pieces)
+	stored := byJournal(c.JournalChanges)
 	for _, f := range c.PlainJournals() {
 		if id, err := ReadJournalID(f.Path()); err != nil || stored[id] == nil {
 			env.Say("WARNING: the restore does not pick the plain copy %s, which last grew at %s. If it is your gate's journal, "+

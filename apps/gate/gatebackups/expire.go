@@ -10,13 +10,13 @@ import (
 // ExpiredChangeFiles returns the change files that predate the oldest backup in newest's series, and that no restore needs.
 // Change files of another timeline expire only when that timeline has no backup left, and they all predate the provider's oldest
 // backup.
-func ExpiredPieces(changeFiles []piece, remaining []backups.Backup, newest backups.Backup) []piece {
-	owner := backups.OwnerOf(newest.Series)
+func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, newest backups.Backup) []changeFile {
+	owner := backups.SeriesOwner(newest.Series)
 	oldestOfSeries := newest.Time
 	oldestOfOwner := newest.Time
 	inUse := map[string]bool{newest.Timeline: true}
 	for _, b := range slices.Backward(remaining) {
-		if backups.OwnerOf(b.Series) != owner {
+		if backups.SeriesOwner(b.Series) != owner {
 			continue
 		}
 		inUse[b.Timeline] = true
@@ -30,17 +30,17 @@ func ExpiredPieces(changeFiles []piece, remaining []backups.Backup, newest backu
 		}
 	}
 
-	changeFiles = backups.FilterPieces(changeFiles, func(p piece) bool { return p.Owner == owner })
+	changeFiles = backups.FilterJournalChangeFiles(changeFiles, func(p changeFile) bool { return p.Owner == owner })
 	for _, p := range changeFiles {
 		if !p.Time.Before(oldestOfOwner) {
 			inUse[p.Timeline] = true
 		}
 	}
 
-	old := backups.FilterPieces(changeFiles, func(p piece) bool { return !inUse[p.Timeline] })
-	own := backups.FilterPieces(changeFiles, func(p piece) bool { return p.Timeline == newest.Timeline })
+	old := backups.FilterJournalChangeFiles(changeFiles, func(p changeFile) bool { return !inUse[p.Timeline] })
+	own := backups.FilterJournalChangeFiles(changeFiles, func(p changeFile) bool { return p.Timeline == newest.Timeline })
 	for _, ofJournal := range byJournal(own) {
-		old = append(old, unneededPieces(ofJournal, oldestOfSeries)...)
+		old = append(old, unneededChangeFiles(ofJournal, oldestOfSeries)...)
 	}
 	return old
 }
@@ -48,10 +48,10 @@ func ExpiredPieces(changeFiles []piece, remaining []backups.Backup, newest backu
 // unneededChangeFiles returns the change files of one journal that are older than cutoff, except those that later files build on
 // or that a restore would read. A journal's last copy therefore never expires, because file names do not show whether its gate is
 // retired.
-func unneededPieces(changeFiles []piece, cutoff time.Time) []piece {
-	tree := linkPieces(changeFiles)
-	kept := backups.FilterPieces(tree.pieces, func(p piece) bool { return !p.Time.Before(cutoff) })
-	kept = append(kept, backups.TipsOf(tree.pieces)...)
+func unneededChangeFiles(changeFiles []changeFile, cutoff time.Time) []changeFile {
+	tree := linkChangeFiles(changeFiles)
+	kept := backups.FilterJournalChangeFiles(tree.changeFiles, func(p changeFile) bool { return !p.Time.Before(cutoff) })
+	kept = append(kept, backups.JournalBranchTips(tree.changeFiles)...)
 
 	needed := map[string]bool{}
 	for _, last := range kept {
@@ -66,5 +66,5 @@ func unneededPieces(changeFiles []piece, cutoff time.Time) []piece {
 		needed[p.Name] = true
 	}
 
-	return backups.FilterPieces(changeFiles, func(p piece) bool { return p.Time.Before(cutoff) && !needed[p.Name] })
+	return backups.FilterJournalChangeFiles(changeFiles, func(p changeFile) bool { return p.Time.Before(cutoff) && !needed[p.Name] })
 }

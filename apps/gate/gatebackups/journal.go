@@ -18,8 +18,8 @@ import (
 // This file compares stored change files with a live revocation journal, and links them into the journal's versions.
 
 type (
-	piece    = backups.Piece
-	position = backups.Position
+	changeFile = backups.JournalChangeFile
+	position   = backups.JournalPosition
 )
 
 // comparedBytes is how many bytes before an offset are hashed to detect that a journal was rewritten.
@@ -58,12 +58,12 @@ func JournalID(journal io.ReaderAt) (string, error) {
 }
 
 // hasEntries reports whether the journal contained more than its header line when the change file p was written.
-func hasEntries(p piece) bool { return p.End.Offset > int64(len(emptyJournal(p.Journal))) }
+func hasEntries(p changeFile) bool { return p.End.Offset > int64(len(emptyJournal(p.Journal))) }
 
 func emptyJournal(id string) string { return "dcann-revocations 1 " + id + "\n" }
 
-func byJournal(changeFiles []piece) map[string][]piece {
-	groups := map[string][]piece{}
+func byJournal(changeFiles []changeFile) map[string][]changeFile {
+	groups := map[string][]changeFile{}
 	for _, p := range changeFiles {
 		groups[p.Journal] = append(groups[p.Journal], p)
 	}
@@ -72,34 +72,34 @@ func byJournal(changeFiles []piece) map[string][]piece {
 
 // changeFileTree holds the change files of one journal that are linked without a gap to its first byte. It branches where the
 // journal was rolled back.
-type pieceTree struct {
-	pieces []piece            // oldest first
-	ending map[position]piece // the preferred change file that ends at each position
+type changeFileTree struct {
+	changeFiles []changeFile            // oldest first
+	ending      map[position]changeFile // the preferred change file that ends at each position
 }
 
-func linkPieces(all []piece) pieceTree {
-	intact := backups.FilterPieces(all, func(p piece) bool { return !p.Damaged })
-	t := pieceTree{ending: map[position]piece{}}
-	connects := func(p piece) bool {
+func linkChangeFiles(all []changeFile) changeFileTree {
+	intact := backups.FilterJournalChangeFiles(all, func(p changeFile) bool { return !p.Damaged })
+	t := changeFileTree{ending: map[position]changeFile{}}
+	connects := func(p changeFile) bool {
 		_, found := t.ending[p.Previous]
 		return p.Whole || found
 	}
 
-	byOffset := backups.FilterPieces(intact, func(p piece) bool { return p.Length() > 0 })
-	slices.SortStableFunc(byOffset, func(a, b piece) int { return cmp.Compare(a.End.Offset, b.End.Offset) })
+	byOffset := backups.FilterJournalChangeFiles(intact, func(p changeFile) bool { return p.Length() > 0 })
+	slices.SortStableFunc(byOffset, func(a, b changeFile) int { return cmp.Compare(a.End.Offset, b.End.Offset) })
 	for _, p := range byOffset {
 		if known, found := t.ending[p.End]; connects(p) && (!found || displaces(p, known)) {
 			t.ending[p.End] = p
 		}
 	}
 
-	t.pieces = backups.FilterPieces(intact, connects)
+	t.changeFiles = backups.FilterJournalChangeFiles(intact, connects)
 	return t
 }
 
 // displaces reports whether p is preferred to an older change file that ends at the same position. In a bucket, an encrypted file
 // wins, because no backup job writes an unencrypted one there.
-func displaces(p, older piece) bool {
+func displaces(p, older changeFile) bool {
 	if p.IsInBucket() && p.IsEncrypted() != older.IsEncrypted() {
 		return p.IsEncrypted()
 	}
@@ -107,8 +107,8 @@ func displaces(p, older piece) bool {
 }
 
 // before yields the change files that make up the journal up to end, in reverse order.
-func (t pieceTree) before(end position) iter.Seq[piece] {
-	return func(yield func(piece) bool) {
+func (t changeFileTree) before(end position) iter.Seq[changeFile] {
+	return func(yield func(changeFile) bool) {
 		p, found := t.ending[end]
 		for found && yield(p) && !p.Whole {
 			p, found = t.ending[p.Previous]
@@ -119,14 +119,14 @@ func (t pieceTree) before(end position) iter.Seq[piece] {
 // ChangeFileAheadOf returns the name of a change file that has entries which the live journal lacks, or "". The candidates are
 // names and runs.Lacked. It ignores files of other timelines, files dated in the future, and files for which runs.Excuses is
 // true.
-func LaterPiece(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.Runs) string {
-	files := append(backups.FilesNamed(names...), backups.File{Name: runs.Lacked()})
-	changeFiles := backups.FilterPieces(backups.ParsePieces(files), func(p piece) bool {
-		return p.JournalOrigin == origin && !runs.Excuses(p.Time) && !lastbackup.InFuture(p.Time, time.Now())
+func ChangeFileAheadOf(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.Runs) string {
+	files := append(backups.FilesNamed(names...), backups.File{Name: runs.NewerFile()})
+	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {
+		return p.JournalOrigin == origin && !runs.Covers(p.Time) && !lastbackup.InFuture(p.Time, time.Now())
 	})
 
 	slices.Reverse(changeFiles)
-	for _, p := range slices.CompactFunc(changeFiles, func(a, b piece) bool { return a.End == b.End }) {
+	for _, p := range slices.CompactFunc(changeFiles, func(a, b changeFile) bool { return a.End == b.End }) {
 		if !isIn(p.End, journal) {
 			return p.Name
 		}

@@ -55,9 +55,9 @@ func sourceOf(gate backups.JournalOrigin) backups.Source {
 	}
 
 	return backups.Source{
-		Open:          func() (backups.Stream, error) { return stream, nil },
-		Report:        func() error { return nil },
-		ExpiredPieces: ExpiredPieces,
+		Open:               func() (backups.Stream, error) { return stream, nil },
+		ReportStored:       func() error { return nil },
+		ExpiredChangeFiles: ExpiredChangeFiles,
 	}
 }
 
@@ -68,7 +68,7 @@ type journalFixture struct {
 	now    time.Time
 	said   strings.Builder
 	output backups.Output
-	choice backups.Choice
+	choice backups.RestoreSelector
 	replay []string
 }
 
@@ -79,7 +79,7 @@ func newJournalFixture(t *testing.T) *journalFixture {
 	f.output = backups.Output{Env: env, Dir: t.TempDir(), Recipients: encryptTo(identity)}
 	readKey := func(string) ([]age.Identity, error) { return []age.Identity{identity}, nil }
 	input := &backups.Input{Env: env, KeyFiles: []string{"key"}, ReadKeyFile: readKey}
-	f.choice = backups.Choice{Input: input, Print: func(backups.Description) error { return nil }}
+	f.choice = backups.RestoreSelector{Input: input, Print: func(backups.PlanDescription) error { return nil }}
 	t.Cleanup(f.choice.Close)
 	return f
 }
@@ -172,13 +172,13 @@ func (f *journalFixture) expectWarning(text string) {
 	f.said.Reset()
 }
 
-func TestJournalPiecesHoldOnlyGrowth(t *testing.T) {
+func TestJournalChangeFileHoldsOnlyNewEntries(t *testing.T) {
 	f := newJournalFixture(t)
 	old := strings.Repeat("1", 2*comparedBytes)
 	f.backUp(firstGate, old)
 	stored, err := os.ReadFile(f.copy(firstGate, old+"2"))
 	check(t, err)
-	if len(stored) > 300 || !backups.IsAge(stored) {
+	if len(stored) > 300 || !backups.IsAgeEncrypted(stored) {
 		t.Errorf("the piece is %q: expected one encrypted entry", stored)
 	}
 
@@ -218,7 +218,7 @@ func TestJournalGapIsReportedAndRefilled(t *testing.T) {
 	}
 }
 
-func TestJournalRestoreSkipsDamageButNeedsKeys(t *testing.T) {
+func TestJournalRestoreSkipsDamagedFileButFailsOnWrongKey(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.copy(firstGate, "12")
@@ -238,7 +238,7 @@ func TestJournalRestoreSkipsDamageButNeedsKeys(t *testing.T) {
 }
 
 // A copy that is encrypted to another key represents any change file that is unreadable but may be intact.
-func TestJournalRestoreBypassesUnreadablePiece(t *testing.T) {
+func TestJournalRestoreBypassesUnreadableChangeFile(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	middle := f.copy(firstGate, "12")
@@ -256,7 +256,7 @@ func TestJournalRestoreBypassesUnreadablePiece(t *testing.T) {
 	f.expectRefusal("does not open")
 }
 
-func TestJournalRollbackKeepsBothVersions(t *testing.T) {
+func TestRestoreReplaysBothVersionsOfRolledBackJournal(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.copy(firstGate, "12")
@@ -270,7 +270,7 @@ func TestJournalRollbackKeepsBothVersions(t *testing.T) {
 	}
 }
 
-func TestJournalOfStoppedGate(t *testing.T) {
+func TestStoppedGateJournalIsSavedOnlyIfItGrew(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 
@@ -280,7 +280,7 @@ func TestJournalOfStoppedGate(t *testing.T) {
 	f.expect("first 00:02 12")
 }
 
-func TestJournalsOfOtherTimelines(t *testing.T) {
+func TestRestoreRequiresChoiceAboutOtherTimelinesJournals(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.backUp(backups.JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
@@ -317,7 +317,7 @@ func TestJournalsOfOtherTimelines(t *testing.T) {
 	f.expect("first 00:05 14")
 }
 
-func TestJournalPiecesExpireWithBackups(t *testing.T) {
+func TestJournalChangeFilesExpireWithBackups(t *testing.T) {
 	f := newJournalFixture(t)
 	f.output.Keep = 2
 	f.copy(laterGate, "0") // its timeline has no backup
@@ -339,7 +339,7 @@ func TestJournalPiecesExpireWithBackups(t *testing.T) {
 	f.expect("first 00:08 12345", "second 00:05 89")
 }
 
-func TestIncompleteJournalKeepsItsTime(t *testing.T) {
+func TestSavingIncompleteJournalDoesNotAdvanceCopyTime(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	incomplete := JournalSource{Origin: firstGate, Incomplete: true}
@@ -351,7 +351,7 @@ func TestIncompleteJournalKeepsItsTime(t *testing.T) {
 	f.expect("first 00:04 123")
 }
 
-func TestLostBranchOfJournalOutlivesBackups(t *testing.T) {
+func TestRetentionKeepsJournalEntriesLostInRollback(t *testing.T) {
 	f := newJournalFixture(t)
 	f.output.Keep = 1
 	f.backUp(firstGate, "1")
@@ -381,7 +381,7 @@ func TestJournalRollbackIntoNewTimelineIsReported(t *testing.T) {
 	f.expect("first 00:02 13", "first 00:02 12")
 }
 
-func TestRetiredJournalNeedsNoKey(t *testing.T) {
+func TestRestoreSkipsUndecryptableJournalOfRetiredGate(t *testing.T) {
 	f := newJournalFixture(t)
 	current := f.output.Recipients
 	f.output.Recipients = encryptTo(newIdentity(t))
@@ -396,8 +396,8 @@ func TestRetiredJournalNeedsNoKey(t *testing.T) {
 	f.expectWarning("left out")
 }
 
-func TestEncryptedPieceInBucketComesFirst(t *testing.T) {
-	whole := piece{JournalOrigin: firstGate, Whole: true, End: position{Offset: 10}}
+func TestEncryptedChangeFileIsPreferredInBucket(t *testing.T) {
+	whole := changeFile{JournalOrigin: firstGate, Whole: true, End: position{Offset: 10}}
 	bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		const version = "<Version><Key>%s</Key><IsLatest>true</IsLatest></Version>"
 		fmt.Fprintf(w, "<ListVersionsResult>"+version+version+"</ListVersionsResult>", whole.NewName(false), whole.NewName(true))
@@ -409,13 +409,13 @@ func TestEncryptedPieceInBucketComesFirst(t *testing.T) {
 	check(t, os.WriteFile(keys, []byte("[default]\naws_access_key_id = key\naws_secret_access_key = only-for-this-test\n"), 0o600))
 	f.choice.Bucket = s3.Options{Endpoint: bucket.URL, Region: "auto", SingleTry: true, CredentialsFile: keys}
 	catalog, err := f.choice.List(t.Context(), "s3://backups")
-	if err != nil || len(catalog.Pieces) != 2 {
-		t.Fatalf("the bucket has the pieces %v, %v: expected two", catalog.Pieces, err)
+	if err != nil || len(catalog.JournalChanges) != 2 {
+		t.Fatalf("the bucket has the pieces %v, %v: expected two", catalog.JournalChanges, err)
 	}
 
 	for range 2 {
-		slices.Reverse(catalog.Pieces)
-		if got := linkPieces(catalog.Pieces).ending[whole.End]; !got.IsEncrypted() {
+		slices.Reverse(catalog.JournalChanges)
+		if got := linkChangeFiles(catalog.JournalChanges).ending[whole.End]; !got.IsEncrypted() {
 			t.Errorf("a restore reads %q: expected the encrypted piece", got.Name)
 		}
 	}

@@ -23,7 +23,7 @@ const AcceptFlag = "accept-journal-copy"
 
 // InvitationsEndWarning tells the operator of a gate with an upstream that restoring without the whole revocation journal cancels
 // open invitations.
-const InvitationsEnd = "without the whole journal, the restore ends all open invitations that carry folders: " +
+const InvitationsEndWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
 // SettingsAdvice tells the operator how to avoid testing a second backup (Plan.Alternative).
@@ -31,17 +31,17 @@ const SettingsAdvice = "to test only the right backup, give the gate's setting d
 
 // Options describe the gate being restored.
 type Options struct {
-	Provider registry.ID // empty if it is unknown
-	Replay   []string    // paths of live journals, or locations of change files
-	Accepted time.Time   // a journal copy from this time or later is treated as complete
+	Provider         registry.ID // empty if it is unknown
+	Replay           []string    // paths of live journals, or locations of change files
+	AcceptedCopyTime time.Time   // a journal copy from this time or later is treated as complete
 
 	// ServedTimelines lists the timelines that the gates ran on, as recorded beside their live journals.
-	Served []string
+	ServedTimelines []string
 
 	Migrating bool // this is a migration: the backup is complete, and needs no stored journal
 	NoChanges bool // read only the named backup and Replay
 
-	Rehearsing bool // this is a test restore
+	IsTestRestore bool // this is a test restore
 
 	// These say where the customers' files are stored. If none is set, the files are on the gate's own disk.
 	HasUpstream, HasBucket, StoresUnknown bool
@@ -49,15 +49,15 @@ type Options struct {
 
 // Plan lists the backup and the revocation journals that a gate's restore will read.
 type Plan struct {
-	backups.Outline               // if the operator named the backup file, only Backup is set
-	Journals        []string      `json:"journals"` // the paths of the live journals
-	Copies          []JournalCopy `json:"journalCopies"`
-	Accept          time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that avoids pausing the grants
+	backups.PlanSummary               // if the operator named the backup file, only Backup is set
+	Journals            []string      `json:"journals"` // the paths of the live journals
+	Copies              []JournalCopy `json:"journalCopies"`
+	Accept              time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that avoids pausing the grants
 
 	// Alternative is the path of a second backup that a real restore might choose. A test restore checks it too.
 	Alternative string `json:"-"`
 
-	choice  *backups.Choice
+	choice  *backups.RestoreSelector
 	gate    Options
 	sources journals
 	plain   []JournalCopy // plain copies that the operator named in place of lost journals, dated by mtime
@@ -67,7 +67,7 @@ type Plan struct {
 
 // NewPlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
 // copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
-func NewPlan(ctx context.Context, ch *backups.Choice, gate Options) (*Plan, error) {
+func NewPlan(ctx context.Context, ch *backups.RestoreSelector, gate Options) (*Plan, error) {
 	p := &Plan{choice: ch, gate: gate}
 	for _, location := range gate.Replay {
 		if err := p.addJournal(ctx, location); err != nil {
@@ -96,7 +96,7 @@ func NewPlan(ctx context.Context, ch *backups.Choice, gate Options) (*Plan, erro
 	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // its change files are more recent
 		return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == plain.ID })
 	})
-	p.Accept = OldestTime(append(needed, p.plain...))
+	p.Accept = OldestCopyTime(append(needed, p.plain...))
 
 	if ch.File != "" && len(p.AllCopies()) == 0 && !ch.PlanOnly { // the operator named every file, so print no plan
 		return p, nil
@@ -144,7 +144,7 @@ func (p *Plan) chooseBackup(ctx context.Context) error {
 		return p.takeNamedBackup(ctx)
 	}
 
-	plan, err := ch.Plan(ctx, backups.SeriesOf("gate", p.gate.Provider))
+	plan, err := ch.Plan(ctx, backups.OrganisationSeries("gate", p.gate.Provider))
 	if err != nil {
 		return err
 	}
@@ -155,25 +155,25 @@ func (p *Plan) chooseBackup(ctx context.Context) error {
 
 	b := p.bestBackup(plan.Backups)
 	ch.Backup = b.Path()
-	p.Outline = plan.Outline(ch.Env, b, time.Time{})
-	plan.Catalog = p.withFurtherPieces(ctx, plan.Catalog)
+	p.PlanSummary = plan.Summarise(ch.Env, b, time.Time{})
+	plan.Catalog = p.withFurtherChangeFiles(ctx, plan.Catalog)
 	return addJournals(ch, plan, b, &p.sources)
 }
 
 // checkIsOwn returns an error if there are several timelines and the latest may come from a test restore that ran while the gate
 // was down.
 func (p *Plan) checkIsOwn(plan backups.Plan) error {
-	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.Served, t.ID) }
+	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
-	changesNothing := p.gate.Rehearsing || p.choice.PlanOnly
+	changesNothing := p.gate.IsTestRestore || p.choice.PlanOnly
 
 	switch {
 	case len(plan.Earlier) == 0 || served(plan.Timeline):
 		return nil
 	case slices.ContainsFunc(plan.Earlier, served):
-		return backups.Ambiguous("the latest timeline is not the one that this gate has served, so it may be from a test restore", all)
-	case len(p.gate.Served) == 0 && !changesNothing:
-		return backups.Ambiguous("without the gate's journal, nothing shows whether the latest timeline served your customers, "+
+		return backups.AmbiguousTimelineError("the latest timeline is not the one that this gate has served, so it may be from a test restore", all)
+	case len(p.gate.ServedTimelines) == 0 && !changesNothing:
+		return backups.AmbiguousTimelineError("without the gate's journal, nothing shows whether the latest timeline served your customers, "+
 			"or is from a test restore", all)
 	}
 	return nil
@@ -181,37 +181,37 @@ func (p *Plan) checkIsOwn(plan backups.Plan) error {
 
 // withFurtherChangeFiles adds to c the change files in the gate's backup-dir and beside each plain journal copy. Without them,
 // restoring a backup that was copied elsewhere would undo later erasures.
-func (p *Plan) withFurtherPieces(ctx context.Context, c backups.Catalog) backups.Catalog {
+func (p *Plan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
-	if more := ch.ListBackupDir(ctx, c); len(more.Pieces) > 0 {
+	if more := ch.ListBackupDir(ctx, c); len(more.JournalChanges) > 0 {
 		ch.Say("the restore also considers the copies of journals in %s. To leave them out, as after a break-in, "+
 			"name one backup and add --no-changes", more)
-		c = withPieces(c, more)
+		c = withChangeFiles(c, more)
 	}
 
 	more, err := ch.List(ctx, p.folders...)
 	if err != nil {
 		ch.Say("WARNING: cannot look for later entries beside the plain copy: %v", err)
 	}
-	return withPieces(c, more)
+	return withChangeFiles(c, more)
 }
 
 // withChangeFiles returns c plus the change files in more that c lacks. It also adds more's backups, which date those files'
 // timelines.
-func withPieces(c, more backups.Catalog) backups.Catalog {
+func withChangeFiles(c, more backups.Catalog) backups.Catalog {
 	known := map[string]bool{}
-	for _, p := range c.Pieces {
+	for _, p := range c.JournalChanges {
 		known[p.Path()] = true
 	}
-	added := backups.FilterPieces(more.Pieces, func(p piece) bool { return !known[p.Path()] })
+	added := backups.FilterJournalChangeFiles(more.JournalChanges, func(p changeFile) bool { return !known[p.Path()] })
 	if len(added) == 0 {
 		return c
 	}
 
 	c.Backups = slices.Concat(c.Backups, more.Backups)
 	slices.SortStableFunc(c.Backups, func(a, b backups.Backup) int { return a.Time.Compare(b.Time) })
-	c.Pieces = slices.Concat(c.Pieces, added)
-	slices.SortStableFunc(c.Pieces, backups.ComparePieces)
+	c.JournalChanges = slices.Concat(c.JournalChanges, added)
+	slices.SortStableFunc(c.JournalChanges, backups.CompareJournalChangeFiles)
 	return c
 }
 
@@ -223,7 +223,7 @@ func (p *Plan) listBeside(ctx context.Context) backups.Catalog {
 		return backups.Catalog{}
 	}
 
-	catalog, err := ch.ListCandidates(ctx, backups.Parent(ch.File))
+	catalog, err := ch.ListCandidates(ctx, backups.ParentLocation(ch.File))
 	if err != nil {
 		ch.Say("WARNING: cannot look for copies of the journal beside the backup: %v", err)
 	}
@@ -240,24 +240,24 @@ func (p *Plan) takeNamedBackup(ctx context.Context) error {
 		}
 	}
 	if p.gate.Migrating || p.gate.NoChanges || !ch.Until.IsZero() {
-		return ch.TakeNamedFile()
+		return ch.UseNamedFile()
 	}
 	ch.Backup = ch.File
-	catalog := p.withFurtherPieces(ctx, p.listBeside(ctx))
+	catalog := p.withFurtherChangeFiles(ctx, p.listBeside(ctx))
 
-	if b := backups.Named(path.Base(ch.File)); b.Timeline != "" {
+	if b := backups.ParseBackupName(path.Base(ch.File)); b.Timeline != "" {
 		if ch.Timeline != "" && ch.Timeline != b.Timeline {
 			return backups.Usagef("--timeline is %.30q, but the backup is of the timeline %s", ch.Timeline, b.Timeline)
 		}
 		return p.addJournalsBeside(catalog, b)
 	}
-	return addOwnJournals(ch, catalog.Of(backups.SeriesOf("gate", p.gate.Provider)), p.gate.Served, &p.sources)
+	return addOwnJournals(ch, catalog.WithSeriesPrefix(backups.OrganisationSeries("gate", p.gate.Provider)), p.gate.ServedTimelines, &p.sources)
 }
 
 // addJournalsBeside adds the journals in c that must be replayed after b, just as if b had been chosen automatically from c.
 func (p *Plan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
-	own := backups.Timeline{ID: b.Timeline, Owner: backups.OwnerOf(b.Series), Last: b.Time}
-	for _, t := range c.Of(own.Owner).Timelines() {
+	own := backups.Timeline{ID: b.Timeline, Owner: backups.SeriesOwner(b.Series), Last: b.Time}
+	for _, t := range c.WithSeriesPrefix(own.Owner).Timelines() {
 		if t.ID == own.ID {
 			own = t
 		}
@@ -298,8 +298,8 @@ func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 
 // addJournal adds a journal to the plan. location names either a live journal or one change file of a stored journal.
 func (p *Plan) addJournal(ctx context.Context, location string) error {
-	if backups.IsPiece(path.Base(location)) {
-		catalog, err := p.choice.List(ctx, backups.Parent(location))
+	if backups.IsJournalChangeFile(path.Base(location)) {
+		catalog, err := p.choice.List(ctx, backups.ParentLocation(location))
 		if err != nil {
 			return err
 		}
@@ -331,7 +331,7 @@ func (p *Plan) findPlainCopies() {
 			copied.Time = info.ModTime().UTC().Truncate(time.Second)
 		}
 		p.plain = append(p.plain, copied)
-		p.folders = append(p.folders, backups.Parent(f.Name()))
+		p.folders = append(p.folders, backups.ParentLocation(f.Name()))
 	}
 }
 
@@ -351,7 +351,7 @@ func (p *Plan) seemsRetired(c JournalCopy) bool {
 
 // accepts reports whether the operator has agreed, with AcceptFlag, to treat a journal copy from the given time as complete.
 func (p *Plan) accepts(copied time.Time) bool {
-	return !p.gate.Accepted.IsZero() && !copied.Before(p.gate.Accepted)
+	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }
 
 // distrusts reports whether a journal file must be treated as incomplete: it is a plain copy or lacks entries that a stored copy
@@ -363,7 +363,7 @@ func (p *Plan) distrusts(live *os.File) bool {
 }
 
 // OldestCopyTime returns the earliest time among the journal copies, or zero if there are none.
-func OldestTime(copies []JournalCopy) time.Time {
+func OldestCopyTime(copies []JournalCopy) time.Time {
 	if len(copies) == 0 {
 		return time.Time{}
 	}
@@ -374,7 +374,7 @@ func OldestTime(copies []JournalCopy) time.Time {
 func (p *Plan) Lines() (lines []string) {
 	lines = []string{"backup: " + p.Backup}
 	if !p.RecoveryPoint.IsZero() {
-		lines = p.Outline.Lines()
+		lines = p.PlanSummary.Lines()
 	}
 	for _, path := range p.Journals {
 		lines = append(lines, "journal: "+path)
@@ -397,7 +397,7 @@ func (p *Plan) Lines() (lines []string) {
 			"to accept that loss and keep the grants working, restore with --"+AcceptFlag+" "+accept)
 	}
 	if p.gate.HasUpstream {
-		lines = append(lines, InvitationsEnd)
+		lines = append(lines, InvitationsEndWarning)
 	}
 	return lines
 }
@@ -420,7 +420,7 @@ const withoutFilesSuffix = "-without-files"
 // deletes a backup with files in their favour.
 func Series(provider registry.ID, withFiles bool) string {
 	if withFiles {
-		return backups.SeriesOf("gate", provider)
+		return backups.OrganisationSeries("gate", provider)
 	}
-	return backups.SeriesOf("gate", provider) + withoutFilesSuffix
+	return backups.OrganisationSeries("gate", provider) + withoutFilesSuffix
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-func TestGateBackupDependsOnWhereFilesAre(t *testing.T) {
+func TestRestoreChoosesBackupByFileStorageKind(t *testing.T) {
 	const older = "gate-a-20260101T000000Z-aaaaaaaaaaaa.backup"
 	const withoutFiles = "gate-a-without-files-20260102T000000Z-aaaaaaaaaaaa.backup"
 	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.damaged.backup"
@@ -61,7 +61,7 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 
 // Restoring with a plain copy of the journal pauses the grants, as any copy does. A plain copy can also be outdated: rsync
 // --ignore-existing never updates it, while new change files arrive beside it. Here the change files hold the entries 1 and 2.
-func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
+func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 	const leftOut = "is left out"
 	for name, test := range map[string]struct {
 		plain                                                   string // the plain copy's entries
@@ -108,7 +108,7 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 				gate.Replay = append(gate.Replay, f.journal(firstGate, "12").Name())
 			}
 			if test.accepted {
-				gate.Accepted = f.now
+				gate.AcceptedCopyTime = f.now
 			}
 
 			plan, err := f.plan(gate)
@@ -127,7 +127,7 @@ func TestNamedPlainCopyIsComparedWithPieces(t *testing.T) {
 
 // Backups made in quick succession are each named after the next unused second, and retention frees earlier seconds again. A
 // restore must still choose the last backup.
-func TestLastOfQuickBackupsIsChosen(t *testing.T) {
+func TestRestoreChoosesLastOfBackupsMadeInQuickSuccession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newJournalFixture(t)
 		f.output.Now = time.Now
@@ -146,7 +146,7 @@ func TestLastOfQuickBackupsIsChosen(t *testing.T) {
 
 // The gate's change files hold the entries 1 and 2. The backup's name has no timeline, so the restore cannot tell from it which
 // journals to replay.
-func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
+func TestBackupWithoutTimelineReplaysOnlyOwnOrChosenJournals(t *testing.T) {
 	testRestore := backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
 	own := []string{firstGate.Timeline}
 	type origins = []backups.JournalOrigin
@@ -186,7 +186,7 @@ func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
 					f.choice.File = filepath.Join(t.TempDir(), "manual.backup")
 					f.choice.BackupDir = f.output.Dir
 				}
-				gate := Options{Served: test.served, NoChanges: test.noChanges}
+				gate := Options{ServedTimelines: test.served, NoChanges: test.noChanges}
 				if test.live != "" {
 					gate.Replay = []string{f.journal(firstGate, test.live).Name()}
 				}
@@ -211,7 +211,7 @@ func TestUndatedBackupGetsOnlyKnownTimeline(t *testing.T) {
 	}
 }
 
-func TestJournalWithoutEntriesNeedsNoChoice(t *testing.T) {
+func TestEmptyJournalDoesNotRequireTimelineFlag(t *testing.T) {
 	f := newJournalFixture(t)
 	f.copy(firstGate, "")
 	f.choice.File = filepath.Join(f.output.Dir, "manual.backup")
@@ -219,7 +219,7 @@ func TestJournalWithoutEntriesNeedsNoChoice(t *testing.T) {
 	f.expectWarning("is left out")
 }
 
-func TestNoChangesStopsAtTheNamedPiece(t *testing.T) {
+func TestNoChangesOptionStopsReplayAtNamedChangeFile(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	named := f.copy(firstGate, "12")
@@ -235,30 +235,30 @@ func TestNoChangesStopsAtTheNamedPiece(t *testing.T) {
 
 // A test restore ran while the gate was down, so its timeline is the latest and does not overlap with the gate's. A restore must
 // not choose it automatically.
-func TestLaterTimelineDoesNotReplaceTheGatesOwn(t *testing.T) {
+func TestRestoreDoesNotAutoSelectLaterForeignTimeline(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.backUp(laterGate, "9")
 
 	for _, served := range [][]string{{firstGate.Timeline}, nil} { // nil: the machine is lost
-		if _, err := f.plan(Options{Served: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
+		if _, err := f.plan(Options{ServedTimelines: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
 			t.Errorf("having served %q: got %v, want a refusal that names --timeline", served, err)
 		}
 	}
 
 	// The weekly test restore runs unattended and without a live journal, so it must not require a choice.
-	_, err := f.plan(Options{Rehearsing: true})
+	_, err := f.plan(Options{IsTestRestore: true})
 	check(t, err)
 
 	// No choice is needed if the gate ran on the latest timeline, or on one without a backup yet, as just after a restore.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
-		_, err := f.plan(Options{Served: []string{served}})
+		_, err := f.plan(Options{ServedTimelines: []string{served}})
 		check(t, err)
 	}
 }
 
 // Backups from earlier releases have no timeline in their names.
-func TestOldBackupElsewhereDoesNotDropTheJournal(t *testing.T) {
+func TestLegacyBackupRestoreDoesNotIgnoreJournalInBackupDir(t *testing.T) {
 	f := newJournalFixture(t)
 	f.copy(firstGate, "1")
 	f.choice.BackupDir = f.output.Dir

@@ -26,27 +26,27 @@ type JournalCopy struct {
 	Time time.Time `json:"time,omitzero"` // the copy has all entries before this time; zero if no file is usable
 
 	branches []branch
-	cutOff   []piece // the last change file of each branch that has a gap
+	cutOff   []changeFile // the last change file of each branch that has a gap
 }
 
 // branch is one version of a journal. Each rollback of the journal starts another.
 type branch struct {
-	pieces []piece // in order, starting at the journal's first byte
-	tip    piece   // the newest change file, which may be empty
+	changeFiles []changeFile // in order, starting at the journal's first byte
+	tip         changeFile   // the newest change file, which may be empty
 }
 
 // Copies returns the stored journals that have entries missing from js.Live. It looks only at the names of the change files.
 func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
-	groups := byJournal(js.pieces)
+	groups := byJournal(js.changeFiles)
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
 		c := JournalCopy{ID: id}
-		tree := linkPieces(groups[id])
-		for _, p := range tree.pieces {
+		tree := linkChangeFiles(groups[id])
+		for _, p := range tree.changeFiles {
 			if !lastbackup.InFuture(p.Time, now) {
 				c.Time = p.Time
 			}
 		}
-		for _, tip := range backups.TipsOf(tree.pieces) {
+		for _, tip := range backups.JournalBranchTips(tree.changeFiles) {
 			if slices.Contains(js.skipped, tip.Path()) || js.isLive(tip) {
 				continue
 			}
@@ -55,7 +55,7 @@ func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 			c.branches = append(c.branches, branch{changeFiles, tip})
 		}
 
-		c.cutOff = backups.FilterPieces(backups.TipsOf(groups[id]), func(p piece) bool {
+		c.cutOff = backups.FilterJournalChangeFiles(backups.JournalBranchTips(groups[id]), func(p changeFile) bool {
 			_, reached := tree.ending[p.End]
 			return !reached && !js.isLive(p)
 		})
@@ -78,7 +78,7 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 			env.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
 				"the entries between %s and that rollback are lost", c.ID, b.tip.Time.Format(time.RFC3339))
 		}
-		env.WarnOfOldVersions(backups.FilesOf(b.pieces))
+		env.WarnOfOldVersions(backups.FilesOf(b.changeFiles))
 	}
 }
 
@@ -89,21 +89,21 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 // key.
 func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 	checked := map[string]bool{}
-	var bypassed []unreadablePiece
+	var bypassed []unreadableChangeFile
 	for {
 		b, found := js.uncheckedBranch(checked, in.Now())
 		if !found {
 			break
 		}
 
-		failed, err := js.verifyPieces(ctx, in, b.pieces, checked)
+		failed, err := js.verifyChangeFiles(ctx, in, b.changeFiles, checked)
 		switch {
 		case err == nil:
 		case ctx.Err() != nil || !backups.IsUnreadable(err):
 			return err
 		case len(js.detour(failed)) > 0:
 			in.Say("WARNING: trying other change files instead of %v", err)
-			bypassed = append(bypassed, unreadablePiece{failed, err})
+			bypassed = append(bypassed, unreadableChangeFile{failed, err})
 			js.replace(withoutContent(failed))
 		case errors.Is(err, backups.ErrWrongKey) && b.tip.Time.Before(js.backupTime.Add(-retiredAfter)):
 			in.Say("WARNING: the old copy of the journal %s as of %s is left out, with any revocations that the backup lacks: %v",
@@ -120,20 +120,20 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 	// The substitutes for an unreadable change file may have turned out to be damaged. In that case fail, rather than drop a file
 	// that may be intact.
 	for _, p := range bypassed {
-		if len(js.detour(p.piece)) == 0 {
+		if len(js.detour(p.changeFile)) == 0 {
 			return p.err
 		}
 	}
 	return nil
 }
 
-type unreadablePiece struct {
-	piece
+type unreadableChangeFile struct {
+	changeFile
 	err error
 }
 
 // withoutContent turns p into an empty change file, which records only the journal's position at p's time.
-func withoutContent(p piece) piece {
+func withoutContent(p changeFile) changeFile {
 	p.Whole = false
 	p.Previous = p.End
 	return p
@@ -141,15 +141,15 @@ func withoutContent(p piece) piece {
 
 // detour returns the files that a restore would read if p were missing. It returns nil if the restore would then lose any
 // bytes.
-func (js *journals) detour(p piece) (files []backups.File) {
-	isSibling := func(other piece) bool { return other.Journal == p.Journal && other.Path() != p.Path() }
-	others := backups.FilterPieces(js.pieces, isSibling)
-	without := linkPieces(others)
+func (js *journals) detour(p changeFile) (files []backups.File) {
+	isSibling := func(other changeFile) bool { return other.Journal == p.Journal && other.Path() != p.Path() }
+	others := backups.FilterJournalChangeFiles(js.changeFiles, isSibling)
+	without := linkChangeFiles(others)
 	all := append(others, p)
-	slices.SortStableFunc(all, backups.ComparePieces)
-	with := linkPieces(all)
+	slices.SortStableFunc(all, backups.CompareJournalChangeFiles)
+	with := linkChangeFiles(all)
 
-	for _, tip := range backups.TipsOf(with.pieces) {
+	for _, tip := range backups.JournalBranchTips(with.changeFiles) {
 		if _, reached := without.ending[tip.End]; !reached {
 			return nil
 		}
@@ -165,8 +165,8 @@ func (js *journals) detour(p piece) (files []backups.File) {
 func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
 	for _, c := range js.Copies(now) {
 		for _, b := range c.branches {
-			b.pieces = backups.FilterPieces(b.pieces, func(p piece) bool { return !checked[p.Path()] })
-			if len(b.pieces) > 0 {
+			b.changeFiles = backups.FilterJournalChangeFiles(b.changeFiles, func(p changeFile) bool { return !checked[p.Path()] })
+			if len(b.changeFiles) > 0 {
 				return b, true
 			}
 		}
@@ -176,9 +176,9 @@ func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ b
 
 // verifyChangeFiles reads the given change files, and marks the damaged ones. It stops at the first unreadable file, and returns
 // it.
-func (js *journals) verifyPieces(ctx context.Context, in *backups.Input, changeFiles []piece, checked map[string]bool) (piece, error) {
+func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, changeFiles []changeFile, checked map[string]bool) (changeFile, error) {
 	if err := in.ReadKeys(); err != nil {
-		return piece{}, err
+		return changeFile{}, err
 	}
 
 	for i, f := range backups.Prefetch(ctx, backups.FilesOf(changeFiles)) {
@@ -187,7 +187,7 @@ func (js *journals) verifyPieces(ctx context.Context, in *backups.Input, changeF
 			f = f.WithSubstitutes(js.detour(p))
 		}
 
-		err := copyPiece(ctx, in, io.Discard, f, p.Length())
+		err := copyChangeFile(ctx, in, io.Discard, f, p.Length())
 		if backups.IsUnreadable(err) {
 			return p, err
 		}
@@ -198,19 +198,19 @@ func (js *journals) verifyPieces(ctx context.Context, in *backups.Input, changeF
 		}
 		checked[f.Path()] = true
 	}
-	return piece{}, nil
+	return changeFile{}, nil
 }
 
 // replace overwrites the change file in js that has the same path as changed.
-func (js *journals) replace(changed piece) {
-	for i, p := range js.pieces {
+func (js *journals) replace(changed changeFile) {
+	for i, p := range js.changeFiles {
 		if p.Path() == changed.Path() {
-			js.pieces[i] = changed
+			js.changeFiles[i] = changed
 		}
 	}
 }
 
-func copyPiece(ctx context.Context, in *backups.Input, w io.Writer, f backups.File, length int64) error {
+func copyChangeFile(ctx context.Context, in *backups.Input, w io.Writer, f backups.File, length int64) error {
 	err := in.Read(ctx, f, func(content io.Reader) error {
 		n, err := io.Copy(w, content)
 		if err == nil && n != length {
@@ -233,14 +233,14 @@ func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions [
 	for _, b := range c.branches {
 		r, w := io.Pipe()
 		versions = append(versions, r)
-		go func() { w.CloseWithError(copyBranch(ctx, in, w, b.pieces)) }()
+		go func() { w.CloseWithError(copyBranch(ctx, in, w, b.changeFiles)) }()
 	}
 	return versions
 }
 
-func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, changeFiles []piece) error {
+func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, changeFiles []changeFile) error {
 	for i, f := range backups.Prefetch(ctx, backups.FilesOf(changeFiles)) {
-		if err := copyPiece(ctx, in, w, f, changeFiles[i].Length()); err != nil {
+		if err := copyChangeFile(ctx, in, w, f, changeFiles[i].Length()); err != nil {
 			return err
 		}
 	}

@@ -66,11 +66,11 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 	defer to.Close()
 
 	s := saver{output, to}
-	stored, err := s.recentPieces(ctx, from.Origin)
+	stored, err := s.recentChangeFiles(ctx, from.Origin)
 	if err != nil {
 		return "", err
 	}
-	_ = to.Compare(backups.FilesOf(stored)) // go on regardless: a blocked or unavailable gate may have new revocations
+	_ = to.CheckServerNotBehind(backups.FilesOf(stored)) // go on regardless: a blocked or unavailable gate may have new revocations
 
 	onlyGrowth := from.Stopped || from.Incomplete
 	if onlyGrowth && len(stored) == 0 {
@@ -80,25 +80,25 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 		return "", err
 	}
 
-	next, err := s.nextPiece(from, stored)
+	next, err := s.nextChangeFile(from, stored)
 	if err != nil {
 		return "", err
 	}
 	if onlyGrowth && next.End == next.Previous {
 		return "", nil
 	}
-	return s.putPiece(ctx, next, from.File, stored)
+	return s.putChangeFile(ctx, next, from.File, stored)
 }
 
 // recentChangeFiles lists only a journal's last complete copy and the change files after it, so the number of requests does not
 // grow with the retention period. If origin has no timeline, it uses the timeline of the last complete copy.
-func (s saver) recentPieces(ctx context.Context, origin backups.JournalOrigin) ([]piece, error) {
-	wholes, err := s.to.List(ctx, backups.WholePrefix(origin.Journal), "")
+func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrigin) ([]changeFile, error) {
+	wholes, err := s.to.List(ctx, backups.WholeJournalPrefix(origin.Journal), "")
 	if err != nil {
 		return nil, err
 	}
 	now := s.Now()
-	own := backups.FilterPieces(backups.ParsePieces(wholes), func(p piece) bool {
+	own := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(wholes), func(p changeFile) bool {
 		return !p.Time.After(now) && (origin.Timeline == "" || p.JournalOrigin == origin)
 	})
 	if len(own) == 0 {
@@ -106,30 +106,30 @@ func (s saver) recentPieces(ctx context.Context, origin backups.JournalOrigin) (
 	}
 
 	base := own[len(own)-1]
-	first := piece{JournalOrigin: base.JournalOrigin, Time: base.Time}
+	first := changeFile{JournalOrigin: base.JournalOrigin, Time: base.Time}
 	files, err := s.to.List(ctx, first.Prefix(), first.DatedPrefix())
-	later := backups.FilterPieces(backups.ParsePieces(files), func(p piece) bool { return p.JournalOrigin == base.JournalOrigin })
-	return append([]piece{base}, later...), err
+	later := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool { return p.JournalOrigin == base.JournalOrigin })
+	return append([]changeFile{base}, later...), err
 }
 
 // nextChangeFile describes the next change file to store. It starts at the furthest stored position that a restore can reach and
 // that still matches the live journal.
-func (s saver) nextPiece(from JournalSource, stored []piece) (piece, error) {
-	next := piece{JournalOrigin: from.Origin, Time: s.Now()} // read the clock before the size
+func (s saver) nextChangeFile(from JournalSource, stored []changeFile) (changeFile, error) {
+	next := changeFile{JournalOrigin: from.Origin, Time: s.Now()} // read the clock before the size
 	if from.Incomplete {
 		next.Time = stored[len(stored)-1].Time
 	}
 
 	info, err := from.File.Stat()
 	if err != nil {
-		return piece{}, err
+		return changeFile{}, err
 	}
 	next.End, err = positionAt(from.File, info.Size())
 	if err != nil {
-		return piece{}, fmt.Errorf("cannot read the journal: %w", err)
+		return changeFile{}, fmt.Errorf("cannot read the journal: %w", err)
 	}
 
-	for _, p := range linkPieces(stored).pieces {
+	for _, p := range linkChangeFiles(stored).changeFiles {
 		further := next.Previous.Offset < p.End.Offset && p.End.Offset <= next.End.Offset
 		if further && isIn(p.End, from.File) {
 			next.Previous = p.End
@@ -145,9 +145,9 @@ func (s saver) nextPiece(from JournalSource, stored []piece) (piece, error) {
 
 // warnOfRollback warns if the live journal does not match its last change file. If the rollback started a new timeline, that file
 // is in the previous timeline.
-func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []piece) (err error) {
+func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []changeFile) (err error) {
 	if len(stored) == 0 {
-		stored, err = s.recentPieces(ctx, backups.JournalOrigin{Journal: from.Origin.Journal})
+		stored, err = s.recentChangeFiles(ctx, backups.JournalOrigin{Journal: from.Origin.Journal})
 	}
 	if err != nil || len(stored) == 0 {
 		return err
@@ -161,13 +161,13 @@ func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []
 	return nil
 }
 
-func (s saver) warnOfGap(last, next piece, journal *os.File) {
+func (s saver) warnOfGap(last, next changeFile, journal *os.File) {
 	if next.Previous.Offset < last.End.Offset && isIn(last.End, journal) {
 		s.Say("WARNING: a change file of the journal in %s is missing or truncated. Its entries are copied again", s.Dir)
 	}
 }
 
-func (s saver) putPiece(ctx context.Context, p piece, journal io.ReaderAt, stored []piece) (string, error) {
+func (s saver) putChangeFile(ctx context.Context, p changeFile, journal io.ReaderAt, stored []changeFile) (string, error) {
 	copyTo := func(w io.Writer) error {
 		if _, err := io.CopyN(w, io.NewSectionReader(journal, p.End.Offset-p.Length(), p.Length()), p.Length()); err != nil {
 			return fmt.Errorf("cannot read the journal: %w", err)
@@ -176,14 +176,14 @@ func (s saver) putPiece(ctx context.Context, p piece, journal io.ReaderAt, store
 	}
 
 	// Encrypt once just to measure the size: the name contains it, and a bucket needs the name in advance.
-	size, err := s.to.Measure(copyTo)
+	size, err := s.to.MeasureSize(copyTo)
 	if err != nil {
 		return "", err
 	}
 	p.Size = size
 
 	name := p.NewName(s.to.IsEncrypted())
-	if i := slices.IndexFunc(stored, func(other piece) bool { return other.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(stored, func(other changeFile) bool { return other.Name == name }); i >= 0 {
 		if stored[i].Damaged {
 			return "", fmt.Errorf("%s was truncated within a second: check its disk, and run the command again", stored[i].Path())
 		}

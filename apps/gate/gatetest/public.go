@@ -18,7 +18,7 @@ func Bubble(t *testing.T, test func(*testing.T)) {
 // SerialBubble is Bubble for a test that sets environment variables, and so cannot run in parallel.
 func SerialBubble(t *testing.T, test func(*testing.T)) {
 	makeCoders.Do(func() {
-		w := InBubble(t)
+		w := NewInBubble(t)
 		rogue.Must(w.Resolver().Resolve(t.Context(), string(w.Passport().ID)))
 	})
 	synctest.Test(t, test)
@@ -31,14 +31,14 @@ var makeCoders sync.Once
 // NewWithHTTPS is like NewInBubble, but its gates have https URLs. Tests of companies need that, because company code dials
 // http://localhost on real sockets, whatever its transport. World.Transport reaches these gates without TLS, and the gates send
 // their notices through it.
-func Public(t testing.TB) *World {
-	w := InBubble(t)
+func NewWithHTTPS(t testing.TB) *World {
+	w := NewInBubble(t)
 	w.public = true
 	w.Transport.DialTLSContext = w.Transport.DialContext
 	return w
 }
 
 // ServeDomain serves h at https://domain. The world must come from NewWithHTTPS.
-func (w *World) Site(domain string, h http.Handler) {
+func (w *World) ServeDomain(domain string, h http.Handler) {
 	w.vaults.Store(domain+":443", w.Server(h).Listener.Addr().String())
 }

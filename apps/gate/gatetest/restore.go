@@ -10,9 +10,9 @@ import (
 )
 
 // NewRestorable is like NewInBubble, but its trust file also lists the new log that World.Restore starts.
-func Restorable(t testing.TB) *World {
-	w := InBubble(t)
-	w.TrustFile += "log " + w.registry.Restore(w.registry).Key() + "\n"
+func NewRestorable(t testing.TB) *World {
+	w := NewInBubble(t)
+	w.TrustFile += "log " + w.registry.Restore(w.registry).VerifierKey() + "\n"
 	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
 	return w
 }

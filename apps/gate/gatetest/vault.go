@@ -47,7 +47,7 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	v.URL = "http://" + address + "/"
 	v.Organisation = w.Provider(v.URL)
 
-	v.Config = gate.Config{Provider: v.ID, Key: v.Signer.Key, Trust: w.Trust, Resolver: w.resolving()}
+	v.Config = gate.Config{Provider: v.ID, Key: v.Signer.Key, Trust: w.Trust, Resolver: w.resolverOptions()}
 	if configure != nil {
 		configure(&v.Config)
 	}
@@ -56,15 +56,15 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 		v.Config.NoticeTransport = w.Transport
 	}
 
-	w.Stores(&v.Config)
-	v.Gate = v.Sibling()
+	w.FillStores(&v.Config)
+	v.Gate = v.NewSiblingGate()
 	v.Serve(v.Gate)
 	w.T.Cleanup(server.Close)
 	return v
 }
 
 // FillStores creates, in a temporary directory, the database and the file storage that c lacks.
-func (w *World) Stores(c *gate.Config) {
+func (w *World) FillStores(c *gate.Config) {
 	if c.Rows == nil {
 		rows, err := boltdb.Open(filepath.Join(w.T.TempDir(), "rows"))
 		w.check(err)
@@ -81,7 +81,7 @@ func (w *World) Stores(c *gate.Config) {
 
 // NewSiblingGate starts another gate with v.Config, which shares only the stores with the vault's other gates. Unless v.Config
 // names a revocation journal, the gate gets a new one.
-func (v *Vault) Sibling() *gate.Gate {
+func (v *Vault) NewSiblingGate() *gate.Gate {
 	c := v.Config
 	if c.Revocations == "" {
 		c.Revocations = filepath.Join(v.w.T.TempDir(), "journal")
@@ -99,7 +99,7 @@ func (v *Vault) Sibling() *gate.Gate {
 func (v *Vault) Serve(h http.Handler) { v.handler.Store(&h) }
 
 // WaitIdle waits until all request handlers have returned. A client can receive its whole response before that.
-func (v *Vault) Idle() {
+func (v *Vault) WaitIdle() {
 	for v.serving.Load() > 0 {
 		runtime.Gosched()
 	}
@@ -115,19 +115,19 @@ func (v *Vault) Client() *vault.Gate {
 }
 
 // SessionAt returns the holder's session at a vault.
-func (p Passport) At(v *Vault) *vault.Session { return v.Client().As(p.Auth, vault.ScopeHolder) }
+func (p Passport) SessionAt(v *Vault) *vault.Session { return v.Client().As(p.Auth, vault.ScopeHolder) }
 
 // AddStrand creates a folder in v, and adds its strand to the passport. The folder contains the file "a.txt", with the content
 // "hello".
 func (p Passport) AddStrand(v *Vault, id string, visibility registry.Visibility, class ...string) registry.Disclosure {
 	w := p.w
-	s := p.At(v)
+	s := p.SessionAt(v)
 	w.T.Helper()
 	folder, err := s.Place(w.T.Context(), id, "")
 	w.check(err)
 	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: v.ID, Path: folder.Path, Visibility: visibility, Class: class})
 	w.check(err)
-	p.Swap("", d.Digest)
+	p.SwapStrand("", d.Digest)
 	_, err = s.Disclose(w.T.Context(), id, d.Text)
 	w.check(err)
 	w.check(s.Put(w.T.Context(), folder.Path, "a.txt", vault.Upload{Body: strings.NewReader("hello"), Size: 5, Type: "text/plain"}))
@@ -135,25 +135,25 @@ func (p Passport) AddStrand(v *Vault, id string, visibility registry.Visibility,
 }
 
 // SwapStrand replaces the strand digest out with in, and publishes the record. Either digest may be empty.
-func (p Passport) Swap(out, in registry.Digest) {
+func (p Passport) SwapStrand(out, in registry.Digest) {
 	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), in), func(d registry.Digest) bool { return d == out || d == "" })
 	slices.Sort(p.Strands)
 	p.Update()
 }
 
 // DraftGrant returns an unsigned grant to read purchases for 90 days.
-func (w *World) Draft(v *Vault, to Organisation, paths ...string) grant.Content {
+func (w *World) DraftGrant(v *Vault, to Organisation, paths ...string) grant.Content {
 	now := w.Now().Unix()
 	return grant.Content{Aud: v.ID, Grantee: grant.Grantee{ID: to.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 90*86400, Paths: paths,
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{Purchases}, Purpose: Purpose}}
 }
 
 // GiveGrant signs a grant, and deposits it at v.
-func (p Passport) Give(v *Vault, c grant.Content) *grant.Grant {
+func (p Passport) GiveGrant(v *Vault, c grant.Content) *grant.Grant {
 	p.w.T.Helper()
 	g, err := c.Sign(p.Grant)
 	p.w.check(err)
-	_, err = p.At(v).Deposit(p.w.T.Context(), g)
+	_, err = p.SessionAt(v).Deposit(p.w.T.Context(), g)
 	p.w.check(err)
 	return g
 }

@@ -67,7 +67,7 @@ func New(t testing.TB) *World {
 
 // NewInBubble is like New, for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. A gate's
 // timeouts and background work then depend neither on the machine's speed nor on the date.
-func InBubble(t testing.TB) *World {
+func NewInBubble(t testing.TB) *World {
 	w := newWorld(t, true)
 	w.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		if found, ok := w.vaults.Load(address); ok {
@@ -84,7 +84,7 @@ func newWorld(t testing.TB, inBubble bool) *World {
 		faults:    map[registry.ID]http.HandlerFunc{}, lookups: map[registry.ID]int{}}
 	node := w.Server(http.HandlerFunc(w.answer))
 	t.Cleanup(w.Transport.CloseIdleConnections)
-	w.TrustFile = "log " + w.registry.Key() + "\nquorum none\n"
+	w.TrustFile = "log " + w.registry.VerifierKey() + "\nquorum none\n"
 	w.Node = node.URL
 	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
 	w.seal()
@@ -112,7 +112,7 @@ func (w *World) settle() {
 }
 
 // resolverOptions returns the options for a resolver in this world.
-func (w *World) resolving() resolver.Options {
+func (w *World) resolverOptions() resolver.Options {
 	o := resolver.Options{Now: w.Now, Timeout: time.Minute}
 	if w.inBubble {
 		o.Transport = memnet.Transport()
@@ -123,7 +123,7 @@ func (w *World) resolving() resolver.Options {
 func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/v1/records/"), "/")
 	if r.URL.Path == wire.PathEvents {
-		id = string(Events)
+		id = string(EventStreamID)
 	}
 
 	w.mu.Lock()
@@ -165,7 +165,7 @@ func (w *World) Now() time.Time {
 }
 
 // Advance moves the clock forward by d. It first waits until no gate has a registry lookup in flight.
-func (w *World) Pass(d time.Duration) {
+func (w *World) Advance(d time.Duration) {
 	w.settle()
 	w.check(w.underWay.between(func() {
 		w.publish(func() { w.registry.Skew = time.Duration(w.ahead.Add(int64(d))) })
@@ -173,11 +173,11 @@ func (w *World) Pass(d time.Duration) {
 }
 
 // ExpireCaches advances the clock just far enough that gates refresh their cached records from the registry.
-func (w *World) Refresh() { w.Pass(resolver.DefaultRefresh + time.Second) }
+func (w *World) ExpireCaches() { w.Advance(resolver.DefaultRefresh + time.Second) }
 
 // Resolver returns a new resolver for a client.
 func (w *World) Resolver() *resolver.Resolver {
-	o := w.resolving()
+	o := w.resolverOptions()
 	o.Refresh = -1
 	r := resolver.New(w.Trust, o)
 	w.T.Cleanup(r.Close)
@@ -186,10 +186,10 @@ func (w *World) Resolver() *resolver.Resolver {
 
 // EventStreamID is a pseudo record ID with which SetFault installs a handler for the registry's event stream. The fake registry
 // has no event stream of its own.
-const Events registry.ID = "events"
+const EventStreamID registry.ID = "events"
 
 // SetFault makes fault handle the registry's lookups of one record. A nil fault restores normal responses.
-func (w *World) Fail(id registry.ID, fault http.HandlerFunc) {
+func (w *World) SetFault(id registry.ID, fault http.HandlerFunc) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.faults[id] = fault
@@ -197,7 +197,7 @@ func (w *World) Fail(id registry.ID, fault http.HandlerFunc) {
 
 // LaggingNode returns a fault for SetFault that keeps serving the registry's current state, like a node that has fallen behind.
 // If catchesUp is set, it serves linearizable reads from the newest state.
-func (w *World) Lagging(catchesUp bool) http.HandlerFunc {
+func (w *World) LaggingNode(catchesUp bool) http.HandlerFunc {
 	newest := func() http.Handler {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -215,10 +215,12 @@ func (w *World) Lagging(catchesUp bool) http.HandlerFunc {
 }
 
 // RegistryDown is a fault for World.SetFault: the registry reports that it is unavailable.
-func Down(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }
+func RegistryDown(w http.ResponseWriter, _ *http.Request) {
+	rogue.WriteProblem(w, registry.Unavailable)
+}
 
 // RegistryLying is a fault for World.SetFault: the registry claims, without proof, that the record does not exist.
-func Lying(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.NotFound) }
+func RegistryLying(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.NotFound) }
 
 // Lookups returns how many requests the registry has received for a record.
 func (w *World) Lookups(id registry.ID) int {

@@ -23,7 +23,7 @@ func BenchmarkForward(b *testing.B) {
 		target, err := url.Parse(base)
 		must(b, err)
 		proxy := httputil.NewSingleHostReverseProxy(target)
-		v := newVault(b, base, Options{})
+		v := newClient(b, base, Options{})
 		proxy.Transport = &http.Transport{MaxIdleConnsPerHost: 256}
 		b.Run(fmt.Sprint(size, "/ReverseProxy"), func(b *testing.B) { read(b, serve(b, proxy.ServeHTTP), size) })
 		b.Run(fmt.Sprint(size, "/Forward"), func(b *testing.B) {

@@ -16,9 +16,9 @@ import (
 
 // Check tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
 // Finding with an error.
-func (v *Vault) Check(ctx context.Context) []Finding {
+func (v *Client) Check(ctx context.Context) []Finding {
 	if err := v.Ping(ctx); err != nil {
-		err = folder{Vault: v}.failure("PROPFIND and HEAD", "", "405 and 200, or WebDAV's 207", err)
+		err = folder{Client: v}.failure("PROPFIND and HEAD", "", "405 and 200, or WebDAV's 207", err)
 		return []Finding{{Test: "root", Err: err}}
 	}
 	t, err := v.beginTrial(ctx, "")
@@ -39,10 +39,10 @@ func (v *Vault) Check(ctx context.Context) []Finding {
 		{"names", t.checkNames},
 		{"case", t.checkCase},
 	}
-	return append([]Finding{{Test: "root"}}, t.run(ctx, append(t.contractTests(FullPaging), quirks...))...)
+	return append([]Finding{{Test: "root"}}, t.run(ctx, append(t.contractTests(FullPagingFiles), quirks...))...)
 }
 
-func habitIf(has bool, quirk string) string {
+func quirkIf(has bool, quirk string) string {
 	if has {
 		return quirk
 	}
@@ -60,7 +60,7 @@ func (f folder) checkCredential(ctx context.Context) (string, error) {
 		return "", err
 	}
 	status, err := stranger.status(ctx, request{method: http.MethodGet, path: f.dir + keptFile})
-	return habitIf(succeeded(status), "it serves files without a credential, so make sure that only the gate can reach it"), err
+	return quirkIf(succeeded(status), "it serves files without a credential, so make sure that only the gate can reach it"), err
 }
 
 // checkContent writes a binary file that is too large for the memory buffer, and reads it back. Its name ends in .gz,
@@ -72,7 +72,7 @@ func (t *trial) checkContent(ctx context.Context) (string, error) {
 	}
 
 	header, err := t.expectContent(ctx, "file.gz", content)
-	return habitIf(header.Get("Content-Encoding") != "", "it labels .gz files as encoded; the gate drops the label"), err
+	return quirkIf(header.Get("Content-Encoding") != "", "it labels .gz files as encoded; the gate drops the label"), err
 }
 
 func (t *trial) checkMediaType(ctx context.Context) (string, error) {
@@ -83,7 +83,7 @@ func (t *trial) checkMediaType(ctx context.Context) (string, error) {
 
 	header, err := t.expectContent(ctx, "typed", "x")
 	lost := err == nil && !strings.HasPrefix(header.Get("Content-Type"), mediaType)
-	return habitIf(lost, "it does not keep the Content-Type of a PUT, so readers get the type that it chooses"), err
+	return quirkIf(lost, "it does not keep the Content-Type of a PUT, so readers get the type that it chooses"), err
 }
 
 // checkLarge writes more than the 1 MB that nginx accepts by default.
@@ -96,7 +96,7 @@ func (f folder) checkLarge(ctx context.Context) (string, error) {
 
 func (f folder) checkMove(ctx context.Context) (string, error) {
 	moves, err := f.canMove(ctx)
-	return habitIf(f.dav && !moves,
+	return quirkIf(f.dav && !moves,
 		"it speaks WebDAV but has no MOVE; an upload waits at the gate until it is whole, and is then written in place"), err
 }
 
@@ -105,7 +105,7 @@ func (f folder) checkPreconditions(ctx context.Context) (string, error) {
 	r.header.Set("If-None-Match", "*")
 	status, err := f.status(ctx, r)
 	err = f.failure(http.MethodPut, "file.gz", "412 or 204 with If-None-Match", err)
-	return habitIf(succeeded(status), "it ignores If-None-Match on a write; the gate checks preconditions itself"), err
+	return quirkIf(succeeded(status), "it ignores If-None-Match on a write; the gate checks preconditions itself"), err
 }
 
 func (f folder) checkETags(ctx context.Context) (string, error) {
@@ -122,7 +122,7 @@ func (f folder) checkETags(ctx context.Context) (string, error) {
 		}
 		last = file
 	}
-	return habitIf(!strings.HasSuffix(last.ETag, `"`), "its ETags lack quotes, so an interrupted download starts again"), nil
+	return quirkIf(!strings.HasSuffix(last.ETag, `"`), "its ETags lack quotes, so an interrupted download starts again"), nil
 }
 
 func (f folder) checkDelete(ctx context.Context) (string, error) {
@@ -138,7 +138,7 @@ func (f folder) checkDelete(ctx context.Context) (string, error) {
 		return "", f.failure(http.MethodDelete, "folder", "404", err)
 	}
 	kind, err := f.kindOf(ctx, f.dir+"folder/file")
-	return habitIf(kind == kindAbsent, "it deletes a folder that is named like a file; the gate refuses that"), err
+	return quirkIf(kind == kindAbsent, "it deletes a folder that is named like a file; the gate refuses that"), err
 }
 
 // checkEncoding fails if the server accepts a file name that needs percent-encoding, but then cannot list the file's folder.
@@ -172,7 +172,7 @@ func (f folder) checkNames(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	return habitIf(len(refused) > 0, "it rejects, hides, changes or merges names such as "+strings.Join(refused, ", ")+
+	return quirkIf(len(refused) > 0, "it rejects, hides, changes or merges names such as "+strings.Join(refused, ", ")+
 		"; the gate refuses them"), nil
 }
 
@@ -186,6 +186,6 @@ func (f folder) checkCase(ctx context.Context) (string, error) {
 		return fmt.Sprintf(`it stores "Case" as %q, so a folder with such names cannot move here`, listed), err
 	}
 	kind, err := f.kindOf(ctx, f.dir+"CASE")
-	return habitIf(kind == kindFile, `it takes "CASE" for "Case", so the gate refuses a name that differs from an existing one `+
+	return quirkIf(kind == kindFile, `it takes "CASE" for "Case", so the gate refuses a name that differs from an existing one `+
 		"only in case"), err
 }

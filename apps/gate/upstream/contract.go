@@ -35,20 +35,20 @@ const (
 
 // How many files the paging test creates. The full test needs one more than fits into a page of an S3 listing.
 const (
-	QuickPaging = 101
-	FullPaging  = 1001
+	QuickPagingFiles = 101
+	FullPagingFiles  = 1001
 )
 
 // PagingTestSize returns how many files the paging test needs in order to show that dir is listed completely. QuickPagingFiles is
 // enough for a tree with fewer entries than that, because a server that passes the quick test cannot have truncated its listings.
-func (v *Vault) PagingFor(ctx context.Context, dir string) int {
+func (v *Client) PagingTestSize(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
 	for i, dirs := 0, []string{dir}; i < len(dirs); i++ {
 		items, err := v.list(ctx, dirs[i])
 		entries += len(items)
-		if err != nil || entries >= QuickPaging || i == maxFolders {
-			return FullPaging
+		if err != nil || entries >= QuickPagingFiles || i == maxFolders {
+			return FullPagingFiles
 		}
 
 		for _, item := range usable(items) {
@@ -57,7 +57,7 @@ func (v *Vault) PagingFor(ctx context.Context, dir string) int {
 			}
 		}
 	}
-	return QuickPaging
+	return QuickPagingFiles
 }
 
 // VerifyContract tests that the upstream returns complete listings and really deletes files. It tests paging with the given
@@ -65,7 +65,7 @@ func (v *Vault) PagingFor(ctx context.Context, dir string) int {
 // gate may not write to the root. fallback ends in a slash, or is empty.
 //
 // The error is ErrNoListing or ErrNoScratch, or names the request that failed.
-func (v *Vault) Verify(ctx context.Context, fallback string, paging int) error {
+func (v *Client) VerifyContract(ctx context.Context, fallback string, paging int) error {
 	t, err := v.beginTrial(ctx, "")
 	if err != nil && fallback != "" {
 		t, err = v.beginTrial(ctx, fallback)
@@ -190,7 +190,7 @@ func (t *trial) checkListing(ctx context.Context) (string, error) {
 		want := fmt.Sprintf("a listing with the size %d for the file %q", len(testContent), plainFile)
 		return "", t.listingFailure("", want, fmt.Errorf("got %d", size))
 	}
-	return habitIf(size == 0 || items[0].Modified.IsZero(), "its listings lack the size or the time of files, so the gate's do too"), nil
+	return quirkIf(size == 0 || items[0].Modified.IsZero(), "its listings lack the size or the time of files, so the gate's do too"), nil
 }
 
 func (t *trial) listingFailure(name, want string, got error) error {

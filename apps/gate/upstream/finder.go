@@ -10,21 +10,21 @@ import (
 
 // Has reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A plain
 // request for the name is not enough, because some servers ignore case or add an extension.
-func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
+func (v *Client) Has(ctx context.Context, dir, name string) (bool, error) {
 	return v.NewFinder().has(ctx, dir, name)
 }
 
 // Finder looks up many names, and checks or lists each shared parent folder only once. It caches errors too, and does not see
 // later changes, so use it for one batch with one context. It is safe for concurrent use.
 type Finder struct {
-	vault    *Vault
+	vault    *Client
 	opened   memo[folder]
 	exists   memo[bool]
 	listings memo[[]Item]
 }
 
 // NewFinder returns a Finder with an empty cache.
-func (v *Vault) NewFinder() *Finder { return &Finder{vault: v} }
+func (v *Client) NewFinder() *Finder { return &Finder{vault: v} }
 
 // Has is like Client.Has, but takes a path relative to the root.
 func (x *Finder) Has(ctx context.Context, path string) (bool, error) {

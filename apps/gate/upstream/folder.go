@@ -15,15 +15,15 @@ import (
 // folder is a folder at the upstream, the storage server behind the gate, for the duration of one operation. It is usually
 // the top folder of one holder's strand.
 type folder struct {
-	*Vault
+	*Client
 	dir string // ends in a slash, or is empty for the root
 	dav bool   // the server supports WebDAV's PROPFIND
 }
 
 // open returns the folder dir, and detects whether the server speaks WebDAV. With create, it creates a missing folder, but
 // never the root.
-func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, error) {
-	f := folder{Vault: v, dir: dir}
+func (v *Client) open(ctx context.Context, dir string, create bool) (folder, error) {
+	f := folder{Client: v, dir: dir}
 	status, err := v.status(ctx, propfindRequest(dir))
 	if err != nil {
 		return f, err
@@ -111,7 +111,7 @@ type File struct {
 
 // stat returns a file's metadata. It uses HEAD, which returns the same ETag that readers get. If that returns no length, it
 // uses GET and counts the bytes.
-func (v *Vault) stat(ctx context.Context, path string) (*File, error) {
+func (v *Client) stat(ctx context.Context, path string) (*File, error) {
 	file, err := v.statBy(ctx, http.MethodHead, path)
 	if err != nil || file.Size >= 0 {
 		return file, err
@@ -119,7 +119,7 @@ func (v *Vault) stat(ctx context.Context, path string) (*File, error) {
 	return v.statBy(ctx, http.MethodGet, path)
 }
 
-func (v *Vault) statBy(ctx context.Context, method, path string) (*File, error) {
+func (v *Client) statBy(ctx context.Context, method, path string) (*File, error) {
 	resp, err := v.send(ctx, request{method: method, path: path})
 	if err != nil {
 		return nil, err
@@ -141,7 +141,7 @@ func (v *Vault) statBy(ctx context.Context, method, path string) (*File, error) 
 }
 
 // verifySize returns the metadata of the file at path, or an error if its size differs from size.
-func (v *Vault) verifySize(ctx context.Context, path string, size int64) (*File, error) {
+func (v *Client) verifySize(ctx context.Context, path string, size int64) (*File, error) {
 	file, err := v.stat(ctx, path)
 	if err == nil && file.Size != size {
 		return nil, fmt.Errorf("the upstream was sent %d bytes, but has stored %d: run dcann gate check", size, file.Size)
@@ -151,7 +151,7 @@ func (v *Vault) verifySize(ctx context.Context, path string, size int64) (*File,
 
 // makeFolder creates a folder and its missing parents. It does nothing on a server without WebDAV. It ignores most failures
 // of MKCOL, because the following PUT reports them.
-func (v *Vault) makeFolder(ctx context.Context, dir string) error {
+func (v *Client) makeFolder(ctx context.Context, dir string) error {
 	if dir == "" {
 		return nil
 	}

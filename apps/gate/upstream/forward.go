@@ -38,7 +38,7 @@ var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 //
 // If Forward returns an error, it has not written to w. If the transfer fails later, it panics with http.ErrAbortHandler, as
 // httputil.ReverseProxy does, so that no client mistakes a partial response for a complete one.
-func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) error {
+func (v *Client) Forward(w http.ResponseWriter, r *http.Request, path string) error {
 	if err := CheckPath(path); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 
 // statusForClient converts an error status of the upstream into the status for the client. It returns an error if the
 // upstream is at fault.
-func (v *Vault) statusForClient(ctx context.Context, r request, status int) (int, error) {
+func (v *Client) statusForClient(ctx context.Context, r request, status int) (int, error) {
 	if isAbsent(status) {
 		return status, v.Ping(ctx)
 	}

@@ -47,7 +47,7 @@ type entry struct {
 
 // List returns the direct children of a folder, sorted by name, without the names that CheckPath rejects. It tries WebDAV
 // first, and then a Solid container. A folder that does not exist is empty, unless the root is missing too.
-func (v *Vault) List(ctx context.Context, dir string) ([]Item, error) {
+func (v *Client) List(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.ListAll(ctx, dir)
 	return usable(items), err
 }
@@ -57,13 +57,13 @@ func usable(items []Item) []Item {
 }
 
 // ListAll is like List, but includes the names that CheckPath rejects.
-func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
-	return v.ListBelow(ctx, strings.TrimSuffix(dir, "/")+"/", "")
+func (v *Client) ListAll(ctx context.Context, dir string) ([]Item, error) {
+	return v.ListSubfolder(ctx, strings.TrimSuffix(dir, "/")+"/", "")
 }
 
 // ListSubfolder is like ListAll, but lists the subfolder name of dir, or dir itself if name is empty. Both end in a slash. A
 // missing subfolder is reported as empty only if its parent does not list it. Otherwise the error is ErrLostFolder.
-func (v *Vault) ListBelow(ctx context.Context, dir, name string) ([]Item, error) {
+func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
 	if err := CheckPath(dir); err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (v *Vault) ListBelow(ctx context.Context, dir, name string) ([]Item, error)
 
 // FindFolder returns the path of a subfolder of dir that matches, or "" if dir lists none. dir is empty for the root. All paths
 // end in a slash.
-func (v *Vault) FindFolder(ctx context.Context, dir string, matches func(path string) bool) (string, error) {
+func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path string) bool) (string, error) {
 	items, err := v.list(ctx, dir)
 	for _, item := range usable(items) {
 		if isFolder(item.Name) && matches(dir+item.Name) {
@@ -109,9 +109,9 @@ const maxSearched = 3
 
 // HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder that cannot
 // be listed is treated as a file.
-func (v *Vault) HasFiles(ctx context.Context, dir string) (bool, error) {
+func (v *Client) HasFiles(ctx context.Context, dir string) (bool, error) {
 	for i, folders := 0, []string{""}; i < min(len(folders), maxSearched); i++ {
-		items, err := v.ListBelow(ctx, dir, folders[i])
+		items, err := v.ListSubfolder(ctx, dir, folders[i])
 		if errors.Is(err, ErrLostFolder) {
 			return true, nil
 		}
@@ -130,7 +130,7 @@ func (v *Vault) HasFiles(ctx context.Context, dir string) (bool, error) {
 }
 
 // list is like ListAll, but includes the gate's scratch files.
-func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
+func (v *Client) list(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.listExisting(ctx, dir)
 	if err == errNoFolder {
 		return nil, nil
@@ -139,7 +139,7 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 }
 
 // listExisting is like list, but returns errNoFolder for a folder that does not exist.
-func (v *Vault) listExisting(ctx context.Context, dir string) ([]Item, error) {
+func (v *Client) listExisting(ctx context.Context, dir string) ([]Item, error) {
 	resp, err := v.send(ctx, request{
 		method: "PROPFIND", path: dir, header: http.Header{"Depth": {"1"}, "Content-Type": {"application/xml"}},
 		body: strings.NewReader(propfind), length: int64(len(propfind)),
@@ -187,7 +187,7 @@ func (v *Vault) listExisting(ctx context.Context, dir string) ([]Item, error) {
 }
 
 // readListing parses the listing of dir from a response, and closes the response body.
-func (v *Vault) readListing(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
+func (v *Client) readListing(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
 	defer discard(resp)
 	body := &io.LimitedReader{R: resp.Body, N: maxListing}
 	entries, err := parse(body)

@@ -15,7 +15,7 @@ import (
 
 // Delete removes the file with this name in the folder dir. It never removes a folder, or a file whose name is spelled
 // differently. check is a precondition as in Upload, and may be nil. A rejected request returns a *grant.Error.
-func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *File) error) error {
+func (v *Client) Delete(ctx context.Context, dir, name string, check func(old *File) error) error {
 	if err := checkFile(dir, name); err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 // RemoveFiles removes the named files from the folder dir, with one request each. It never removes a folder. Unlike Delete, it
 // does not look the names up first, so pass only names that the upstream has listed and served as files. A missing file is not an
 // error.
-func (v *Vault) RemoveFiles(ctx context.Context, dir string, names []string) error {
+func (v *Client) RemoveFiles(ctx context.Context, dir string, names []string) error {
 	policy := retry.Policy{For: 10 * time.Second, First: 250 * time.Millisecond, Max: busyRest, If: retry.On(errBusy)}
 	for _, name := range names {
 		if err := checkFile(dir, name); err != nil {
@@ -82,7 +82,7 @@ func (v *Vault) RemoveFiles(ctx context.Context, dir string, names []string) err
 }
 
 // cleanUp removes one of the gate's temporary files or folders, even after ctx is cancelled. It ignores failures.
-func (v *Vault) cleanUp(ctx context.Context, path string) {
+func (v *Client) cleanUp(ctx context.Context, path string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), v.options.Timeout)
 	defer cancel()
 	_ = v.remove(ctx, path)
@@ -90,7 +90,7 @@ func (v *Vault) cleanUp(ctx context.Context, path string) {
 
 // RemoveAll removes a folder with its contents. A missing folder is not an error, but a folder that still lists children
 // afterwards is. The result is only as reliable as the upstream's listings: see VerifyContract.
-func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
+func (v *Client) RemoveAll(ctx context.Context, dir string) error {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
 		return err
@@ -111,7 +111,7 @@ func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
 
 // remove deletes a file or a folder. A 404 counts as success, but only if the server's root exists: a proxy in front of a
 // dead server answers 404 too, and the file would then survive.
-func (v *Vault) remove(ctx context.Context, path string) error {
+func (v *Client) remove(ctx context.Context, path string) error {
 	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
 	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders
 		if err := v.removeChildren(ctx, path); err != nil {
@@ -129,7 +129,7 @@ func (v *Vault) remove(ctx context.Context, path string) error {
 	return unexpected(http.MethodDelete, status)
 }
 
-func (v *Vault) removeChildren(ctx context.Context, dir string) error {
+func (v *Client) removeChildren(ctx context.Context, dir string) error {
 	items, err := v.list(ctx, dir)
 	if err != nil {
 		return err

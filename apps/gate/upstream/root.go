@@ -19,7 +19,7 @@ var (
 )
 
 // Ping returns an error unless the upstream responds, accepts the gate's credential, and still has its root folder.
-func (v *Vault) Ping(ctx context.Context) error {
+func (v *Client) Ping(ctx context.Context) error {
 	if err := v.checkRoot(ctx); err != errNoFolders {
 		return err
 	}
@@ -28,7 +28,7 @@ func (v *Vault) Ping(ctx context.Context) error {
 
 // checkRoot requests the root with PROPFIND, and failing that with HEAD. A 403 counts as success, since the gate may have
 // permissions only inside its customers' folders.
-func (v *Vault) checkRoot(ctx context.Context) error {
+func (v *Client) checkRoot(ctx context.Context) error {
 	davStatus, err := v.status(ctx, propfindRequest(""))
 	if err != nil || davStatus == http.StatusMultiStatus {
 		return err
@@ -59,7 +59,7 @@ func (v *Vault) checkRoot(ctx context.Context) error {
 }
 
 // HasFolder reports whether a folder exists. It needs no permissions above that folder. A plain HTTP store has no folders.
-func (v *Vault) HasFolder(ctx context.Context, dir string) (bool, error) {
+func (v *Client) HasFolder(ctx context.Context, dir string) (bool, error) {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
 		return false, err

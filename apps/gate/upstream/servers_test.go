@@ -29,7 +29,7 @@ func serve(t testing.TB, h http.HandlerFunc) string {
 	return server.URL
 }
 
-func newVault(t testing.TB, base string, o Options) *Vault {
+func newClient(t testing.TB, base string, o Options) *Client {
 	v, err := New(base, o)
 	must(t, err)
 	return v
@@ -43,14 +43,14 @@ func withCredential(t *testing.T, credential string) Options {
 }
 
 // put stores a text file of unknown size.
-func put(t *testing.T, v *Vault, path string, body io.Reader) error {
+func put(t *testing.T, v *Client, path string, body io.Reader) error {
 	dir := parent(path)
 	_, _, err := v.Put(t.Context(), dir, path[len(dir):], Upload{Body: body, Size: -1, Type: "text/plain"})
 	return err
 }
 
 // forward sends a request through v.Forward. headers alternates names and values.
-func forward(v *Vault, method, path, body string, headers ...string) (*httptest.ResponseRecorder, error) {
+func forward(v *Client, method, path, body string, headers ...string) (*httptest.ResponseRecorder, error) {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequest(method, "/ignored?query=1", strings.NewReader(body))
 	for pair := range slices.Chunk(headers, 2) {
@@ -60,7 +60,7 @@ func forward(v *Vault, method, path, body string, headers ...string) (*httptest.
 }
 
 // wantStatus calls forward, and expects this status.
-func wantStatus(t *testing.T, v *Vault, status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
+func wantStatus(t *testing.T, v *Client, status int, method, path, body string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	w, err := forward(v, method, path, body, headers...)
 	if err != nil || w.Code != status {
@@ -69,7 +69,7 @@ func wantStatus(t *testing.T, v *Vault, status int, method, path, body string, h
 	return w
 }
 
-func TestWebDAV(t *testing.T) {
+func TestClientWorksWithWebDAVServer(t *testing.T) {
 	dav := &webdav.Handler{Prefix: "/my dav", FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()}
 	base := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer gate" {
@@ -80,15 +80,15 @@ func TestWebDAV(t *testing.T) {
 	})
 
 	// The credential has a byte order mark and a CRLF, as a Windows editor saves it. Both must be ignored.
-	checkAllOperations(t, newVault(t, base+"/my%20dav", withCredential(t, "\ufeffBearer gate\r\n")))
-	if _, err := newVault(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
+	checkAllOperations(t, newClient(t, base+"/my%20dav", withCredential(t, "\ufeffBearer gate\r\n")))
+	if _, err := newClient(t, base, Options{}).List(t.Context(), "s/"); err == nil || !strings.Contains(err.Error(), "credential") {
 		t.Errorf("List without the credential: got %v, want an error about the credential", err)
 	}
 }
 
 // A proxy returns 404 during an outage, so an existing file looks new. The cleanup after the failed PUT must not delete it.
 func TestFailedPutDeletesNothingDuringOutage(t *testing.T) {
-	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == "DELETE":
 			t.Error("a file that only seemed to be new was deleted")
@@ -105,7 +105,7 @@ func TestFailedPutDeletesNothingDuringOutage(t *testing.T) {
 // A gate that is killed during an upload leaves a scratch file.
 func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
 	root := t.TempDir()
-	v := newVault(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})
+	v := newClient(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})
 	must(t, os.Mkdir(filepath.Join(root, "s"), 0o700))
 	old, recent := scratchName(), scratchName()
 
@@ -126,7 +126,7 @@ func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
 }
 
 // checkAllOperations exercises the operations that a gate performs on an upstream.
-func checkAllOperations(t *testing.T, v *Vault) {
+func checkAllOperations(t *testing.T, v *Client) {
 	// list asserts that a folder contains exactly the given items, each as "NAME SIZE".
 	list := func(dir string, want ...string) {
 		t.Helper()

@@ -26,7 +26,7 @@ func spool(dir string, body io.Reader) (io.ReadCloser, int64, error) {
 
 	whole, size, err := spoolToFile(dir, io.MultiReader(&head, body))
 	if err != nil {
-		return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", storage.MarkFull(err))
+		return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", storage.WrapIfDiskFull(err))
 	}
 	return whole, size, nil
 }

@@ -21,7 +21,7 @@ import (
 // Finding is the result of one test of an upstream. Quirk and Err are both zero if the upstream behaves as it should.
 type Finding struct {
 	Test  string
-	Habit string // non-standard behaviour, and what it means for the gate's customers
+	Quirk string // non-standard behaviour, and what it means for the gate's customers
 	Err   error  // the gate cannot work with this upstream
 }
 
@@ -45,7 +45,7 @@ type trial struct {
 }
 
 // beginTrial creates a scratch folder with one file in the folder dir. After a success, the caller must call run.
-func (v *Vault) beginTrial(ctx context.Context, dir string) (*trial, error) {
+func (v *Client) beginTrial(ctx context.Context, dir string) (*trial, error) {
 	t := &trial{written: map[string]bool{}}
 	noting := *v
 	noting.trial = t
@@ -67,14 +67,14 @@ func (v *Vault) beginTrial(ctx context.Context, dir string) (*trial, error) {
 // A trial's burst of requests can hit a rate limit that customers never reach. That is not a contract violation, so the trial
 // retries.
 const (
-	busyPatience = 30 * time.Second // how long one request is retried
-	busyRest     = 2 * time.Second  // pause after the trial, so that the move that follows does not hit the limit
+	busyRetryTimeout = 30 * time.Second // how long one request is retried
+	busyRest         = 2 * time.Second  // pause after the trial, so that the move that follows does not hit the limit
 )
 
 var errBusy = errors.New("the upstream is busy")
 
 // sendWithRetry retries a request while the server returns 429 or 503, and returns the last response.
-func (t *trial) sendPatiently(ctx context.Context, r request,
+func (t *trial) sendWithRetry(ctx context.Context, r request,
 	send func(context.Context, request) (*http.Response, error)) (*http.Response, error) {
 	if r.method == http.MethodPut {
 		t.note(r.path)
@@ -92,7 +92,7 @@ func (t *trial) sendPatiently(ctx context.Context, r request,
 		t.slowed.Store(true)
 		return true, vault.RetryAfter(last.Header)
 	}
-	policy := retry.Policy{For: busyPatience, First: 250 * time.Millisecond, Max: busyRest, Jitter: true, If: busy}
+	policy := retry.Policy{For: busyRetryTimeout, First: 250 * time.Millisecond, Max: busyRest, Jitter: true, If: busy}
 	err := retry.Run(ctx, policy, func() (err error) {
 		if last != nil && rewinds {
 			if _, err := body.Seek(0, io.SeekStart); err != nil {
@@ -129,7 +129,7 @@ func (t *trial) run(ctx context.Context, tests []test) (findings []Finding) {
 	failed := false
 	for _, test := range tests {
 		quirk, err := test.run(ctx)
-		findings = append(findings, Finding{Test: test.name, Habit: quirk, Err: err})
+		findings = append(findings, Finding{Test: test.name, Quirk: quirk, Err: err})
 		if err != nil {
 			failed = true
 			break

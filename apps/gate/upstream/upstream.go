@@ -59,12 +59,12 @@ type Options struct {
 	Timeout time.Duration
 	// SpoolDir is the directory in which an upload is buffered completely, if its length is unknown or the upstream does not
 	// support MOVE. The default is os.TempDir.
-	Spool string
+	SpoolDir string
 }
 
 // Client is a client for one upstream. It is safe for concurrent use. Its errors wrap storage.ErrFull if the upstream has no
 // space. They are meant for the provider's server log: they never contain the credential, but may contain the upstream's address.
-type Vault struct {
+type Client struct {
 	base       url.URL // its path ends in a slash
 	options    Options
 	credential *pemfile.Watched[string]
@@ -73,7 +73,7 @@ type Vault struct {
 }
 
 // New returns a client for the upstream whose root is the URL base. It sends no request.
-func New(base string, o Options) (*Vault, error) {
+func New(base string, o Options) (*Client, error) {
 	u, err := url.Parse(strings.TrimSpace(base))
 	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
 	onlyHostAndPath := isHTTP && u.User == nil && !strings.ContainsAny(base, "?#")
@@ -104,7 +104,7 @@ func New(base string, o Options) (*Vault, error) {
 		t.IdleConnTimeout = 4 * time.Second
 		o.Transport = outbound.Failover(t)
 	}
-	return &Vault{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
+	return &Client{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
 }
 
 // watchCredential loads the credential file, and reloads it when it changes. The file may be empty from the start. A file that
@@ -142,7 +142,7 @@ func (o Options) readCredential() (string, error) {
 }
 
 // Warnings returns a warning if Options.AuthorizationFile has become unusable.
-func (v *Vault) Warnings() []string { return v.credential.Warnings("upstream-auth-file") }
+func (v *Client) Warnings() []string { return v.credential.Warnings("upstream-auth-file") }
 
 // CheckPath returns ErrPath for a path that the methods of Client reject.
 func CheckPath(path string) error {
@@ -172,7 +172,7 @@ var reservedEndings = []string{".acl", ".acr", ".meta", ".htaccess"}
 
 // urlOf returns the URL of a path. It escapes each segment separately, so that semicolons are escaped too: some servers
 // truncate a name at a semicolon.
-func (v *Vault) urlOf(path string) *url.URL {
+func (v *Client) urlOf(path string) *url.URL {
 	names := strings.Split(path, "/")
 	for i, name := range names {
 		names[i] = url.PathEscape(name)
@@ -191,14 +191,14 @@ type request struct {
 }
 
 // send makes a request, and follows no redirect. The caller must close the response body. After that, r.body is no longer read.
-func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
+func (v *Client) send(ctx context.Context, r request) (*http.Response, error) {
 	if v.trial != nil {
-		return v.trial.sendPatiently(ctx, r, v.sendOnce)
+		return v.trial.sendWithRetry(ctx, r, v.sendOnce)
 	}
 	return v.sendOnce(ctx, r)
 }
 
-func (v *Vault) sendOnce(ctx context.Context, r request) (*http.Response, error) {
+func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error) {
 	if r.header == nil {
 		r.header = http.Header{}
 	}
@@ -218,7 +218,7 @@ func (v *Vault) sendOnce(ctx context.Context, r request) (*http.Response, error)
 		r.header["Idempotency-Key"] = nil
 	}
 
-	transport := stall.Idle{Next: v.options.Transport, Limit: v.options.Timeout, Stalled: ErrTimeout}
+	transport := stall.Idle{Next: v.options.Transport, Limit: v.options.Timeout, StallError: ErrTimeout}
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(body.end(), err))
@@ -230,7 +230,7 @@ func (v *Vault) sendOnce(ctx context.Context, r request) (*http.Response, error)
 
 // status makes a request, and returns only its status. It retries a request without a body for a few seconds while the
 // resource has a WebDAV lock, as when two uploads create the same folder.
-func (v *Vault) status(ctx context.Context, r request) (int, error) {
+func (v *Client) status(ctx context.Context, r request) (int, error) {
 	locked := errors.New("locked")
 	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.On(locked)}
 	status, err := retry.Do(ctx, policy, func() (int, error) {

@@ -20,9 +20,9 @@ import (
 )
 
 // The server and the caller each send many headers, with the values "vault" and "caller". Only ETag and If-Match may pass.
-func TestOnlyListedHeadersPass(t *testing.T) {
+func TestForwardPassesOnlyAllowlistedHeaders(t *testing.T) {
 	seen := make(chan *http.Request, 1)
-	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		seen <- r
 		for _, name := range []string{
 			"Set-Cookie", "Access-Control-Allow-Origin", "WWW-Authenticate", "Link", "Location", "Content-Location", "Refresh",
@@ -64,8 +64,8 @@ func TestOnlyListedHeadersPass(t *testing.T) {
 
 // A path never reaches the server if it is malformed or too long, could leave its folder, or names a file that servers
 // interpret, such as .acl, .meta or .htaccess.
-func TestRefusedPaths(t *testing.T) {
-	v := newVault(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
+func TestUnsafePathsAreRejectedWithoutRequest(t *testing.T) {
+	v := newClient(t, serve(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the vault got %s", r.RequestURI) }), Options{})
 	for _, path := range []string{
 		"", "/", ".", "/s", "s//a", "s/..", "s/../a", "s/./a", "s/.. /a", `s/..\a`, "s/a\x00", "s/a\r\nX: y", "s/\xc0\xae",
 		"s/.acl", "s/a.acl", "s/a.ACL", "s/a.acr", "s/.meta", "s/a.meta/b", "s/.acl/", "s/a.acl. ", "s/a.acl$.ttl", "s/.acl::$DATA",
@@ -91,7 +91,7 @@ func TestRefusedPaths(t *testing.T) {
 }
 
 // New accepts only plain HTTP(S) URLs, and its errors do not leak the secret, here "hunter2".
-func TestRefusedSettings(t *testing.T) {
+func TestNewRejectsBadSettingsWithoutLeakingSecrets(t *testing.T) {
 	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("New(%q) = %v, want an error without the password", base, err)
@@ -108,7 +108,7 @@ func TestRefusedSettings(t *testing.T) {
 func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 	var status atomic.Int64
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
-	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/" {
 			return
 		}
@@ -143,7 +143,7 @@ func TestForwardPassesOnlyExpectedStatuses(t *testing.T) {
 
 // If the server aborts its response, the client must see an error and not a shorter file.
 func TestForwardAbortsTruncatedResponse(t *testing.T) {
-	v := newVault(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+	v := newClient(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no Content-Length reveals the truncation
 		panic(http.ErrAbortHandler)
 	}), Options{})
@@ -166,9 +166,9 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 // The server supports only GET, HEAD, PUT and DELETE of files. It returns 404 for its root, and keeps a partial file when it runs
 // out of space.
-func TestPlainStore(t *testing.T) {
+func TestClientWorksWithPlainHTTPStore(t *testing.T) {
 	var files sync.Map
-	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		content, exists := files.Load(r.URL.Path)
 		switch {
 		case r.Method == "PUT":
@@ -204,7 +204,7 @@ func TestPlainStore(t *testing.T) {
 }
 
 // The timeout limits each stall of the server, and not the whole transfer.
-func TestTimeout(t *testing.T) {
+func TestTimeoutAppliesToStallsNotWholeTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// slowly returns a reader that pauses before each byte.
 		slowly := func(text string, pause time.Duration, r *http.Request) io.Reader {
@@ -219,7 +219,7 @@ func TestTimeout(t *testing.T) {
 			})
 		}
 
-		v := newVault(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
+		v := newClient(t, "http://vault.invalid", Options{Transport: transport(func(r *http.Request) (*http.Response, error) {
 			if r.Body != nil {
 				_, _ = io.ReadAll(r.Body)
 			}
@@ -275,7 +275,7 @@ func parseListing(text string) ([]Item, error) {
 }
 
 // Both formats yield the same items. The folder itself, deeper items, and .acl and .meta files are left out.
-func TestListings(t *testing.T) {
+func TestParseWebDAVAndSolidListings(t *testing.T) {
 	want := []Item{{"a b", 7, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, {Name: "sub/"}}
 	for name, text := range listings {
 		if got, err := parseListing(text); err != nil || !slices.Equal(got, want) {
@@ -318,9 +318,9 @@ func FuzzListing(f *testing.F) {
 }
 
 // A move leaves a tree of empty folders behind. Here the tree is infinite, so HasFiles must give up.
-func TestSearchForLeftoversIsBounded(t *testing.T) {
+func TestHasFilesListsBoundedNumberOfFolders(t *testing.T) {
 	var requests atomic.Int64
-	v := newVault(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
 		w.WriteHeader(http.StatusMultiStatus)
 		fmt.Fprint(w, `<multistatus xmlns="DAV:">`)

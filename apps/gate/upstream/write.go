@@ -31,7 +31,7 @@ type Upload struct {
 
 	// BeforeOverwrite is called with the old file's metadata right before the file is overwritten, if the server provides the
 	// metadata. Unlike Check, it does not make the write conditional. It may be nil.
-	Replacing func(old File)
+	BeforeOverwrite func(old File)
 }
 
 // Put stores a file under a name in the folder dir, and checks its stored size. dir ends in a slash.
@@ -41,7 +41,7 @@ type Upload struct {
 //
 // A rejected upload returns a *grant.Error. Its reason is Invalid for a name that the upstream would hide or change, and
 // Conflict for one that it would merge with another.
-func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, created bool, _ error) {
+func (v *Client) Put(ctx context.Context, dir, name string, u Upload) (_ File, created bool, _ error) {
 	if err := checkFile(dir, name); err != nil {
 		return File{}, false, err
 	}
@@ -65,7 +65,7 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 	// Buffer the whole upload at the gate if it will be written in place, or if its length is unknown: PHP behind FastCGI
 	// discards a body that has no Content-Length.
 	if u.Size < 0 || !canMove {
-		whole, size, err := spool(v.options.Spool, u.Body)
+		whole, size, err := spool(v.options.SpoolDir, u.Body)
 		if err != nil {
 			return File{}, false, err
 		}
@@ -114,7 +114,7 @@ func putRequest(path, mediaType string, body io.Reader, size int64) request {
 	return request{method: http.MethodPut, path: path, header: header, body: body, length: size}
 }
 
-func (v *Vault) moveRequest(from, to string, overwrite bool) request {
+func (v *Client) moveRequest(from, to string, overwrite bool) request {
 	header := http.Header{"Destination": {v.urlOf(to).String()}, "Overwrite": {"F"}}
 	if overwrite {
 		header.Set("Overwrite", "T")
@@ -123,7 +123,7 @@ func (v *Vault) moveRequest(from, to string, overwrite bool) request {
 }
 
 // write sends a PUT or a MOVE, and converts its status into an error.
-func (v *Vault) write(ctx context.Context, r request) error {
+func (v *Client) write(ctx context.Context, r request) error {
 	switch status, err := v.status(ctx, r); {
 	case err != nil || succeeded(status):
 		return err
@@ -243,11 +243,11 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	}
 
 	created = len(at.missing) > 0
-	if !created && u.Replacing != nil {
+	if !created && u.BeforeOverwrite != nil {
 		if old != nil {
-			u.Replacing(*old)
+			u.BeforeOverwrite(*old)
 		} else if described, err := f.stat(ctx, path); err == nil {
-			u.Replacing(*described)
+			u.BeforeOverwrite(*described)
 		}
 	}
 

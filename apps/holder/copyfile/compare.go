@@ -8,41 +8,41 @@ import (
 
 // Difference describes something that is in an older copy but missing from a newer one. The zero value means that nothing is
 // missing.
-type Lack struct {
+type Difference struct {
 	What string
 	Lost bool // there is evidence of data loss; if false, the holder may have deleted it without a trace
 }
 
 // worse returns the more serious of two differences, preferring l in a tie. Data loss is the most serious.
-func (l Lack) worse(other Lack) Lack {
+func (l Difference) worse(other Difference) Difference {
 	if other.Lost && !l.Lost {
 		return other
 	}
 	return cmp.Or(l, other)
 }
 
-// MissingFrom compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). deleted
+// DataMissingFrom compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). deleted
 // reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing strand always counts as
 // a loss, since the holder may have removed it because its vault is gone.
-func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack) {
+func (x *Index) MissingFrom(older *Index, deleted func(*Strand, File) bool) (lack Difference) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
 			lack = lack.worse(now.lacks(old, deleted))
 		} else if len(old.Files) > 0 {
-			return Lack{"strand " + old.ID, true}
+			return Difference{"strand " + old.ID, true}
 		}
 	}
 
 	grants := setOf(x.Grants)
 	for _, name := range older.Grants {
 		if !grants[name] {
-			return lack.worse(Lack{"grant " + string(name), true})
+			return lack.worse(Difference{"grant " + string(name), true})
 		}
 	}
 	return lack
 }
 
-func (s *Strand) samePlace(other *Strand) bool {
+func (s *Strand) sameFolder(other *Strand) bool {
 	return s.Provider == other.Provider && s.Path == other.Path
 }
 
@@ -54,10 +54,10 @@ func (s *Strand) filesByName() map[string]File {
 	return files
 }
 
-func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack) {
+func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Difference) {
 	files := s.filesByName()
 	missing := setOf(s.Missing)
-	sameFolder := s.samePlace(old) // timestamps from different vault folders are not comparable
+	sameFolder := s.sameFolder(old) // timestamps from different vault folders are not comparable
 
 	for _, was := range old.Files {
 		name := old.ID + "/" + was.Name
@@ -66,14 +66,14 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack
 		switch {
 		case now.SHA256 == was.SHA256:
 		case !present && (missing[was.Name] || s.Incomplete != ""):
-			return Lack{name, true}
+			return Difference{name, true}
 		case sameHistory && now.succeeds(was), deleted(old, was):
 		case !present:
-			lack = lack.worse(Lack{name, s.Lossy || len(files) == 0})
+			lack = lack.worse(Difference{name, s.Lossy || len(files) == 0})
 		case sameFolder && compareAge(now, was) < 0:
-			return Lack{"a newer version of " + name, true}
+			return Difference{"a newer version of " + name, true}
 		default:
-			lack = lack.worse(Lack{What: "another version of " + name})
+			lack = lack.worse(Difference{What: "another version of " + name})
 		}
 	}
 	return lack
@@ -103,9 +103,9 @@ func compareAge(a, b File) int {
 	return a.Stored.Compare(b.Stored)
 }
 
-// MissingFrom is like Index.MissingFrom, but also compares the receipts.
-func (r *Reader) Lacks(older *Reader, deleted func(*Strand, File) bool) Lack {
-	if lack := r.Index.Lacks(&older.Index, deleted); lack != (Lack{}) {
+// DataMissingFrom is like Index.DataMissingFrom, but also compares the receipts.
+func (r *Reader) MissingFrom(older *Reader, deleted func(*Strand, File) bool) Difference {
+	if lack := r.Index.MissingFrom(&older.Index, deleted); lack != (Difference{}) {
 		return lack
 	}
 	for _, name := range older.Grants {
@@ -113,10 +113,10 @@ func (r *Reader) Lacks(older *Reader, deleted func(*Strand, File) bool) Lack {
 		now, _ := r.Grant(name)
 		has := setOf(now.Receipts)
 		if slices.ContainsFunc(was.Receipts, func(receipt string) bool { return !has[receipt] }) {
-			return Lack{What: "receipts of grant " + string(name)}
+			return Difference{What: "receipts of grant " + string(name)}
 		}
 	}
-	return Lack{}
+	return Difference{}
 }
 
 // Contains reports whether r is undamaged, and has each file, grant and receipt of another copy. It may read all of r.
@@ -124,10 +124,10 @@ func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
 	for _, s := range other.Strands {
 		files := cmp.Or(r.Strand(s.ID), new(Strand)).filesByName()
 		if slices.ContainsFunc(s.Files, func(f File) bool { return files[f.Name].SHA256 != f.SHA256 }) {
-			return false // MissingFrom would accept a later version of the file
+			return false // DataMissingFrom would accept a later version of the file
 		}
 	}
-	return r.Lacks(other, func(*Strand, File) bool { return false }) == Lack{} && r.verify(ctx) == nil
+	return r.MissingFrom(other, func(*Strand, File) bool { return false }) == Difference{} && r.verify(ctx) == nil
 }
 
 func setOf[T comparable](list []T) map[T]bool {

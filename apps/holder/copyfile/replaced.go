@@ -12,12 +12,12 @@ import (
 // ReplacedFiles returns the files of an older copy that r lacks, grouped by strand. It returns nil if r lacks anything else too,
 // or if an affected strand has moved or reports data loss. Ordinary edits and deletions on an upstream server cause such
 // differences, and saving only these files avoids keeping a full copy each time.
-func (r *Reader) Replaced(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
-	rest := r.Lacks(older, func(old *Strand, f File) bool {
+func (r *Reader) ReplacedFiles(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
+	rest := r.MissingFrom(older, func(old *Strand, f File) bool {
 		if deleted(old, f) {
 			return true
 		}
-		if now := r.Strand(old.ID); now.Lossy || !now.samePlace(old) {
+		if now := r.Strand(old.ID); now.Lossy || !now.sameFolder(old) {
 			return false
 		}
 
@@ -28,7 +28,7 @@ func (r *Reader) Replaced(older *Reader, deleted func(*Strand, File) bool) (some
 		last.Files = append(last.Files, f)
 		return true
 	})
-	if rest != (Lack{}) {
+	if rest != (Difference{}) {
 		return nil
 	}
 	return some
@@ -66,6 +66,6 @@ func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) 
 	}
 
 	return w.Commit(ctx, func(*Reader) (outfile.Verdict, error) {
-		return outfile.Verdict{Existing: outfile.Keep, Time: r.Made}, nil
+		return outfile.Verdict{Existing: outfile.KeepBoth, Time: r.Made}, nil
 	})
 }

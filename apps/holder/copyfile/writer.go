@@ -42,7 +42,7 @@ type Writer struct {
 func Create(path string, passport registry.ID, made time.Time) (_ *Writer, err error) {
 	w := &Writer{Index: Index{V: version, Passport: passport, Made: made.UTC().Truncate(time.Second)}, names: entryNames{}}
 	w.dir = filepath.Dir(path)
-	if w.file, err = outfile.Begin(path); err != nil {
+	if w.file, err = outfile.NewDraft(path); err != nil {
 		return nil, err
 	}
 	w.zip = zip.NewWriter(w.file)

@@ -71,8 +71,8 @@ func decimal(n *big.Int) string {
 	return strings.TrimSuffix(strings.TrimSuffix(new(big.Rat).SetFrac(n, big.NewInt(10_000)).FloatString(4), "0"), "0")
 }
 
-// AddUp sorts lines, and totals their amounts by company and currency.
-func AddUp(lines []Line) Statement {
+// NewStatement sorts lines, and totals their amounts by company and currency.
+func NewStatement(lines []Line) Statement {
 	slices.SortFunc(lines, func(a, b Line) int {
 		return cmp.Or(cmp.Compare(a.Company, b.Company), cmp.Compare(a.CompanyID, b.CompanyID), cmp.Compare(a.issued, b.issued),
 			cmp.Compare(a.Grant, b.Grant))
@@ -128,7 +128,7 @@ func (d Statement) CSV() string {
 
 func csvLine(cells ...string) string {
 	for i, cell := range cells {
-		cells[i] = `"` + strings.ReplaceAll(table.AsText(cell, ','), `"`, `""`) + `"`
+		cells[i] = `"` + strings.ReplaceAll(table.EscapeFormulas(cell, ','), `"`, `""`) + `"`
 	}
 	return strings.Join(cells, ",") + "\r\n"
 }

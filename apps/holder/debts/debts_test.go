@@ -67,7 +67,7 @@ func TestStatementVectors(t *testing.T) {
 		lines = append(lines, line)
 	}
 
-	statement := AddUp(lines)
+	statement := NewStatement(lines)
 	var totals []string
 	for _, total := range statement.Totals {
 		totals = append(totals, string(total.CompanyID)+" "+total.Owed+" "+total.Currency)

@@ -98,7 +98,7 @@ type facts struct {
 }
 
 // Evaluate derives a grant's status from the facts about its vault, the passport, the provider and the company.
-func TestJudge(t *testing.T) {
+func TestEvaluateGrantStatus(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {
 		in := decodePatched[facts](t, all.Facts, v.Facts)
@@ -120,7 +120,7 @@ func TestJudge(t *testing.T) {
 			f.Passport.Strands = append(f.Passport.Strands, d.Digest)
 		}
 
-		if got := Judge(decodePatched[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
+		if got := Evaluate(decodePatched[grant.Content](t, all.Grant, v.Grant), f); got != v.Want {
 			t.Errorf("%s: Judge = %+v, want %+v", v.Name, got, v.Want)
 		}
 	}
@@ -128,10 +128,10 @@ func TestJudge(t *testing.T) {
 
 // A successor grant lasts Life seconds. If Life is 0, it expires with the old grant, and OK is false if the old grant has already
 // expired.
-func TestExpiry(t *testing.T) {
+func TestSuccessorExpiry(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Expiries {
-		if exp, ok := Expiry(decodePatched[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
+		if exp, ok := SuccessorExpiry(decodePatched[grant.Content](t, all.Grant, nil), v.Now, v.Life); exp != v.Exp || ok != v.OK {
 			t.Errorf("%s: Expiry = %d, %v; want %d, %v", v.Name, exp, ok, v.Exp, v.OK)
 		}
 	}
@@ -139,18 +139,18 @@ func TestExpiry(t *testing.T) {
 
 // While a grant is being replaced, NextStep chooses the next action from the grant's ending receipt, if any, and its existing
 // successors.
-func TestSuccession(t *testing.T) {
+func TestNextStepAndStraySuccessors(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Successions {
 		var successors []Successor
 		for _, s := range v.Successors {
 			successors = append(successors, Successor{s.Name, decodePatched[grant.Content](t, all.Successor, s.Content), s.Status})
 		}
-		step, next := Next(v.End, decodePatched[grant.Content](t, all.Successor, nil), successors)
+		step, next := NextStep(v.End, decodePatched[grant.Content](t, all.Successor, nil), successors)
 		if step != v.Step || next != v.Next {
 			t.Errorf("%s: Next = %s, %q; want %s, %q", v.Name, step, next, v.Step, v.Next)
 		}
-		if strays := Strays(v.End, successors); !slices.Equal(strays, v.Strays) {
+		if strays := StraySuccessors(v.End, successors); !slices.Equal(strays, v.Strays) {
 			t.Errorf("%s: Strays = %v, want %v", v.Name, strays, v.Strays)
 		}
 	}

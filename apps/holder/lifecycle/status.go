@@ -45,13 +45,13 @@ type GrantStatus struct {
 	Movable  bool   // another vault would accept a grant that replaces this one
 }
 
-// Final reports whether a grant with this status has ended permanently.
-func Final(status string) bool {
+// IsFinal reports whether a grant with this status has ended permanently.
+func IsFinal(status string) bool {
 	return slices.Contains([]string{string(grant.Revoked), string(grant.Replaced), string(grant.Expired), Dropped}, status)
 }
 
 // Evaluate returns a grant's status. It reports an unexpired grant as ended by its vault only if there is a signed receipt.
-func Judge(g *grant.Content, f Facts) GrantStatus {
+func Evaluate(g *grant.Content, f Facts) GrantStatus {
 	s := GrantStatus{Status: status(g, f)}
 	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
 	s.Disputed = f.End != "" && f.Now.Unix() < g.Exp && listed

@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Expiry returns the expiry time of a successor that starts at now. If life is 0, the successor expires when the old
+// SuccessorExpiry returns the expiry time of a successor that starts at now. If life is 0, the successor expires when the old
 // grant would have, and ok is false if that time has passed. All times are in seconds.
-func Expiry(old *grant.Content, now, life int64) (exp int64, ok bool) {
+func SuccessorExpiry(old *grant.Content, now, life int64) (exp int64, ok bool) {
 	if life > 0 {
 		return now + life, true
 	}
@@ -38,7 +38,7 @@ const (
 // NextStep returns the next step in replacing a grant with the successor want. end is the receipt that ended the old grant, or
 // nil. successors lists the successors that already exist, from an interrupted attempt or another device. After Done or Stop,
 // revoke the grants that StraySuccessors returns.
-func Next(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (Step, grant.Name) {
+func NextStep(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (Step, grant.Name) {
 	if end != nil {
 		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == end.Successor && s.is(want) }) {
 			return Done, end.Successor
@@ -68,9 +68,9 @@ func (s Successor) is(want *grant.Content) bool {
 
 // StraySuccessors returns the successors that the old grant's ending receipt does not name. The caller must revoke them and their
 // own successors, or access would continue after the revocation. The result is nil if the old grant has not ended.
-func Strays(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
+func StraySuccessors(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
-		mayLiveOn := !Final(s.Status) || s.Status == string(grant.Replaced)
+		mayLiveOn := !IsFinal(s.Status) || s.Status == string(grant.Replaced)
 		if end != nil && s.Name != end.Successor && mayLiveOn {
 			names = append(names, s.Name)
 		}

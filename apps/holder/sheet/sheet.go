@@ -26,8 +26,8 @@ import (
 const MaxBytes = 64 << 10
 
 const (
-	sheetMark  = "dcann-recovery-" // followed by the format version
-	sheetWords = 24
+	formatPrefix = "dcann-recovery-" // followed by the format version
+	sheetWords   = 24
 )
 
 // Sheet is a recovery sheet (FORMAT.md). Its words are the BIP-39 encoding of the Ed25519 seed of the passport's
@@ -65,7 +65,7 @@ func keyOf(words []string) (jws.PrivateKey, error) {
 
 // line returns the single-line form of the sheet, which the QR code encodes.
 func (s Sheet) line() string {
-	return sheetMark + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
+	return formatPrefix + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
 }
 
 // Text returns the printable sheet. recovery is the recovery command to print on it. Each note is printed as a # comment.
@@ -79,7 +79,7 @@ func (s Sheet) Text(recovery string, notes ...string) (string, error) {
 # The recovery sheet of your data passport. Keep it on paper, in a safe place.
 # Whoever has it can take your passport. Nobody can give it back to you.
 # If your device is lost or stolen, type at once:  %s
-`, sheetMark, recovery)
+`, formatPrefix, recovery)
 	for _, note := range notes {
 		fmt.Fprintf(&b, "# %s\n", note)
 	}
@@ -108,9 +108,9 @@ var halfBlocks = map[[2]bool]rune{{false, false}: ' ', {true, false}: '▀', {fa
 
 var (
 	sheetNote  = regexp.MustCompile(`#[^\r\n]*`)
-	sheetToken = regexp.MustCompile(sheetMark + `\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+`)
+	sheetToken = regexp.MustCompile(formatPrefix + `\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+`)
 
-	sheetVersion = regexp.MustCompile(sheetMark + `\w*`)
+	sheetVersion = regexp.MustCompile(formatPrefix + `\w*`)
 	numberedWord = regexp.MustCompile(`(?:^|[\s\pZ])(\d\d?)[.)]?[\s\pZ]+([a-z]+)`) // such as "7. apple"
 
 	// spacedID matches a passport identifier that may contain white space, since the browser wallet shows it in groups of four
@@ -167,20 +167,20 @@ func parseTokens(content string) (s Sheet, err error) {
 	next := 1
 	for _, token := range sheetToken.FindAllString(content, -1) {
 		switch number, notNumber := strconv.Atoi(token); {
-		case strings.HasPrefix(token, sheetMark) && token != sheetMark+"1":
+		case strings.HasPrefix(token, formatPrefix) && token != formatPrefix+"1":
 			return s, invalid("the recovery sheet has the format %.30s, but this program reads version 1; use a newer release", token)
 		case strings.HasPrefix(token, "did:"):
 			if s.Passport, err = registry.ParseID(token); err != nil {
 				return s, invalid("the identifier on the sheet is mistyped: %v", err)
 			}
-		case token == sheetMark+"1", strings.HasSuffix(token, ":"): // the header or a label such as "words:" is ignored
+		case token == formatPrefix+"1", strings.HasSuffix(token, ":"): // the header or a label such as "words:" is ignored
 		case notNumber == nil:
 			next = number
 		case next < 1 || next > sheetWords || words[next] != "":
 			return s, invalid("the sheet has one word too many, at position %d: expected the identifier and %d words. "+
 				"Put # before any other text to mark it as a comment", next, sheetWords)
 		default:
-			words[next] = listed(token)
+			words[next] = completeWord(token)
 			if words[next] == "" {
 				return s, invalid("word %d, %.20q, is not in the word list: check it against the sheet", next, token)
 			}
@@ -200,8 +200,8 @@ func parseTokens(content string) (s Sheet, err error) {
 	return s, nil
 }
 
-// listed returns the BIP-39 word that matches typed, or "". The first four letters are enough.
-func listed(typed string) string {
+// completeWord returns the BIP-39 word that matches typed, or "". The first four letters are enough.
+func completeWord(typed string) string {
 	for _, word := range bip39.GetWordList() {
 		if word == typed || len(typed) >= 4 && strings.HasPrefix(word, typed) {
 			return word
@@ -242,7 +242,7 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, invalid("more than one word is wrong, or the words are out of order: " +
 			"compare each with the sheet")
 	}
-	return jws.PrivateKey{}, advice.SheetUnknown.Of(
+	return jws.PrivateKey{}, advice.SheetUnknown.Wrap(
 		invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport))
 }
 

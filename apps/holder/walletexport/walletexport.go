@@ -26,10 +26,10 @@ import (
 // An export is a gzip-compressed tar file. Its first entry is markerFile, which holds the format version. The other entries are
 // the files of the wallet directory.
 const (
-	archiveMark = "dcann-wallet.json"
+	markerFile = "dcann-wallet.json"
 
-	// MaxExport is the size limit in bytes, both for the compressed export and for the sum of its files.
-	MaxExport = 1 << 30
+	// MaxBytes is the size limit in bytes, both for the compressed export and for the sum of its files.
+	MaxBytes = 1 << 30
 
 	maxExportFiles = 100_000
 )
@@ -49,7 +49,7 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		return err
 	}
 
-	if err := add(archiveMark, fmt.Appendf(nil, "{\"v\":%d}\n", walletdir.Version)); err != nil {
+	if err := add(markerFile, fmt.Appendf(nil, "{\"v\":%d}\n", walletdir.Version)); err != nil {
 		return nil, 0, err
 	}
 
@@ -62,7 +62,7 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 			return fs.SkipDir
 		case hostfs.IsMetadata(e):
 			return nil
-		case e.IsDir() || name == archiveMark || strings.HasPrefix(e.Name(), ".new-"):
+		case e.IsDir() || name == markerFile || strings.HasPrefix(e.Name(), ".new-"):
 			return nil
 		}
 
@@ -76,8 +76,8 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		}
 
 		files++
-		size += int(min(info.Size(), MaxExport))
-		if files > maxExportFiles || size >= MaxExport {
+		size += int(min(info.Size(), MaxBytes))
+		if files > maxExportFiles || size >= MaxBytes {
 			return errTooLarge
 		}
 
@@ -89,7 +89,7 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 	})
 
 	if _, missing := os.Stat(string(dir)); errors.Is(missing, fs.ErrNotExist) || err == nil && files == 0 {
-		return nil, 0, advice.DirectoryEmpty.Of(invalid("the wallet directory %s is empty", dir))
+		return nil, 0, advice.DirectoryEmpty.Wrap(invalid("the wallet directory %s is empty", dir))
 	}
 	if err := errors.Join(err, w.Close(), packed.Close()); err != nil {
 		return nil, 0, err
@@ -98,24 +98,24 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 }
 
 var errTooLarge = invalid("the wallet is too large: expected at most %d files, of less than %d MiB in all", maxExportFiles,
-	MaxExport>>20)
+	MaxBytes>>20)
 
 // CheckEmpty returns an error if the wallet directory is not empty.
 func CheckEmpty(dir wallet.Dir) error {
 	entries, err := hostfs.ReadDir(string(dir))
 	switch {
 	case len(entries) > 0:
-		return advice.DirectoryTaken.Of(invalid("the wallet directory %s is not empty, and an import never overwrites files", dir))
+		return advice.DirectoryInUse.Wrap(invalid("the wallet directory %s is not empty, and an import never overwrites files", dir))
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	}
 	return err
 }
 
-// CheckStart returns an error unless start, the first few kilobytes of a file, looks like the beginning of an export.
-func CheckStart(start []byte) error {
+// CheckHeader returns an error unless start, the first few kilobytes of a file, looks like the beginning of an export.
+func CheckHeader(start []byte) error {
 	if packed, err := gzip.NewReader(bytes.NewReader(start)); err == nil {
-		if h, err := tar.NewReader(packed).Next(); err == nil && h.Name == archiveMark {
+		if h, err := tar.NewReader(packed).Next(); err == nil && h.Name == markerFile {
 			return nil
 		}
 	}
@@ -153,7 +153,7 @@ func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 	}
 
 	if err := hostfs.RemoveEmptyDir(target); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless the directory is still empty
-		return 0, advice.DirectoryTaken.Of(err)
+		return 0, advice.DirectoryInUse.Wrap(err)
 	}
 	return files, durable.Rename(staged, target)
 }
@@ -177,13 +177,13 @@ func unpack(archive []byte, into string) (files int, err error) {
 		switch {
 		case err != nil && files >= 0:
 			return 0, broken(err)
-		case err != nil || files < 0 && h.Name != archiveMark:
+		case err != nil || files < 0 && h.Name != markerFile:
 			return 0, errNoExport
 		case h.Typeflag != tar.TypeReg || !filepath.IsLocal(h.Name):
 			return 0, broken(fmt.Errorf("%.80q does not belong in a wallet directory", h.Name))
 		}
-		size += min(h.Size, MaxExport)
-		if size >= MaxExport || files >= maxExportFiles {
+		size += min(h.Size, MaxBytes)
+		if size >= MaxBytes || files >= maxExportFiles {
 			return 0, errTooLarge
 		}
 
@@ -215,7 +215,7 @@ func createFile(path string, content []byte) error {
 	return durable.Create(path, content, 0o600)
 }
 
-var errNoExport = advice.NoExport.Of(invalid("the file is not a wallet export"))
+var errNoExport = advice.NotWalletExport.Wrap(invalid("the file is not a wallet export"))
 
 func invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)

@@ -37,7 +37,7 @@ func packArchive(t *testing.T, files ...string) []byte {
 func TestImportIsAtomic(t *testing.T) {
 	t.Parallel()
 	const marker = `{"v":1}`
-	good := packArchive(t, archiveMark, marker, "keys/a.pem", "key", "resolver/cache", "x")
+	good := packArchive(t, markerFile, marker, "keys/a.pem", "key", "resolver/cache", "x")
 	flipped := bytes.Clone(good)
 	flipped[len(flipped)-6]++ // corrupts the gzip checksum
 
@@ -47,10 +47,10 @@ func TestImportIsAtomic(t *testing.T) {
 		"not a wallet export":                   packArchive(t, "keys/a.pem", "key"),
 		"cut short":                             good[:len(good)-12],
 		"checksum":                              flipped,
-		"export has format version 2":           packArchive(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),
-		"json has format version 2":             packArchive(t, archiveMark, marker, "owner.json", `{"v":2}`),
-		"does not belong in a wallet directory": packArchive(t, archiveMark, marker, "keys/a.pem", "key", "../outside", "x"),
-		"exists":                                packArchive(t, archiveMark, marker, "a", "1", "a", "2"),
+		"export has format version 2":           packArchive(t, markerFile, `{"v":2}`, "keys/a.pem", "key"),
+		"json has format version 2":             packArchive(t, markerFile, marker, "owner.json", `{"v":2}`),
+		"does not belong in a wallet directory": packArchive(t, markerFile, marker, "keys/a.pem", "key", "../outside", "x"),
+		"exists":                                packArchive(t, markerFile, marker, "a", "1", "a", "2"),
 	} {
 		parent := t.TempDir()
 		_, err := Import(wallet.Dir(filepath.Join(parent, "wallet")), archive)

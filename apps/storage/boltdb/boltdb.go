@@ -72,12 +72,12 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("%s is in use by another process: stop that process first", path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", path, storage.MarkFull(err))
+		return nil, fmt.Errorf("open %s: %w", path, storage.WrapIfDiskFull(err))
 	}
 
 	db.NoFreelistSync = false // so that the first commit to a new file writes the freelist
 	if err := prepare(db); err != nil {
-		return nil, errors.Join(fmt.Errorf("open %s: %w", path, storage.MarkFull(err)), db.Close())
+		return nil, errors.Join(fmt.Errorf("open %s: %w", path, storage.WrapIfDiskFull(err)), db.Close())
 	}
 
 	s := &Store{db: db}

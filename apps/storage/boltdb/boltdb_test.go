@@ -27,9 +27,9 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
-// TestContract runs the checks that every implementation of storage.Rows must pass.
-func TestContract(t *testing.T) {
-	storagetest.Rows(t, func(t *testing.T) (a, b storage.Rows) {
+// TestStoreSatisfiesRowsContract runs the checks that every implementation of storage.Rows must pass.
+func TestStoreSatisfiesRowsContract(t *testing.T) {
+	storagetest.RunRowsContract(t, func(t *testing.T) (a, b storage.Rows) {
 		s := open(t, t.TempDir())
 		return s, s
 	})
@@ -97,7 +97,7 @@ func TestUpdatesShareOneCommit(t *testing.T) {
 }
 
 // A reader must not see a write that a power failure could still undo.
-func TestViewWaitsForTheLastSync(t *testing.T) {
+func TestViewWaitsUntilCommitIsDurable(t *testing.T) {
 	s := open(t, t.TempDir())
 	must(t, storagetest.Put(t.Context(), s, "receipt", "1"))
 	synctest.Test(t, func(t *testing.T) {
@@ -185,7 +185,7 @@ func TestCommitsStayCheapDuringAndAfterSnapshot(t *testing.T) {
 	}
 }
 
-func TestInflatedFileHasCheapCommits(t *testing.T) {
+func TestManyFreePagesDoNotIncreaseCommitSize(t *testing.T) {
 	fresh := pagesWritten(t, open(t, t.TempDir()), 10)
 	if got := pagesWritten(t, open(t, inflatedFile(t)), 10); got > fresh {
 		t.Errorf("10 commits wrote %d pages, want at most the %d of a new file", got, fresh)

@@ -20,7 +20,7 @@ import (
 
 // On a full disk, writes fail with ErrFull and leave nothing behind. The filler of 17 MiB is larger than the test's
 // disk.
-func TestFullDisk(t *testing.T) {
+func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 	dir := storagetest.SmallDisk(t)
 	s := open(t, dir)
 	filler := filepath.Join(dir, "filler")

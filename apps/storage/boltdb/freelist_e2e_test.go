@@ -47,7 +47,7 @@ func BenchmarkOpenAfterCrash(b *testing.B) {
 		b.Run(fmt.Sprint("preload=", preload), func(b *testing.B) {
 			for b.Loop() {
 				b.StopTimer()
-				must(b, cgroup.Evict(dir))
+				must(b, cgroup.DropPageCache(dir))
 				b.StartTimer()
 
 				if preload {

@@ -17,7 +17,7 @@ func putPages(t *testing.T, s *Store, pages int) {
 	must(t, s.Update(t.Context(), func(tx storage.Tx) error { return tx.Put("large", value) }))
 }
 
-func TestCrashAfterSnapshotLeavesFreelist(t *testing.T) {
+func TestFreelistIsWrittenWhenSnapshotEnds(t *testing.T) {
 	for _, laterCommits := range []int{0, 1} {
 		dir := t.TempDir()
 		s := open(t, dir)
@@ -82,7 +82,7 @@ func TestStoreLargerThanMemoryIsNotPreloaded(t *testing.T) {
 }
 
 // Open reads the rows only if the freelist is missing. In that case a damaged page must cause an error, not a panic.
-func TestOpenWithDamagedPage(t *testing.T) {
+func TestOpenReportsDamagedPageWithoutPanic(t *testing.T) {
 	for _, lacksFreelist := range []bool{false, true} {
 		s, err := Open(damagedFile(t, lacksFreelist))
 		if !lacksFreelist {

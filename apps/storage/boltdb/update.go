@@ -42,7 +42,7 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	// For example, the error "revoked already" is true only once that revocation is committed.
 	<-g.done
 	if g.err != nil {
-		return fmt.Errorf("write rows: %w", storage.MarkFull(g.err))
+		return fmt.Errorf("write rows: %w", storage.WrapIfDiskFull(g.err))
 	}
 	return err
 }
@@ -61,7 +61,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	}
 
 	if s.lacksFreelist.Load() && time.Since(s.failedAt) < failurePause && !s.closing {
-		return nil, fmt.Errorf("write rows: %w", storage.MarkFull(s.failure))
+		return nil, fmt.Errorf("write rows: %w", storage.WrapIfDiskFull(s.failure))
 	}
 
 	if s.open == nil {

@@ -15,7 +15,7 @@ import (
 
 // bbolt leaves deleted rows in the free pages of its file. Wipe overwrites these pages, but first waits for readers that may
 // still use them.
-func TestWipeLeavesNoDeletedRowAndSparesReaders(t *testing.T) {
+func TestWipeErasesDeletedRowsAfterReadersFinish(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "rows")
 	ctx := t.Context()
 	s, err := Open(path)

@@ -68,7 +68,7 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	// Without the GetBucketLocation permission, the client assumes us-east-1. The error response then names the correct region,
 	// so reconnect with it.
 	err = s.exists(ctx)
-	if region := s.client.OtherRegion(err); region != "" && s.client.Region == "" {
+	if region := s.client.RegionFromError(err); region != "" && s.client.Region == "" {
 		s.client.CloseIdle()
 		o.Region = region
 		if err := s.connect(o); err != nil {

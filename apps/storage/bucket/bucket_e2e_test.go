@@ -15,15 +15,15 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// TestWithServer tests the store against a real S3 server.
-func TestWithServer(t *testing.T) {
+// TestStoreOnRealS3Server tests the store against a real S3 server.
+func TestStoreOnRealS3Server(t *testing.T) {
 	o := Options{Endpoint: storagetest.S3(t)}
 	s, err := Open(t.Context(), "s3://vault/some/prefix/", o)
 	must(t, err)
 	defer s.Close()
 
 	t.Run("contract", func(t *testing.T) {
-		storagetest.Blobs(t, s, partSize)
+		storagetest.RunBlobsContract(t, s, partSize)
 		left, err := s.client.ListMultipartUploads(t.Context(), "vault", "", "", "", "", 10)
 		if err != nil || len(left.Uploads) > 0 {
 			t.Errorf("unfinished multipart uploads: got %v, %v; want none", left.Uploads, err)
@@ -35,7 +35,7 @@ func TestWithServer(t *testing.T) {
 		busy := *s
 		busy.memory = nil
 		busy.tempDir = t.TempDir()
-		storagetest.Blobs(t, &busy, partSize)
+		storagetest.RunBlobsContract(t, &busy, partSize)
 	})
 
 	t.Run("versioning", func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestWithServer(t *testing.T) {
 	})
 
 	t.Run("objects lie under the prefix", func(t *testing.T) {
-		name := storagetest.Name()
+		name := storagetest.NewBlobName()
 		must(t, s.Put(t.Context(), name, strings.NewReader("x")))
 		_, err := s.client.StatObject(t.Context(), "vault", "some/prefix/"+name, minio.StatObjectOptions{})
 		must(t, err)
@@ -88,7 +88,7 @@ func TestWithServer(t *testing.T) {
 	t.Run("a lost bucket is not a lost blob", func(t *testing.T) {
 		lost := *s
 		lost.bucket = "other"
-		if _, err := lost.Open(t.Context(), storagetest.Name()); err == nil || errors.Is(err, storage.ErrNotFound) {
+		if _, err := lost.Open(t.Context(), storagetest.NewBlobName()); err == nil || errors.Is(err, storage.ErrNotFound) {
 			t.Errorf("Open in a missing bucket: got %v, want an error other than ErrNotFound", err)
 		}
 	})
@@ -97,7 +97,7 @@ func TestWithServer(t *testing.T) {
 // checkMemoryUse limits the total bytes that an upload and a download allocate, which is an upper bound on their peak memory use.
 func checkMemoryUse(t *testing.T, s *Store) {
 	size := int64(96 << 20)
-	name := storagetest.Name()
+	name := storagetest.NewBlobName()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	must(t, s.Put(t.Context(), name, random(size)))

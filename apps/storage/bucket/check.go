@@ -88,5 +88,5 @@ func (s *Store) explain(ctx context.Context, err error) error {
 			break
 		}
 	}
-	return asStorageError(s.client.Explain(err, detailed))
+	return asStorageError(s.client.ExplainError(err, detailed))
 }

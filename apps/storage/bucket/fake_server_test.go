@@ -66,11 +66,11 @@ func acceptUploads(got *atomic.Int64) http.HandlerFunc {
 func random(size int64) io.Reader { return io.LimitReader(rand.NewChaCha8([32]byte{}), size) }
 
 // Uploads to Google's S3 API must have a length and no streaming signature. The largest size needs a multipart upload.
-func TestLargeFilesAtGoogle(t *testing.T) {
+func TestUploadsAreCompatibleWithGoogleCloudStorage(t *testing.T) {
 	var got atomic.Int64
 	s := newFakeGoogleStore(t, acceptUploads(&got))
 	for _, size := range []int64{1, 2 << 20, partSize + 1} {
-		err := s.Put(t.Context(), storagetest.Name(), random(size))
+		err := s.Put(t.Context(), storagetest.NewBlobName(), random(size))
 		if received := got.Swap(0); err != nil || received != size {
 			t.Errorf("Put: the server got %d bytes, error %v; want %d bytes", received, err, size)
 		}
@@ -83,7 +83,7 @@ func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
 // Uploads share a fixed number of memory buffers, and further uploads use temporary files. Even many slow clients therefore
 // cannot exhaust memory or block another upload.
-func TestUploadsShareTheirMemory(t *testing.T) {
+func TestStalledUploadsUseBoundedMemory(t *testing.T) {
 	const clients, size = 40, 1<<20 + 1
 	var got atomic.Int64
 	s := newFakeGoogleStore(t, acceptUploads(&got))
@@ -105,7 +105,7 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 				return 0, io.EOF
 			})
 
-			if err := s.Put(t.Context(), storagetest.Name(), io.MultiReader(random(size), end)); err != nil {
+			if err := s.Put(t.Context(), storagetest.NewBlobName(), io.MultiReader(random(size), end)); err != nil {
 				t.Errorf("stalled Put: %v", err)
 			}
 		})
@@ -115,7 +115,7 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 	runtime.ReadMemStats(&during)
 
 	// A new upload does not wait for the stalled uploads.
-	if err := s.Put(t.Context(), storagetest.Name(), bytes.NewReader(make([]byte, size))); err != nil {
+	if err := s.Put(t.Context(), storagetest.NewBlobName(), bytes.NewReader(make([]byte, size))); err != nil {
 		t.Errorf("beside slow uploads: %v", err)
 	}
 	close(release)
@@ -132,7 +132,7 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 }
 
 // Check warns if a bucket keeps old versions forever, because erased files would remain in it.
-func TestCheck(t *testing.T) {
+func TestCheckWarnsIfOldVersionsNeverExpire(t *testing.T) {
 	const versioned = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
 	const suspended = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
 	rule := func(prefix string) string {
@@ -171,7 +171,7 @@ func TestCheck(t *testing.T) {
 }
 
 // If the server fails or drops the connection, Check fails and Open returns ErrUnavailable.
-func TestOutage(t *testing.T) {
+func TestServerOutageIsReportedAsUnavailable(t *testing.T) {
 	for name, h := range map[string]http.HandlerFunc{
 		"503":       func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
 		"no answer": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
@@ -185,7 +185,7 @@ func TestOutage(t *testing.T) {
 				}
 			})
 
-			if _, err := s.Open(t.Context(), storagetest.Name()); !errors.Is(err, storage.ErrUnavailable) {
+			if _, err := s.Open(t.Context(), storagetest.NewBlobName()); !errors.Is(err, storage.ErrUnavailable) {
 				t.Errorf("%s: Open = %v, want ErrUnavailable", name, err)
 			}
 			wg.Wait()
@@ -195,12 +195,12 @@ func TestOutage(t *testing.T) {
 
 // A 404 from a proxy does not mean that the blob is missing. If it were reported as ErrNotFound, the gate would flag intact files
 // as damaged.
-func TestProxysNotFoundIsAnOutage(t *testing.T) {
+func TestProxy404IsReportedAsUnavailable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newFakeGoogleStore(t, http.NotFound)
-		_, openErr := s.Open(t.Context(), storagetest.Name())
-		_, heartbeatErr := s.ReadMark(t.Context(), "owner")
-		for name, err := range map[string]error{"Open": openErr, "ReadMark": heartbeatErr, "Delete": s.Delete(t.Context(), storagetest.Name())} {
+		_, openErr := s.Open(t.Context(), storagetest.NewBlobName())
+		_, heartbeatErr := s.ReadHeartbeat(t.Context(), "owner")
+		for name, err := range map[string]error{"Open": openErr, "ReadHeartbeat": heartbeatErr, "Delete": s.Delete(t.Context(), storagetest.NewBlobName())} {
 			if !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, storage.ErrNotFound) {
 				t.Errorf("%s = %v, want ErrUnavailable", name, err)
 			}
@@ -210,7 +210,7 @@ func TestProxysNotFoundIsAnOutage(t *testing.T) {
 
 // The bucket is in eu-west-3, which the server reveals only in a redirect. If no region is configured, Open uses eu-west-3. If a
 // wrong region is configured, Open fails and names the correct one.
-func TestBucketInAnotherRegion(t *testing.T) {
+func TestOpenDiscoversRegionFromRedirect(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")
 	t.Setenv("AWS_REGION", "")

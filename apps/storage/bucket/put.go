@@ -106,7 +106,7 @@ func (s *Store) takeBuffer() (*buffer, error) {
 	default:
 		var err error
 		if b.file, err = os.CreateTemp(s.tempDir, "part-"); err != nil {
-			return nil, storage.MarkFull(err)
+			return nil, storage.WrapIfDiskFull(err)
 		}
 		_ = os.Remove(b.file.Name()) // unlinked at once, so that a killed gate leaves no file behind
 	}
@@ -141,5 +141,5 @@ func (b *buffer) fill(r io.Reader) (s3.Part, error) {
 		from = b.file
 	}
 	part := s3.Part{SectionReader: io.NewSectionReader(from, 0, size), MD5: base64.StdEncoding.EncodeToString(sum.Sum(nil))}
-	return part, storage.MarkFull(err)
+	return part, storage.WrapIfDiskFull(err)
 }

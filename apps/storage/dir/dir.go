@@ -59,7 +59,7 @@ var errNotRegular = errors.New("the path is not a regular file")
 func Open(dir string) (*Store, error) {
 	s := &Store{folders: map[string]folder{}}
 	if err := s.open(dir); err != nil {
-		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, storage.MarkFull(err)), s.Close())
+		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, storage.WrapIfDiskFull(err)), s.Close())
 	}
 	return s, nil
 }
@@ -175,7 +175,7 @@ func (s *Store) ID(ctx context.Context) (string, error) {
 
 	created := rand.Text()
 	if err := s.write(ctx, "id", strings.NewReader(created)); err != nil {
-		return "", fmt.Errorf("cannot write to %s: %w", s.root.Name(), storage.MarkFull(err))
+		return "", fmt.Errorf("cannot write to %s: %w", s.root.Name(), storage.WrapIfDiskFull(err))
 	}
 	return created, syncDir(s.root.Open("."))
 }
@@ -187,12 +187,12 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	}
 
 	if err := s.write(ctx, name[:1]+"/"+name, r); err != nil {
-		return fmt.Errorf("cannot write blob %s: %w", name, storage.MarkFull(err))
+		return fmt.Errorf("cannot write blob %s: %w", name, storage.WrapIfDiskFull(err))
 	}
 
 	folder := s.folders[name[:1]]
 	if err := syncDir(folder.Open(".")); err != nil {
-		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, storage.MarkFull(err)), folder.Remove(name))
+		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, storage.WrapIfDiskFull(err)), folder.Remove(name))
 	}
 	return nil
 }

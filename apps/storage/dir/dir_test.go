@@ -20,12 +20,14 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
-// TestContract runs the checks that every implementation of storage.Blobs must pass.
-func TestContract(t *testing.T) { storagetest.Blobs(t, open(t, t.TempDir()), 256<<10) }
+// TestStoreSatisfiesBlobsContract runs the checks that every implementation of storage.Blobs must pass.
+func TestStoreSatisfiesBlobsContract(t *testing.T) {
+	storagetest.RunBlobsContract(t, open(t, t.TempDir()), 256<<10)
+}
 
-func TestOpenGivesAFile(t *testing.T) {
+func TestOpenReturnsOSFileForSendfile(t *testing.T) {
 	s := open(t, filepath.Join(t.TempDir(), "new", "files"))
-	name := storagetest.Name()
+	name := storagetest.NewBlobName()
 	must(t, s.Put(t.Context(), name, strings.NewReader("x")))
 	f, err := s.Open(t.Context(), name)
 	must(t, err)
@@ -36,7 +38,7 @@ func TestOpenGivesAFile(t *testing.T) {
 }
 
 // The store neither reads nor writes through a symbolic link, whether that points outside the store or to another blob.
-func TestLinksAreNotFollowed(t *testing.T) {
+func TestSymlinksAreNotFollowed(t *testing.T) {
 	dir := t.TempDir()
 	outside := filepath.Join(t.TempDir(), "secret")
 	s := open(t, dir)
@@ -73,7 +75,7 @@ func TestOpenRemovesOnlyAbandonedUploads(t *testing.T) {
 	s := open(t, dir)
 	done := make(chan error)
 	r, w := io.Pipe()
-	go func() { done <- s.Put(t.Context(), storagetest.Name(), r) }()
+	go func() { done <- s.Put(t.Context(), storagetest.NewBlobName(), r) }()
 	_, err := w.Write([]byte("the upload has begun"))
 	must(t, errors.Join(err, os.WriteFile(filepath.Join(dir, uploads, "crashed"), []byte("half"), 0o600)))
 
@@ -91,7 +93,7 @@ func wantNoUploads(t *testing.T, dir string) {
 }
 
 // A new store records format 1, and a store with a higher format is refused.
-func TestNewerFormat(t *testing.T) {
+func TestOpenRejectsNewerFormat(t *testing.T) {
 	dir := t.TempDir()
 	open(t, dir)
 	if found, err := os.ReadFile(filepath.Join(dir, "format")); string(found) != "1\n" {

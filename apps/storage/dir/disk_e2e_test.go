@@ -14,12 +14,12 @@ import (
 )
 
 // An upload that does not fit fails with ErrFull, and leaves no temporary file.
-func TestFullDisk(t *testing.T) {
+func TestUploadOnFullDiskFailsWithErrFull(t *testing.T) {
 	dir := storagetest.SmallDisk(t) // less than 17 MiB
 	s := open(t, dir)
 	filler := filepath.Join(dir, "filler")
 	put := func(size int) error {
-		return s.Put(t.Context(), storagetest.Name(), bytes.NewReader(make([]byte, size)))
+		return s.Put(t.Context(), storagetest.NewBlobName(), bytes.NewReader(make([]byte, size)))
 	}
 	if err := put(17 << 20); !errors.Is(err, storage.ErrFull) {
 		t.Errorf("Put of more than the disk: got %v, want ErrFull", err)

@@ -112,7 +112,7 @@ func checkSilentConnections(t *testing.T, url string) {
 
 // When a standby replaces the primary, the store finds it and increases its generation, both directly and through PgBouncer.
 // While no writable server exists, the store returns ErrUnavailable.
-func TestFailover(t *testing.T) {
+func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	pair := storagetest.PostgresPair(t)
 	address := newRelay(t, pair.Primary.URL())
 	direct := open(t, pair.URL)
@@ -129,11 +129,11 @@ func TestFailover(t *testing.T) {
 	}
 
 	// Check warns of asynchronous replication, even for a role without privileges.
-	must(t, storagetest.SQL(t.Context(), pair.Primary.URL(), "create role plain login password '"+storagetest.Password+"';"+
+	must(t, storagetest.ExecSQL(t.Context(), pair.Primary.URL(), "create role plain login password '"+storagetest.Password+"';"+
 		"grant select on dcann_gate_format to plain"))
 	plain := open(t, strings.Replace(pair.URL, "gate:", "plain:", 1))
 	for _, names := range []string{"*", ""} {
-		storagetest.Set(t, pair.Primary.URL(), "synchronous_standby_names", names)
+		storagetest.SetParameter(t, pair.Primary.URL(), "synchronous_standby_names", names)
 		wantWarning := names == ""
 		if warnings, err := plain.Check(t.Context()); err != nil || (len(warnings) == 1) != wantWarning {
 			t.Errorf("synchronous_standby_names=%q: Check = %q, %v; want a warning: %t", names, warnings, err, wantWarning)
@@ -142,11 +142,11 @@ func TestFailover(t *testing.T) {
 
 	// The standby gets the first write, and misses the second.
 	must(t, storagetest.Put(t.Context(), direct, "kept", "v"))
-	pair.Lag(t)
+	pair.StopReplication(t)
 	must(t, storagetest.Put(t.Context(), pooled, "lost", "v"))
 
 	// Check warns if a synchronous standby is required but none is connected.
-	storagetest.Set(t, pair.Primary.URL(), "synchronous_standby_names", "*")
+	storagetest.SetParameter(t, pair.Primary.URL(), "synchronous_standby_names", "*")
 	testkit.Until(t, func() error {
 		warnings, err := plain.Check(t.Context())
 		if len(warnings) != 1 || !strings.Contains(warnings[0], "none is connected") {
@@ -156,8 +156,8 @@ func TestFailover(t *testing.T) {
 	})
 
 	// Demote the old primary to read-only, without closing its connections.
-	generations := map[*Store]uint64{direct: direct.Epoch(), pooled: pooled.Epoch()}
-	storagetest.Set(t, pair.Primary.URL(), "default_transaction_read_only", "on")
+	generations := map[*Store]uint64{direct: direct.Generation(), pooled: pooled.Generation()}
+	storagetest.SetParameter(t, pair.Primary.URL(), "default_transaction_read_only", "on")
 	unavailable("without a primary", direct)
 	pair.Promote(t)
 	must(t, get(t, direct, "kept"))
@@ -172,7 +172,7 @@ func TestFailover(t *testing.T) {
 		if err := get(t, s, "lost"); !errors.Is(err, storage.ErrNotFound) {
 			t.Errorf("pooled=%t: Get of the lost row = %v, want ErrNotFound", s == pooled, err)
 		}
-		if s.Epoch() == before {
+		if s.Generation() == before {
 			t.Errorf("pooled=%t: the epoch is still %d, want a new one", s == pooled, before)
 		}
 	}

@@ -44,7 +44,7 @@ type pool struct {
 	conns           *pgxpool.Pool
 	credentials     *credentials
 	responseTimeout time.Duration
-	epoch           atomic.Uint64 // increases whenever the server may have changed: see storage.Reconnector
+	generation      atomic.Uint64 // increases whenever the server may have changed: see storage.Reconnector
 	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
 
 	mu     sync.Mutex
@@ -75,7 +75,7 @@ func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
 	if err := p.observeServer(string(row[0])); err != nil {
 		return err
 	}
-	p.epoch.Add(1)
+	p.generation.Add(1)
 	return nil
 }
 
@@ -102,7 +102,7 @@ func (p *pool) observeServer(server string) error {
 	defer p.mu.Unlock()
 	if server != p.server {
 		p.server = server
-		p.epoch.Add(1)
+		p.generation.Add(1)
 	}
 	return nil
 }

@@ -134,7 +134,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 }
 
 // Generation implements storage.Reconnector.
-func (s *Store) Epoch() uint64 { return s.pool.epoch.Load() }
+func (s *Store) Generation() uint64 { return s.pool.generation.Load() }
 
 // Check implements storage.Checker. It warns if all standbys are asynchronous, or if a synchronous standby is required but none
 // is connected.

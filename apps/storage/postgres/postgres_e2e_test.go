@@ -19,14 +19,14 @@ func open(t *testing.T, url string) *Store {
 	return s
 }
 
-// TestWithServer tests the store against a real PostgreSQL server.
-func TestWithServer(t *testing.T) {
+// TestStoreOnRealPostgres tests the store against a real PostgreSQL server.
+func TestStoreOnRealPostgres(t *testing.T) {
 	database := storagetest.Postgres(t)
 	t.Run("contract", func(t *testing.T) {
 		// Defaults that an operator may have chosen, and that the store must not depend on.
 		url := database(t) + "&default_transaction_isolation=serializable&synchronous_commit=off"
-		storagetest.Rows(t, func(t *testing.T) (a, b storage.Rows) {
-			must(t, storagetest.SQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
+		storagetest.RunRowsContract(t, func(t *testing.T) (a, b storage.Rows) {
+			must(t, storagetest.ExecSQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
 			return open(t, url), open(t, url)
 		})
 
@@ -41,8 +41,8 @@ func TestWithServer(t *testing.T) {
 
 	t.Run("contract behind PgBouncer", func(t *testing.T) {
 		url := storagetest.PgBouncer(t, database(t))
-		storagetest.Rows(t, func(t *testing.T) (a, b storage.Rows) {
-			must(t, storagetest.SQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
+		storagetest.RunRowsContract(t, func(t *testing.T) (a, b storage.Rows) {
+			must(t, storagetest.ExecSQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
 			return open(t, url), open(t, url)
 		})
 	})
@@ -76,13 +76,13 @@ func TestWithServer(t *testing.T) {
 	// A trigger raises PostgreSQL's error for a full disk.
 	t.Run("full disk", func(t *testing.T) {
 		s := open(t, url)
-		must(t, storagetest.SQL(t.Context(), url, `
+		must(t, storagetest.ExecSQL(t.Context(), url, `
 			create function no_space() returns trigger language plpgsql as 'begin raise disk_full; end';
 			create trigger no_space before insert on dcann_gate_rows execute function no_space()`))
 		if err := storagetest.Put(t.Context(), s, "k", "v"); !errors.Is(err, storage.ErrFull) {
 			t.Errorf("Put: got %v, want ErrFull", err)
 		}
-		must(t, storagetest.SQL(t.Context(), url, "drop trigger no_space on dcann_gate_rows"))
+		must(t, storagetest.ExecSQL(t.Context(), url, "drop trigger no_space on dcann_gate_rows"))
 		must(t, storagetest.Put(t.Context(), s, "k", "v"))
 	})
 
@@ -94,7 +94,7 @@ func TestWithServer(t *testing.T) {
 	})
 
 	t.Run("newer format", func(t *testing.T) {
-		must(t, storagetest.SQL(t.Context(), url, "update dcann_gate_format set format = 2"))
+		must(t, storagetest.ExecSQL(t.Context(), url, "update dcann_gate_format set format = 2"))
 		if _, err := Open(t.Context(), url); err == nil || !strings.Contains(err.Error(), "format 2, from a newer release") {
 			t.Errorf("Open of format 2: got %v, want an error about a newer release", err)
 		}

@@ -20,7 +20,7 @@ var must = storagetest.Must
 
 // Unescaped special characters can make a part of the password parse as the host or the database. That part, here
 // "hunter2", must not reach an error message.
-func TestUnescapedPasswordStaysSecret(t *testing.T) {
+func TestUnescapedPasswordDoesNotLeakIntoErrors(t *testing.T) {
 	for _, password := range []string{"1/hunter2", "x/hunter2", "x@hunter2", "%zzhunter2", "x hunter2#", "1?hunter2"} {
 		config, err := parse("postgres://gate:" + password + "@127.0.0.1/gate")
 		shown := ""
@@ -37,7 +37,7 @@ func TestUnescapedPasswordStaysSecret(t *testing.T) {
 
 // parse either applies the connection parameters of libpq, PostgreSQL's C client, or rejects them with an error that names the
 // parameter. hostaddr needs one address for each host.
-func TestParametersOfLibpq(t *testing.T) {
+func TestParseAppliesOrRejectsLibpqParameters(t *testing.T) {
 	const url = "postgres://gate@a.example,b.example/gate?sslmode=require&"
 	config, err := parse(url + "hostaddr=127.0.0.1,127.0.0.2&ssl_min_protocol_version=TLSv1.3")
 	must(t, err)
@@ -88,7 +88,7 @@ func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 }
 
 // Without sslrootcert, pgx checks the host name even with sslmode=verify-ca.
-func TestHostNameErrorNamesTheRemedy(t *testing.T) {
+func TestHostNameMismatchErrorSuggestsSSLRootCert(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.crt")
 	pemtest.WriteCertificate(t, file, file+".key", 1)
 	pair, err := tls.LoadX509KeyPair(file, file+".key")

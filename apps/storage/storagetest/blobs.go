@@ -14,10 +14,10 @@ import (
 )
 
 // NewBlobName returns a random, valid blob name.
-func Name() string { return strings.ToLower(rand.Text())[:26] }
+func NewBlobName() string { return strings.ToLower(rand.Text())[:26] }
 
 // RunBlobsContract runs the conformance tests for storage.Blobs. part is the number of bytes that the store writes at once.
-func Blobs(t *testing.T, blobs storage.Blobs, part int) {
+func RunBlobsContract(t *testing.T, blobs storage.Blobs, part int) {
 	content := make([]byte, 2*part+3)
 	rand.Read(content)
 
@@ -32,7 +32,7 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 		// store could mistake it for a normal end.
 		for _, cause := range []error{errRefused, io.ErrUnexpectedEOF} {
 			for _, size := range []int{0, 1000, part + 1000} {
-				name := Name()
+				name := NewBlobName()
 				err := blobs.Put(t.Context(), name, io.MultiReader(bytes.NewReader(content[:size]), iotest.ErrReader(cause)))
 				if !errors.Is(err, cause) {
 					t.Errorf("Put that fails after %d bytes: %v, want %v", size, err, cause)
@@ -45,7 +45,7 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 	t.Run("ended context", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		name := Name()
+		name := NewBlobName()
 		if err := blobs.Put(ctx, name, strings.NewReader("x")); !errors.Is(err, context.Canceled) {
 			t.Errorf("Put: %v", err)
 		}
@@ -55,7 +55,7 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 	t.Run("a listing resumes", func(t *testing.T) { resumesListing(t, blobs) })
 
 	t.Run("bad names", func(t *testing.T) {
-		for _, name := range []string{"", "format", "../" + Name()[3:], strings.ToUpper(Name()), Name() + "a"} {
+		for _, name := range []string{"", "format", "../" + NewBlobName()[3:], strings.ToUpper(NewBlobName()), NewBlobName() + "a"} {
 			_, err := blobs.Open(t.Context(), name)
 			if err == nil || blobs.Put(t.Context(), name, strings.NewReader("x")) == nil || blobs.Delete(t.Context(), name) == nil {
 				t.Errorf("%q passes as a name", name)
@@ -66,7 +66,7 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 
 func resumesListing(t *testing.T, blobs storage.Blobs) {
 	for _, first := range "27amz" {
-		name := string(first) + Name()[1:]
+		name := string(first) + NewBlobName()[1:]
 		Must(t, blobs.Put(t.Context(), name, strings.NewReader("x")))
 		defer func() { Must(t, blobs.Delete(t.Context(), name)) }()
 	}
@@ -90,7 +90,7 @@ func resumesListing(t *testing.T, blobs storage.Blobs) {
 }
 
 func roundTrip(t *testing.T, blobs storage.Blobs, content []byte) {
-	name := Name()
+	name := NewBlobName()
 	size := int64(len(content))
 	Must(t, blobs.Put(t.Context(), name, iotest.HalfReader(bytes.NewReader(content))))
 	f, err := blobs.Open(t.Context(), name)

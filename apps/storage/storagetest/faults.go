@@ -44,10 +44,10 @@ func NewProxy(t testing.TB, endpoint string) *Proxy {
 func (p *Proxy) Inject(fault Fault) { p.fault.Store(&fault) }
 
 // ClearFault makes the proxy forward all requests unchanged again.
-func (p *Proxy) Heal() { p.fault.Store(nil) }
+func (p *Proxy) ClearFault() { p.fault.Store(nil) }
 
 // WriteS3Error writes an error response in S3's XML format.
-func Refuse(w http.ResponseWriter, status int, code, message string) {
+func WriteS3Error(w http.ResponseWriter, status int, code, message string) {
 	w.Header().Set("Content-Type", "application/xml")
 	w.WriteHeader(status)
 	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>%s</Message></Error>", code, message)

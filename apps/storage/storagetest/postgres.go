@@ -25,8 +25,8 @@ func Postgres(t testing.TB) (database func(testing.TB) string) {
 	t.Helper()
 	s := newPrimary(t)
 	return func(t testing.TB) string {
-		name := Name()
-		Must(t, SQL(t.Context(), s.URL(), `create database "`+name+`"`))
+		name := NewBlobName()
+		Must(t, ExecSQL(t.Context(), s.URL(), `create database "`+name+`"`))
 		return postgresURL(name, s.port)
 	}
 }
@@ -39,34 +39,34 @@ func CopyDatabase(t testing.TB, from, to string) {
 	client.run(t, "psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--file", "dump", to)
 }
 
-// Server is a PostgreSQL server on loopback.
-type Server struct {
+// PostgresServer is a PostgreSQL server on loopback.
+type PostgresServer struct {
 	programs, dir, port string
 	process             *proc.Process
 }
 
 // URL returns the connection URL of the server's default database, "postgres".
-func (s *Server) URL() string { return postgresURL("postgres", s.port) }
+func (s *PostgresServer) URL() string { return postgresURL("postgres", s.port) }
 
 // Crash stops the server immediately, without a checkpoint and without waiting for a standby.
-func (s *Server) Crash() { s.process.Stop(syscall.SIGQUIT) }
+func (s *PostgresServer) Crash() { s.process.Stop(syscall.SIGQUIT) }
 
 func postgresURL(database string, ports ...string) string {
 	return "postgres://gate:" + Password + "@127.0.0.1:" + strings.Join(ports, ",127.0.0.1:") + "/" + database + "?sslmode=disable"
 }
 
-func newServer(t testing.TB) *Server {
+func newServer(t testing.TB) *PostgresServer {
 	t.Helper()
 	initdb, err := exec.LookPath("initdb")
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
 		initdb = found[len(found)-1]
 		err = nil
 	}
-	testkit.Need(t, "PostgreSQL", err)
-	return &Server{programs: filepath.Dir(initdb), dir: sharedDir(t), port: testkit.Port(t)}
+	testkit.NeedTool(t, "PostgreSQL", err)
+	return &PostgresServer{programs: filepath.Dir(initdb), dir: sharedDir(t), port: testkit.FreePort(t)}
 }
 
-func newPrimary(t testing.TB) *Server {
+func newPrimary(t testing.TB) *PostgresServer {
 	t.Helper()
 	s := newServer(t)
 	Must(t, os.WriteFile(filepath.Join(s.dir, "password"), []byte(Password), 0o644))
@@ -76,28 +76,28 @@ func newPrimary(t testing.TB) *Server {
 	return s
 }
 
-func (s *Server) command(t testing.TB, name string, args ...string) *exec.Cmd {
+func (s *PostgresServer) command(t testing.TB, name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(s.programs, name), args...)
 	cmd.Dir = s.dir
 	Must(t, dropRoot(cmd))
 	return cmd
 }
 
-func (s *Server) run(t testing.TB, name string, args ...string) {
+func (s *PostgresServer) run(t testing.TB, name string, args ...string) {
 	t.Helper()
 	proc.Output(t, s.command(t, name, args...))
 }
 
-func (s *Server) start(t testing.TB) {
+func (s *PostgresServer) start(t testing.TB) {
 	t.Helper()
 	cmd := s.command(t, "postgres", "-D", "data", "-h", "127.0.0.1", "-p", s.port, "-k", "", "-c", "shared_buffers=16MB",
 		"-c", "fsync=off") // safe, since no test simulates a power failure
-	s.process = start(t, cmd, os.Interrupt, func(ctx context.Context) error { return SQL(ctx, s.URL(), "select 1") })
+	s.process = start(t, cmd, os.Interrupt, func(ctx context.Context) error { return ExecSQL(ctx, s.URL(), "select 1") })
 }
 
 // Pair is a PostgreSQL primary with an asynchronous standby.
 type Pair struct {
-	Primary, Standby *Server
+	Primary, Standby *PostgresServer
 	// URL names both servers, so a client finds whichever is the primary.
 	URL string
 
@@ -117,7 +117,7 @@ func (p *Pair) startStandby(t testing.TB) {
 	t.Helper()
 	p.Standby.run(t, "pg_basebackup", "-D", "data", "-d", p.Primary.URL(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
 	p.Standby.start(t)
-	p.CatchUp(t)
+	p.WaitForStandby(t)
 }
 
 // Rejoin rebuilds the old primary as a standby of the new primary. It does nothing unless Failover was called.
@@ -133,27 +133,27 @@ func (p *Pair) Rejoin(t testing.TB) {
 
 // WaitForStandby waits until the standby has replayed everything that the primary has committed. Do not call it after
 // StopReplication.
-func (p *Pair) CatchUp(t testing.TB) {
+func (p *Pair) WaitForStandby(t testing.TB) {
 	t.Helper()
 	var position string
 	Must(t, query(t.Context(), p.Primary.URL(), "select pg_current_wal_flush_lsn()::text", &position))
-	Await(t, p.Primary.URL(), "exists (select from pg_stat_replication where state = 'streaming')")
-	Await(t, p.Standby.URL(), "pg_last_wal_replay_lsn() >= '"+position+"'")
+	AwaitSQLCondition(t, p.Primary.URL(), "exists (select from pg_stat_replication where state = 'streaming')")
+	AwaitSQLCondition(t, p.Standby.URL(), "pg_last_wal_replay_lsn() >= '"+position+"'")
 }
 
 // StopReplication waits for the standby to catch up, and then disconnects it, so that it misses all later commits.
-func (p *Pair) Lag(t testing.TB) {
+func (p *Pair) StopReplication(t testing.TB) {
 	t.Helper()
-	p.CatchUp(t)
-	Set(t, p.Standby.URL(), "primary_conninfo", "")
-	Await(t, p.Standby.URL(), "not exists (select from pg_stat_wal_receiver)")
+	p.WaitForStandby(t)
+	SetParameter(t, p.Standby.URL(), "primary_conninfo", "")
+	AwaitSQLCondition(t, p.Standby.URL(), "not exists (select from pg_stat_wal_receiver)")
 }
 
 // Promote promotes the standby to a primary. It does not stop the old primary.
 func (p *Pair) Promote(t testing.TB) {
 	t.Helper()
-	Must(t, SQL(t.Context(), p.Standby.URL(), "select pg_promote(false)"))
-	Await(t, p.Standby.URL(), "not pg_is_in_recovery()")
+	Must(t, ExecSQL(t.Context(), p.Standby.URL(), "select pg_promote(false)"))
+	AwaitSQLCondition(t, p.Standby.URL(), "not pg_is_in_recovery()")
 }
 
 // Failover crashes the primary, and promotes the standby.
@@ -172,7 +172,7 @@ func PgBouncer(t testing.TB, database string) (url string) {
 	target := fmt.Sprintf("gate = host=%s port=%d dbname=%s", server.Host, server.Port, server.Database)
 
 	dir := sharedDir(t)
-	port := testkit.Port(t)
+	port := testkit.FreePort(t)
 	Must(t, os.WriteFile(filepath.Join(dir, "users"), []byte(`"gate" "`+Password+`"`+"\n"), 0o644))
 	Must(t, os.WriteFile(filepath.Join(dir, "ini"), []byte("[databases]\n"+target+`
 [pgbouncer]
@@ -190,22 +190,22 @@ server_login_retry = 0
 	cmd.Dir = dir
 	url = postgresURL("gate", port)
 	Must(t, dropRoot(cmd))
-	start(t, cmd, os.Kill, func(ctx context.Context) error { return SQL(ctx, url, "select 1") })
+	start(t, cmd, os.Kill, func(ctx context.Context) error { return ExecSQL(ctx, url, "select 1") })
 	return url
 }
 
 // SetParameter changes a configuration parameter of a running PostgreSQL server, and waits until it takes effect.
-func Set(t testing.TB, url, name, value string) {
+func SetParameter(t testing.TB, url, name, value string) {
 	t.Helper()
-	Must(t, SQL(t.Context(), url, "alter system set "+name+" = '"+value+"'"))
-	Must(t, SQL(t.Context(), url, "select pg_reload_conf()"))
-	Await(t, url, "current_setting('"+name+"') = '"+value+"'")
+	Must(t, ExecSQL(t.Context(), url, "alter system set "+name+" = '"+value+"'"))
+	Must(t, ExecSQL(t.Context(), url, "select pg_reload_conf()"))
+	AwaitSQLCondition(t, url, "current_setting('"+name+"') = '"+value+"'")
 }
 
 // AwaitSQLCondition polls a PostgreSQL server until the SQL expression condition is true.
-func Await(t testing.TB, url, condition string) {
+func AwaitSQLCondition(t testing.TB, url, condition string) {
 	t.Helper()
-	Must(t, testkit.Poll(t.Context(), testkit.Patience, func() error {
+	Must(t, testkit.Poll(t.Context(), testkit.WaitTimeout, func() error {
 		var is bool
 		if err := query(t.Context(), url, "select "+condition, &is); err != nil || is {
 			return err
@@ -223,7 +223,7 @@ func query(ctx context.Context, url, sql string, result any) error {
 }
 
 // ExecSQL runs SQL statements on a new connection.
-func SQL(ctx context.Context, url, sql string) error {
+func ExecSQL(ctx context.Context, url, sql string) error {
 	conn, err := pgx.Connect(ctx, url)
 	if err != nil {
 		return err

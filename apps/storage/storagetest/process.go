@@ -20,7 +20,7 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	p := proc.Start(t, cmd)
 	t.Cleanup(func() { p.Stop(stop) })
 	Must(t, p.Await(t.Context(), func() error {
-		attempt, cancel := context.WithTimeout(t.Context(), testkit.Patience)
+		attempt, cancel := context.WithTimeout(t.Context(), testkit.WaitTimeout)
 		defer cancel()
 		return ready(attempt)
 	}))

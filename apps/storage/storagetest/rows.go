@@ -19,7 +19,7 @@ import (
 
 // RunRowsContract runs the conformance tests for storage.Rows. open returns two handles to one empty store, as two gates would
 // have. If the store cannot be shared, open returns the same handle twice.
-func Rows(t *testing.T, open func(*testing.T) (a, b storage.Rows)) {
+func RunRowsContract(t *testing.T, open func(*testing.T) (a, b storage.Rows)) {
 	for name, test := range map[string]func(*testing.T, storage.Rows, storage.Rows){
 		"agrees with a map": agreesWithMap, "limits": limits, "long scan": longScan, "lock": lock,
 		"panic": survivesPanic, "snapshot": snapshot, "ended context": endedContext,

@@ -42,7 +42,7 @@ func S3(t testing.TB) (endpoint string) {
 	cmd.Env = []string{"HOME=" + dir, "TMPDIR=" + dir}
 	ports := make([]string, 8)
 	for i := range ports {
-		ports[i] = testkit.Port(t)
+		ports[i] = testkit.FreePort(t)
 	}
 	for i, part := range []string{"s3", "master", "volume", "filer"} {
 		cmd.Args = append(cmd.Args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
@@ -56,7 +56,7 @@ func S3(t testing.TB) (endpoint string) {
 // MinIO is like S3, but starts a MinIO server.
 func MinIO(t testing.TB) (endpoint string) {
 	t.Helper()
-	host := "127.0.0.1:" + testkit.Port(t)
+	host := "127.0.0.1:" + testkit.FreePort(t)
 	cmd := exec.Command(testkit.Tool(t, "minio"), "server", "--quiet", "--certs-dir", "certs", "--address", host, "objects")
 	cmd.Dir = t.TempDir()
 	cmd.Env = []string{"HOME=" + cmd.Dir, "MINIO_ROOT_USER=gate", "MINIO_ROOT_PASSWORD=" + Password,
@@ -109,7 +109,7 @@ func Solid(t testing.TB) (base string) {
 	cmd.Dir = filepath.Dir(socket)
 	proc.Start(t, cmd)
 	// On a busy machine, the server needs longer to start than the timeout of Process.Await allows.
-	testkit.Within(t, 4*testkit.Patience, func() error { return answers(http.MethodHead, base)(t.Context()) })
+	testkit.Within(t, 4*testkit.WaitTimeout, func() error { return answers(http.MethodHead, base)(t.Context()) })
 	return base
 }
 

@@ -21,7 +21,7 @@ import (
 // returns the URL of an empty root collection, which anybody may write to.
 
 // NginxWebDAV starts nginx with its dav and dav_ext modules.
-func Nginx(t testing.TB) (base string) {
+func NginxWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	const module = "/usr/lib/nginx/modules/ngx_http_dav_ext_module.so"
 	d := newDAV(t, module)
@@ -29,7 +29,7 @@ func Nginx(t testing.TB) (base string) {
 }
 
 // ApacheWebDAV starts Apache with mod_dav. It serves .gz files with the header Content-Encoding: gzip.
-func Apache(t testing.TB) (base string) {
+func ApacheWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	const modules = "/usr/lib/apache2/modules/"
 	d := newDAV(t, modules+"mod_dav_fs.so")
@@ -54,7 +54,7 @@ func Apache(t testing.TB) (base string) {
 }
 
 // SabreWebDAV starts sabre/dav under PHP-FPM, behind an nginx that does not buffer request bodies.
-func Sabre(t testing.TB) (base string) {
+func SabreWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	const library = "/usr/share/php/Sabre/autoload.php"
 	d := newDAV(t, library)
@@ -84,7 +84,7 @@ func Sabre(t testing.TB) (base string) {
 }
 
 // RcloneWebDAV starts rclone serve webdav with case-insensitive file names, as on macOS and Windows.
-func Rclone(t testing.TB) (base string) {
+func RcloneWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	d := newDAV(t)
 	return d.serve("rclone", "serve", "webdav", "files", "--addr", d.address, "--config", d.file("rclone.conf", ""),
@@ -102,7 +102,7 @@ func newDAV(t testing.TB, needed ...string) *dav {
 	d := &dav{t: t}
 	for _, path := range needed {
 		_, err := os.Stat(path)
-		testkit.Need(t, path, err)
+		testkit.NeedTool(t, path, err)
 	}
 
 	dir := sharedDir(t)
@@ -112,7 +112,7 @@ func newDAV(t testing.TB, needed ...string) *dav {
 		}
 	})
 	d.dir = dir
-	d.address = "127.0.0.1:" + testkit.Port(t)
+	d.address = "127.0.0.1:" + testkit.FreePort(t)
 	proc.Output(t, d.command("mkdir", "files"))
 	return d
 }

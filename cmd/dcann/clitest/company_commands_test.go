@@ -35,7 +35,7 @@ import (
 // parseAskFlags returns the grant.Ask that these flags, given as name=value, describe.
 func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	ask := companycmd.AddAsk(f)
+	ask := companycmd.AddRequestFlags(f)
 	for _, flag := range flags {
 		name, value, _ := strings.Cut(flag, "=")
 		f.Lookup(name).Changed = true
@@ -71,7 +71,7 @@ func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
 	}
 }
 
-func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
+func TestAttestFailsUntilAttestorIsAccredited(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	node := rogue.NewNode()
@@ -81,8 +81,8 @@ func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 		Roles: []registry.Role{registry.RoleAttestor},
 		Keys:  []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}})
 	attest := func() commandResult {
-		node.Show(r.Seal())
-		return runAt(t, node.URL, "attest", "--trust", privateFile(t, "log "+r.Key()+"\nquorum none\n"), "--attestor", string(id),
+		node.SetHandler(r.Seal())
+		return runAt(t, node.URL, "attest", "--trust", privateFile(t, "log "+r.VerifierKey()+"\nquorum none\n"), "--attestor", string(id),
 			"--sign-key", keyFileOf(t, key), "--kind", "mobile", "--claim", "phone_number=+33612345678", string(r.Alice))
 	}
 
@@ -94,12 +94,12 @@ func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 // checkSettings runs dcann config check on the common settings of an organisation's server, plus the YAML in own.
 func checkSettings(t *testing.T, role, own string) commandResult {
 	text := fmt.Sprintf("%s: %s\nsign-key: %s\ntrust: %s\ndata: %s\n%s", role, unregisteredID, keyFileOf(t, testkit.Key()),
-		privateFile(t, "log "+rogue.New().Key()+" https://registry.example\nquorum none\n"), t.TempDir(), own)
+		privateFile(t, "log "+rogue.New().VerifierKey()+" https://registry.example\nquorum none\n"), t.TempDir(), own)
 	return runAt(t, "", "config", "check", "--server", role, privateFile(t, text+"\nadmin: off"))
 }
 
 // An attestor accepts a dcann key or an RSA key of at least 2048 bits, in a file that only its owner can read.
-func TestClientKeysOfAnAttestor(t *testing.T) {
+func TestAttestorRejectsWeakOrWorldReadableOIDCClientKey(t *testing.T) {
 	t.Parallel()
 	rsaKey := func(bits int) string {
 		der := rogue.Must(x509.MarshalPKCS8PrivateKey(rogue.Must(rsa.GenerateKey(rand.Reader, bits))))
@@ -136,7 +136,7 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 
 // An unknown JSON member in a coalition's questions file is reported as a typo if the file has format version 1. If it has a
 // later version, the error suggests an upgrade.
-func TestMistypedQuestions(t *testing.T) {
+func TestConfigCheckRejectsUnknownMemberInQuestionsFile(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`{"v":1,"edge":[0]}`: `line 1: unknown member "edge"`,
@@ -166,7 +166,7 @@ func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 	for want, s := range map[string]coalition.Status{
 		"members not known yet":                           {},
 		"last poll 2027-01-02T03:04:05Z members 0 in all": {Polled: at},
-		"members 5 in all members 2 at " + unregisteredID + ": ok": {Polled: at, Gates: map[registry.ID]coalition.Gate{
+		"members 5 in all members 2 at " + unregisteredID + ": ok": {Polled: at, Gates: map[registry.ID]coalition.GateStatus{
 			registry.ID(unregisteredID): {Members: 2}, registry.NewID("xz", registry.OpIDOf([32]byte{1})): {Members: 3}}},
 	} {
 		runAgainstCoalition(t, "status", s).expect(program.ExitOK, want)
@@ -175,6 +175,6 @@ func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 	// Publishing warns if fewer than 200 members were counted.
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
 		runAgainstCoalition(t, "publish",
-			coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
+			coalition.CountResult{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
 	}
 }

@@ -25,7 +25,7 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 
 	// start runs a new connector, and returns its JWK Set, the public keys that verify its ID tokens.
 	start := func(name, flags string) (keys string, stop func()) {
-		address := testkit.Address(t)
+		address := testkit.FreeAddress(t)
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
 			" --data "+f.file(name))...)
 		stop = func() { connector.Stop(os.Kill) }

@@ -19,7 +19,7 @@ import (
 // The test follows one grant from the company's side: it requests the grant, reads, appends, follows a move to another vault, and
 // gives the grant up. addHolder stores "shoes" in 2026.json, and fetchArgs builds the shop's command line for a subcommand of
 // dcann fetch.
-func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
+func TestCompanyRequestsGrantReadsAndFollowsVaultMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// TestHelpForCompaniesWorksInRealCountry types the commands of dcann help companies into a shell. The test adds only what the
+// TestCommandsInCompanyHelpWorkInNonTestCountry types the commands of dcann help companies into a shell. The test adds only what the
 // operator and a customer do, and the registry's URL.
-func TestHelpForCompaniesWorksInRealCountry(t *testing.T) {
+func TestCommandsInCompanyHelpWorkInNonTestCountry(t *testing.T) {
 	t.Parallel()
 	if !runInNetworkNamespace(t, "127.0.0.1 localhost org.example\n") {
 		return

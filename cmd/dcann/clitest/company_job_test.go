@@ -17,7 +17,7 @@ func newLookupJob(t *testing.T) (p *person, id, trust string) {
 	return p, id, p.writeFile("trust.txt", newPerson(t, address).mustRun("trust")+"\n")
 }
 
-func TestReplacedResultKeepsItsMode(t *testing.T) {
+func TestResolveKeepsModeOfOverwrittenOutputFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p, id, trust := newLookupJob(t)
 		for _, want := range []os.FileMode{0o600, 0o640} {
@@ -30,7 +30,7 @@ func TestReplacedResultKeepsItsMode(t *testing.T) {
 	})
 }
 
-func TestUnusableHomeStopsNoLookup(t *testing.T) {
+func TestResolveWorksWithUnwritableHomeDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p, id, trust := newLookupJob(t)
 		lookUp := "resolve --trust " + trust + " --registry " + p.registryProxy.URL + " " + id
@@ -46,7 +46,7 @@ func TestUnusableHomeStopsNoLookup(t *testing.T) {
 	})
 }
 
-func TestProveVerifiesWithTypedTrust(t *testing.T) {
+func TestProveVerifiesProofOnlyIfTrustFlagIsGiven(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p, id, trust := newLookupJob(t)
 		_, _, foreign := newLookupJob(t)

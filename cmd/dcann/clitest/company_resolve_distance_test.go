@@ -53,7 +53,7 @@ func TestResolveWaitsForSlowPublication(t *testing.T) {
 
 // Each write happens right after a checkpoint, so it stays unpublished for a second. resolve and prove must not wait for that
 // unless the write changed the record that they look up.
-func TestResolveWaitsOnlyForChangesOfItsRecord(t *testing.T) {
+func TestResolveDoesNotWaitForUnrelatedWrites(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "owner", "grant")

@@ -11,7 +11,7 @@ import (
 )
 
 // Extending the recovery window also affects earlier changes, so a change that was final can be undone again.
-func TestChangeIsFinalByThePolicyInForce(t *testing.T) {
+func TestLongerRecoveryWindowAppliesToEarlierChanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.do("xa", "update --key ./phone --grant-key ./thief")

@@ -50,7 +50,7 @@ func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *h
 
 	trust := t.TempDir() + "/trust.txt"
 	deadURL := strings.Replace(dead.URL, "//", "//user:secret@", 1)
-	text := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.Key(), node.URL, foreign.Key(), deadURL)
+	text := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.VerifierKey(), node.URL, foreign.VerifierKey(), deadURL)
 	rogue.Must(0, os.WriteFile(trust, text, 0o600))
 	l.flags = []string{"resolve", "--trust", trust, "-o", "csv", "-"}
 	return l
@@ -79,7 +79,7 @@ func (l outageList) want(t *testing.T, list string, code, rows int, limit time.D
 }
 
 // The node never responds to request 1 or to request 3. Request 1 is the one that waits for the next checkpoint.
-func TestListSurvivesLostRequest(t *testing.T) {
+func TestResolveListSurvivesLostRequest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for _, lost := range []int64{1, 3} {
 			l := newOutageList(t, func(n int64, _ http.ResponseWriter, r *http.Request) bool { return n == lost && neverRespond(r) })
@@ -88,7 +88,7 @@ func TestListSurvivesLostRequest(t *testing.T) {
 	})
 }
 
-func TestListSurvivesOutageShorterThanRetry(t *testing.T) {
+func TestResolveListRetriesThroughShortOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for _, keepGoing := range []string{"--keep-going=false", "--keep-going"} {
 			end := time.Now().Add(9 * time.Second)
@@ -104,7 +104,7 @@ func TestListSurvivesOutageShorterThanRetry(t *testing.T) {
 	})
 }
 
-func TestDeadCountryDelaysListOnce(t *testing.T) {
+func TestResolveListWaitsOnlyOnceForUnreachableCountry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		l := newOutageList(t, func(int64, http.ResponseWriter, *http.Request) bool { return false })
 		l.want(t, l.mixed, program.ExitUnavailable, 60, 50*time.Second, "--keep-going", "--timeout", "5s", "--retry", "20s")

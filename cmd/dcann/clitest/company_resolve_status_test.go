@@ -16,7 +16,7 @@ import (
 
 // Every command that looks up an organisation must show its real status. None may show a suspended, revoked, pending or
 // deactivated organisation as active.
-func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
+func TestUnaccreditedOrganisationIsNeverShownAsActive(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "org.pem")
@@ -62,7 +62,7 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 }
 
 // Even with --unverified, resolve must pass on a resolver's warnings: for one identifier, for several, and in CSV.
-func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
+func TestResolveUnverifiedShowsResolverWarnings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "key.pem")

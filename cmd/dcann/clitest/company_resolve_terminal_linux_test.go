@@ -9,7 +9,7 @@ import (
 )
 
 // Without a trust file, resolve warns that the response is unverified, but only if its output is a terminal.
-func TestResolveSaysAtATerminalThatNothingWasVerified(t *testing.T) {
+func TestResolveWithoutTrustFileWarnsOnlyInTerminal(t *testing.T) {
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {
 		t.Skipf("this machine has no terminals: %v", err)

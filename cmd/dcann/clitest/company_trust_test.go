@@ -13,7 +13,7 @@ import (
 )
 
 // If the server's certificate is for another host name, the error must advise using a different address, not a different CA.
-func TestCertificateNameMismatchAdvisesOtherAddress(t *testing.T) {
+func TestCertificateNameMismatchSuggestsAnotherAddress(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		server := newTLSServer(http.NotFoundHandler())
 		t.Cleanup(server.Close)

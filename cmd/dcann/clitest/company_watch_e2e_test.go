@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestWatchLosesNoChangeWhenItIsKilled(t *testing.T) {
+func TestWatchLosesNoChangeAfterSIGKILL(t *testing.T) {
 	t.Parallel()
 	checkWatchLosesNoChange(t, func(s *watchScene, _ *rand.Rand, meanwhile func()) string {
 		watch := startCommand(t, nil, s.args("")...)

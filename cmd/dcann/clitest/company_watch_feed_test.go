@@ -83,7 +83,7 @@ func (s *watchScene) publish() {
 }
 
 func (s *watchScene) writeTrust() {
-	s.writeFile("trust.txt", fmt.Sprintf("log %s %s\nlog %s %s\nquorum none\n", s.home.Key(), s.home.url, s.abroad.Key(), s.abroad.url))
+	s.writeFile("trust.txt", fmt.Sprintf("log %s %s\nlog %s %s\nquorum none\n", s.home.VerifierKey(), s.home.url, s.abroad.VerifierKey(), s.abroad.url))
 }
 
 func (s *watchScene) writeList(ids []registry.ID) {
@@ -198,7 +198,7 @@ func (s *watchScene) expectPrinted(text string, want bool) {
 	}
 }
 
-func TestWatchLooksUpOnlyWhatTheFeedLists(t *testing.T) {
+func TestWatchFollowingLogLooksUpOnlyChangedRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 0)
 
@@ -244,7 +244,7 @@ func TestWatchLooksUpOnlyWhatTheFeedLists(t *testing.T) {
 	})
 }
 
-func TestWatchTableThroughFaults(t *testing.T) {
+func TestWatchTableHandlesOutagesRestoresAndListEdits(t *testing.T) {
 	for name, scene := range map[string]func(*watchScene){
 		"the country is down": func(s *watchScene) {
 			s.home.refuses.Store(new("/"))
@@ -312,7 +312,7 @@ func TestWatchTableThroughFaults(t *testing.T) {
 	}
 }
 
-func TestWatchOfFewCustomersStaysWithRounds(t *testing.T) {
+func TestWatchPollsInsteadOfFollowingLogForFewCustomers(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 10)
 		s.startTable()
@@ -352,7 +352,7 @@ func (w *dyingWriter) Write(p []byte) (int, error) {
 
 // Each run is stopped at a random time, or at a random byte of its output. It can thus die between printing a change and saving
 // its state.
-func TestWatchLosesNoChangeWhenItDies(t *testing.T) {
+func TestWatchLosesNoChangeWhenInterrupted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		checkWatchLosesNoChange(t, func(s *watchScene, random *rand.Rand, meanwhile func()) string {
 			ctx, kill := context.WithCancel(t.Context())

@@ -21,7 +21,7 @@ import (
 
 // dcann watch keeps separate state for each list. A list on stdin has no file name to identify it, but editing the list must
 // still not cause a passport change to be missed.
-func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
+func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "a.pem", "b.pem", "c.pem", "grant.pem")
@@ -79,7 +79,7 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 
 // dcann watch DID prints the same entries as a read of the whole log, but fetches only the entries near the record's own. That
 // reveals the identifiers to the registry, so the command does it only for a few identifiers and a long log.
-func TestWatchOfFewRecordsSkipsLongJournal(t *testing.T) {
+func TestWatchOfFewRecordsDoesNotReadWholeLongLog(t *testing.T) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
 	create := func() string {
@@ -170,7 +170,7 @@ func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 		original := rogue.New()
 		current.Store(new(original.Seal()))
 		p := newPerson(t, node.URL)
-		trust := p.writeFile("trust.txt", "log "+original.Key()+" "+node.URL+"\nquorum none\n")
+		trust := p.writeFile("trust.txt", "log "+original.VerifierKey()+" "+node.URL+"\nquorum none\n")
 		watch := startCommand(t, nil, "watch", "--wallet", p.file("company"), "--trust", trust, "--answers", string(original.Alice))
 		defer watch.Stop(os.Interrupt)
 		expectOnce := func(text string) {
@@ -186,14 +186,14 @@ func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 		expectOnce("WARNING: no new answer")
 
 		restored := original.Restore(original)
-		restored.Deactivate()
+		restored.DeactivateAlice()
 		current.Store(new(restored.Seal()))
 		expectOnce("get the new trust file")
 
 		p.writeFile("trust.txt", "log")
 		expectOnce("cannot be reloaded")
 
-		p.writeFile("trust.txt", "log "+restored.Key()+" "+node.URL+"\nquorum none\n")
+		p.writeFile("trust.txt", "log "+restored.VerifierKey()+" "+node.URL+"\nquorum none\n")
 		expectOnce("-> deactivated")
 		expectOnce("all identifiers have an answer again")
 	})

@@ -50,7 +50,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	name := "purchase/" + rogue.Must(purchase.Month([]byte(record))) + ".own.ndjson"
 
 	// rogue.Must panics on an error. Put returns only an error, so 0 is passed as a dummy result.
-	rogue.Must(0, alice.At(v).Put(ctx, path, name, vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}))
+	rogue.Must(0, alice.SessionAt(v).Put(ctx, path, name, vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}))
 
 	// Open the shop's connector.
 	rows := rogue.Must(boltdb.Open(filepath.Join(dir, "rows")))
@@ -64,7 +64,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 
 	// Make Alice a customer.
 	rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID, Scopes: []string{"purchases"},
-		Grant: alice.Give(v, w.Draft(v, shop, path))}))
+		Grant: alice.GiveGrant(v, w.DraftGrant(v, shop, path))}))
 	api := httptest.NewServer(c.API)
 	t.Cleanup(api.Close)
 
@@ -97,7 +97,7 @@ func newOutageFixture(t *testing.T) *outageFixture {
 	toNode := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node)))
 	front := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f.down.Load() {
-			rogue.Refuse(w, registry.Unavailable)
+			rogue.WriteProblem(w, registry.Unavailable)
 			return
 		}
 		toNode.ServeHTTP(w, r)

@@ -52,7 +52,7 @@ type gateFixture struct {
 func newGateFixture(t *testing.T, data string) *gateFixture {
 	address, accreditation := devNode(t)
 	f := &gateFixture{registry: address, contract: readGateContract(t),
-		transport: http.Transport{ExpectContinueTimeout: waitTimeout, DialContext: outbound.Using(new(net.Dialer))},
+		transport: http.Transport{ExpectContinueTimeout: waitTimeout, DialContext: outbound.DialContextFor(new(net.Dialer))},
 		person:    newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
 
 	f.provider = registry.ID(f.mustRun("org", "create", "--rotation", f.file("vault.pem"), "--sign-key", f.file("sign.pem"),

@@ -74,7 +74,7 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
 
 // startClerkPage runs dcann org desk, and returns the clerk page's link.
-func startDesk(t testing.TB, registry, dir, address string, flags ...string) (link string, stop func()) {
+func startClerkPage(t testing.TB, registry, dir, address string, flags ...string) (link string, stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan string)
 	go func() {

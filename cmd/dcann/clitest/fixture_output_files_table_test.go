@@ -63,7 +63,7 @@ func keepsAnswer(f *writerFixture, _, now string) bool {
 	defer state.Close()
 
 	known := true
-	seen := []recorddiff.Seen{{ID: registry.ID(f.vars["alice"]), Facts: recorddiff.Facts{}}}
+	seen := []recorddiff.Observation{{ID: registry.ID(f.vars["alice"]), Facts: recorddiff.Facts{}}}
 	err = state.Update(seen, func(_ int, first bool, _ []recorddiff.Change) error {
 		known = !first
 		return nil

@@ -174,7 +174,7 @@ func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) s
 		return "" // untouched
 	case existed && content != was && !tr.row.replaces:
 		return "is written over"
-	case strings.Contains(path, ".new") || strings.Contains(path, backups.Partial):
+	case strings.Contains(path, ".new") || strings.Contains(path, backups.PartialInfix):
 		return "is left behind"
 	case existed && tr.row.preserves != nil && !tr.row.preserves(tr.writerFixture, was, content):
 		return "has lost what it had"
@@ -200,7 +200,7 @@ func (tr *writerTrial) isComplete(path, content string) bool {
 	case strings.HasPrefix(good, "dcann-recovery-"):
 		return isWholeSheet(content)
 	}
-	return len(content) >= len(good)*9/10 && !strings.Contains(content, faultproxy.Page)
+	return len(content) >= len(good)*9/10 && !strings.Contains(content, faultproxy.MaintenancePage)
 }
 
 // isWholeSheet reports whether a recovery sheet is complete, by rendering it again from its words. Comparing lengths would not

@@ -71,7 +71,7 @@ func stoppableDevNode(t testing.TB, change ...func(*node.Config)) (address, accr
 	}
 
 	awaitFirstCheckpoint(t, n.URL())
-	return n.URL(), filepath.Join(data, node.AccreditationFile), stop
+	return n.URL(), filepath.Join(data, node.AccreditationKeyFile), stop
 }
 
 // awaitFirstCheckpoint waits until a new registry has published its log. A node is ready before that.

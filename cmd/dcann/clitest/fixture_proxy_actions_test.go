@@ -128,13 +128,13 @@ var holderActions = actionTable{
 	"vault add": func(f *proxyFixture) action {
 		c := f.newCustomer()
 		return c.action("vault", "add", "health", "--class", "Health").
-			verifiedBy(func() bool { return c.place(f.first, "health").State == vault.Ready })
+			verifiedBy(func() bool { return c.folder(f.first, "health").State == vault.Ready })
 	},
 	"vault join": func(f *proxyFixture) action {
 		g := f.gateWithUpstream()
 		code := f.orgAdmin.mustRun(g.adminArgs("invite", "--class", "Health", "--folder", f.storage.addFolder(f.uniqueName()))...)
 		c := f.newCustomer()
-		return c.action("vault", "join", code).verifiedBy(func() bool { return c.place(g, "files").State == vault.Ready })
+		return c.action("vault", "join", code).verifiedBy(func() bool { return c.folder(g, "files").State == vault.Ready })
 	},
 	"vault put": func(f *proxyFixture) action {
 		c := f.anyCustomer()
@@ -184,7 +184,7 @@ var holderActions = actionTable{
 	"strand edit": func(f *proxyFixture) action {
 		c := f.newCustomer()
 		return c.action("strand", "edit", "purchases", "--tag", "boots").verifiedBy(func() bool {
-			place := c.place(f.first, "purchases")
+			place := c.folder(f.first, "purchases")
 			d, err := registry.ParseDisclosure(place.Disclosure)
 			return err == nil && place.State == vault.Ready && slices.Contains(d.Strand.Tags, "boots")
 		})
@@ -236,7 +236,7 @@ var holderActions = actionTable{
 func (c *customer) addUndepositedGrant() string {
 	r, err := grant.ParseLink(c.fixture.requestLink())
 	c.fixture.check(err)
-	content := r.Approve(registry.ID(c.fixture.first.id), []string{c.place(c.fixture.first, "purchases").Path}, 1, r.Life, time.Now())
+	content := r.Approve(registry.ID(c.fixture.first.id), []string{c.folder(c.fixture.first, "purchases").Path}, 1, r.Life, time.Now())
 	g, err := content.Sign(c.signer("grant"))
 	c.fixture.check(err)
 	c.fixture.check(os.MkdirAll(c.file("wallet/grants"), 0o700))
@@ -297,7 +297,7 @@ var companyActions = actionTable{
 		c := f.anyCustomer()
 		_, file := c.grantToShop()
 		return f.orgAdmin.action(append([]string{"token"}, f.shopArgs(file)...)...).verifiedByOutput(func(token, _ string) bool {
-			return f.download(f.first.url+c.place(f.first, "purchases").Path+"/2026.json", token) == "shoes"
+			return f.download(f.first.url+c.folder(f.first, "purchases").Path+"/2026.json", token) == "shoes"
 		})
 	},
 }
@@ -416,7 +416,7 @@ var providerActions = actionTable{
 		c := f.anyCustomer()
 		name := f.uniqueName()
 		return f.providerAction("place", "add", c.id, name, "accounts/"+name).verifiedBy(func() bool {
-			return c.place(f.first, name).Path != ""
+			return c.folder(f.first, name).Path != ""
 		})
 	},
 	"gate place remove": func(f *proxyFixture) action {
@@ -424,13 +424,13 @@ var providerActions = actionTable{
 		name := f.uniqueName()
 		f.runAsProvider("place", "add", c.id, name, "accounts/"+name)
 		return f.providerAction("place", "remove", "--yes", "accounts/"+name).orAlreadyDone("there is no folder").verifiedBy(func() bool {
-			return c.place(f.first, name).Path == ""
+			return c.folder(f.first, name).Path == ""
 		})
 	},
 	"gate file remove": func(f *proxyFixture) action {
 		c := f.anyCustomer()
 		c.upload("purchases/old", "socks")
-		return f.providerAction("file", "remove", "--yes", c.place(f.first, "purchases").Path+"/old").orAlreadyDone("no such file").
+		return f.providerAction("file", "remove", "--yes", c.folder(f.first, "purchases").Path+"/old").orAlreadyDone("no such file").
 			verifiedBy(func() bool { return c.content("old") == "" })
 	},
 	"gate backup": func(f *proxyFixture) action {

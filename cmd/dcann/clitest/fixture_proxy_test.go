@@ -204,8 +204,8 @@ func (f *proxyFixture) telecom() string {
 	address := freeAddress(f.t)
 	login := freeAddress(f.t)
 	if !isVirtual() { // only 127.0.0.1 has a domain name
-		address = "127.0.0.1:" + testkit.Port(f.t)
-		login = "127.0.0.1:" + testkit.Port(f.t)
+		address = "127.0.0.1:" + testkit.FreePort(f.t)
+		login = "127.0.0.1:" + testkit.FreePort(f.t)
 	}
 	f.telecomID = string(f.addOrganisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
 
@@ -306,7 +306,7 @@ func (c *customer) holdings(g *proxiedGate) vault.Holder {
 }
 
 // folder returns the customer's folder for a strand, or the zero vault.Place if there is none.
-func (c *customer) place(g *proxiedGate, strand string) vault.Place {
+func (c *customer) folder(g *proxiedGate, strand string) vault.Place {
 	for _, p := range c.holdings(g).Places {
 		if p.ID == strand {
 			return p
@@ -318,7 +318,7 @@ func (c *customer) place(g *proxiedGate, strand string) vault.Place {
 // files returns the content of each file in a strand, by file name.
 func (c *customer) files(g *proxiedGate, strand string) map[string]string {
 	contents := map[string]string{}
-	path := c.place(g, strand).Path
+	path := c.folder(g, strand).Path
 	if path == "" {
 		return contents
 	}

@@ -89,10 +89,10 @@ func leakAccreditationKey(t *testing.T) leak {
 	}
 }
 
-func leakDeskLink(t *testing.T) leak {
+func leakClerkPageLink(t *testing.T) leak {
 	a := newApplicants(t)
 	address := freeAddress(t)
-	old, stop := startDesk(t, a.registryProxy.URL, a.file("desk"), address)
+	old, stop := startClerkPage(t, a.registryProxy.URL, a.file("desk"), address)
 
 	var next string
 	return leak{
@@ -100,7 +100,7 @@ func leakDeskLink(t *testing.T) leak {
 		remedy: func() {
 			stop()
 			rogue.Must(0, os.Remove(a.file("desk/link.txt")))
-			next, _ = startDesk(t, a.registryProxy.URL, a.file("desk"), address)
+			next, _ = startClerkPage(t, a.registryProxy.URL, a.file("desk"), address)
 		},
 		refusal: "403.*token is missing or wrong",
 		useNew:  func() error { return getWithToken(next+"queue.csv", "") },
@@ -183,7 +183,7 @@ func leakNodeKey(t *testing.T) leak {
 	}()
 
 	connect := func(dir string) error {
-		_, err := open("n2", dir).Raft().Dial(raft.ServerAddress(peer.Target("n1", n1.Addr())), testkit.Patience)
+		_, err := open("n2", dir).Raft().Dial(raft.ServerAddress(peer.RaftAddress("n1", n1.Addr())), testkit.WaitTimeout)
 		return err
 	}
 	return leak{

@@ -93,7 +93,7 @@ func (s serverCase) checkSettings(t *testing.T) {
 	expectOutput(t, nil, "config check --server "+s.name+" "+s.file("server.yaml"), program.ExitOK, "good for an? "+s.name+"$")
 	for _, name := range []string{"http", "listen"} {
 		expectOutput(t, nil, line+" --"+name+" nowhere", program.ExitUsage, `"nowhere": expected host:port`)
-		expectOutput(t, []string{program.Variable(s.name+"-"+name) + "=nowhere"}, line, program.ExitUsage, `"nowhere": expected host:port`)
+		expectOutput(t, []string{program.EnvName(s.name+"-"+name) + "=nowhere"}, line, program.ExitUsage, `"nowhere": expected host:port`)
 	}
 	writeText(t, s.file("both.yaml"), "http: :1\nlisten: :2\n")
 	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), program.ExitUsage, "is an alias of")
@@ -102,7 +102,7 @@ func (s serverCase) checkSettings(t *testing.T) {
 // checkUnit checks the generated systemd unit, which must take its paths from the config file and not from the environment.
 func (s serverCase) checkUnit(t *testing.T) {
 	words := `"?` + strings.ReplaceAll(s.command, " ", `"? "?`) + `"?`
-	expectOutput(t, []string{program.Variable(s.name+"-data") + "=/of-variable"},
+	expectOutput(t, []string{program.EnvName(s.name+"-data") + "=/of-variable"},
 		s.command+" systemd-unit --user anna --config "+s.file("server.yaml"), program.ExitOK,
 		`^ExecStart=\S+ `+words+` "?--config"? "`+regexp.QuoteMeta(s.file("server.yaml"))+`"$`, `^User=anna$`,
 		`^ReadWritePaths="`+regexp.QuoteMeta(s.file("of-file"))+`" `, `^RequiresMountsFor=.*/cert.pem"`, `^ExecReload=.*HUP`)
@@ -112,7 +112,7 @@ func (s serverCase) checkUnit(t *testing.T) {
 // environment variables, which override the config file.
 func (s serverCase) checkProcess(t *testing.T) {
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
-	own := func(setting string) string { return program.Variable(s.name+"-"+setting) + "=" }
+	own := func(setting string) string { return program.EnvName(s.name+"-"+setting) + "=" }
 	cmd.Dir = s.dir
 	cmd.Env = []string{own("config") + "server.yaml", own("data") + "of-variable", own("ready-file") + "of-variable.json",
 		"DCANN_DATA=of-short-variable"}
@@ -202,7 +202,7 @@ func (s serverCase) probe(ready server.Addresses, serial int64) error {
 // checkResponse gets url, and checks that "STATUS BODY" matches pattern. Over HTTPS, it also checks the certificate's serial
 // number.
 func checkResponse(url, pattern string, serial int64) error {
-	client := &http.Client{Timeout: testkit.Patience, Transport: &http.Transport{DisableKeepAlives: true,
+	client := &http.Client{Timeout: testkit.WaitTimeout, Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	request, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {

@@ -71,8 +71,8 @@ func (d *twoDevices) afterStrandsAreRead(args ...string) {
 }
 
 // countFolders returns the number of folders in a vault, excluding deleted ones.
-func (d *twoDevices) countPlaces(v *testVault) (n int) {
-	d.check(v.gate.Load().Places(d.t.Context(), gate.PlaceFilter{}, func(p gate.PlaceInfo) error {
+func (d *twoDevices) countFolders(v *testVault) (n int) {
+	d.check(v.gate.Load().EachFolder(d.t.Context(), gate.FolderFilter{}, func(p gate.FolderInfo) error {
 		if !p.Deleted {
 			n++
 		}
@@ -81,9 +81,9 @@ func (d *twoDevices) countPlaces(v *testVault) (n int) {
 	return n
 }
 
-func (d *twoDevices) expectPlaces(v *testVault, want int) {
+func (d *twoDevices) expectFolders(v *testVault, want int) {
 	d.t.Helper()
-	if got := d.countPlaces(v); got != want {
+	if got := d.countFolders(v); got != want {
 		d.t.Errorf("the vault at %s has %d places: expected %d", v.url, got, want)
 	}
 }

@@ -101,7 +101,7 @@ func withTwoDevices(t *testing.T, scenario func(d *twoDevices)) {
 func (v *testVault) hideFeature(feature vault.Feature) { v.hiddenFeature.Store(&feature) }
 
 // dropFromFolderRequests strips the given JSON members from the wallet's folder requests before they reach the gate.
-func (v *testVault) dropFromPlaceRequests(members ...string) { v.droppedMembers.Store(&members) }
+func (v *testVault) dropFromFolderRequests(members ...string) { v.droppedMembers.Store(&members) }
 
 // serveGate passes a request to the gate, applying hideFeature and dropFromFolderRequests.
 func (v *testVault) serveGate(w http.ResponseWriter, r *http.Request) {

@@ -21,7 +21,7 @@ import (
 )
 
 // waitTimeout is how long a test waits for a condition before it fails.
-const waitTimeout = testkit.Patience
+const waitTimeout = testkit.WaitTimeout
 
 // steadyClocks simulates a machine whose wall clock never jumps.
 type steadyClocks struct{ clock.Machine }
@@ -55,7 +55,7 @@ func freeAddress(t testing.TB) string {
 	if isVirtual() {
 		return "127.0.0.1:" + strconv.Itoa(inMemory.port())
 	}
-	return testkit.Address(t)
+	return testkit.FreeAddress(t)
 }
 
 // newServer is like httptest.NewServer, but uses the in-memory network in virtual time.

@@ -74,7 +74,7 @@ func (h *holderBench) serve(url, program string, args ...string) {
 
 // gate registers a provider, and starts its gate.
 func (h *holderBench) gate(name string) (provider registry.ID, url string) {
-	address := testkit.AddressOn(h, "127.0.0.1")
+	address := testkit.FreeAddressOn(h, "127.0.0.1")
 	url = "http://" + strings.Replace(address, "127.0.0.1", "localhost", 1) + "/"
 	provider = h.organisation(name, "--role", "provider", "--endpoint", url)
 	h.serve(url+"dcann/readyz", "dcann", "gate", "--provider", string(provider), "--sign-key", name+"-sign.pem", "--data", name,
@@ -191,7 +191,7 @@ func BenchmarkFolder(b *testing.B) {
 		h.check(f.Close())
 	}
 
-	address := testkit.Address(b)
+	address := testkit.FreeAddress(b)
 	b.Setenv("RCLONE_CONFIG", h.file("rclone.conf"))
 	h.serve("http://"+address+"/", "rclone", "serve", "webdav", "--addr", address, "dav")
 	rclone := func(from, to string) time.Duration {

@@ -20,7 +20,7 @@ import (
 
 // A revocation must work however wrong the holder's clock is. A sign-in works if the clock is less than five minutes off, and
 // otherwise fails with an error that names the offset.
-func TestWrongClockSignInAndRevocation(t *testing.T) {
+func TestLargeClockOffsetBlocksSignInButNotRevocation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

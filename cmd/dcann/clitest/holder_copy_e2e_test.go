@@ -64,7 +64,7 @@ func TestRevokeAfterMoveFromCopy(t *testing.T) {
 }
 
 // After a move away and back, only the grant that was transferred and never revoked may be live.
-func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
+func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -91,7 +91,7 @@ func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
 
 // The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse to transfer that grant's
 // successor.
-func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
+func TestSecondMoveFromCopyDoesNotReviveRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
@@ -109,7 +109,7 @@ func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 
 // The holder removes a strand because its vault is down during a revocation. vault undelete must restore the files, but not the
 // grant.
-func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
+func TestStrandUndeleteDoesNotReviveRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.intercept(badGateway)
@@ -174,7 +174,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 }
 
 // Even with --abandon, passport close must delete nothing while a reachable vault fails to list or send a file.
-func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
+func TestPassportCloseDeletesNothingOnTransientVaultError(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.interruptMoveWhileCopying(d.newVault)
@@ -217,13 +217,13 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 		d.phone.mustRun(d.moveArgs()...)
 		d.laptop.expectStdout("mine", "vault", "get", "purchases/kept")
 		d.laptop.expectGrants("live", "replaced", "revoked")
-		if n := d.countPlaces(d.oldVault); n != 0 {
+		if n := d.countFolders(d.oldVault); n != 0 {
 			t.Errorf("the closed vault still has %d places: expected 0", n)
 		}
 	})
 }
 
-func TestCompanyFollowsMoveFromCopy(t *testing.T) {
+func TestCompanyCanSwitchToSuccessorGrantAfterMoveFromCopy(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		shop := d.orgAdmin
@@ -305,7 +305,7 @@ func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
 		d.laptop.expectExit(program.ExitRefused, "damaged or absent in the copy: other\nhint: Nothing has changed",
 			d.moveFromCopyArgs(damaged)...)
-		d.expectPlaces(d.newVault, 0)
+		d.expectFolders(d.newVault, 0)
 
 		// The new vault corrupts what it stores.
 		root := d.useWebDAVUpstream(d.newVault)

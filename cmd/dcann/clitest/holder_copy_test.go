@@ -72,7 +72,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 }
 
 // passport close must save every file in an export before it deletes the holder's folders at all vaults.
-func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
+func TestPassportCloseExportsAndDeletesAllFolders(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.expectShopReads(d.grant, "shoes")
@@ -103,7 +103,7 @@ func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 		for _, command := range []string{"vault ls", "vault ls purchases", "grant list", "receipts"} {
 			d.laptop.expectExit(program.ExitRefused, "your passport is closed", strings.Fields(command)...)
 		}
-		if left := d.countPlaces(d.oldVault) + d.countPlaces(d.newVault); left != 0 {
+		if left := d.countFolders(d.oldVault) + d.countFolders(d.newVault); left != 0 {
 			t.Errorf("the vaults have %d places: expected 0", left)
 		}
 
@@ -141,7 +141,7 @@ func TestPassportCloseAbandonsFolderAtUnsafeUpstream(t *testing.T) {
 
 		d.phone.expectExit(program.ExitOK, "ask Next Vault to delete other", append(closeArgs, "--abandon")...)
 		d.phone.expectStdoutContains("deactivated", "passport", "show")
-		if kept, left := d.countPlaces(d.newVault), d.countPlaces(d.oldVault); kept != 1 || left != 0 {
+		if kept, left := d.countFolders(d.newVault), d.countFolders(d.oldVault); kept != 1 || left != 0 {
 			t.Errorf("the unsafe vault has %d places and the other %d: expected 1 and 0", kept, left)
 		}
 	})

@@ -56,7 +56,7 @@ func TestErasureWaitsForEndOfRecoveryWindow(t *testing.T) {
 	})
 }
 
-func TestMoveAbroadEndsAfterRecoveryWindow(t *testing.T) {
+func TestMoveAbroadCompletesOnlyAfterRecoveryWindow(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.useRealWindow("xa")

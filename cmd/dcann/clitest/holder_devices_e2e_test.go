@@ -25,7 +25,7 @@ import (
 // get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
 // A move or renewal replaces a grant with a successor. A concurrent revocation of either must end both.
-func TestNoSuccessorOutlivesARevocation(t *testing.T) {
+func TestConcurrentRevocationAlsoEndsSuccessorGrant(t *testing.T) {
 	t.Parallel()
 	for name, scenario := range map[string]func(*twoDevices){
 		"phone revokes during a move": func(d *twoDevices) {
@@ -68,7 +68,7 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 }
 
 // Of two concurrent renewals, the first wins. The loser revokes its own new grant, so that only one is live.
-func TestTwoDevicesRenewAtOnce(t *testing.T) {
+func TestConcurrentRenewalsLeaveOneLiveGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.beforeDeposit(d.oldVault, "grant", "renew", "--yes", "--days", "7", string(d.grant.name))
@@ -138,7 +138,7 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 }
 
 // Each command must fetch the vault's list of grants once, and not once for each of the six grants.
-func TestRenewAndRevokeListVaultOnce(t *testing.T) {
+func TestRenewAndRevokeFetchGrantListOnlyOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		for range 5 {

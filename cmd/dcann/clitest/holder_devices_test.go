@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-func TestTwoDevicesChangeAStrandAtOnce(t *testing.T) {
+func TestConcurrentStrandChangesAreMergedOrRejected(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 

@@ -56,7 +56,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			d.check(json.Unmarshal([]byte("["+strings.Trim(out, "[]")+"]"), &made))
 			g, err := grant.Parse(made[0].Text)
 			d.check(err)
-			if got := attest.InWords(g.Shown()[0].Attested); got != want || g.Paths != nil {
+			if got := attest.FormatClaims(g.Shown()[0].Attested); got != want || g.Paths != nil {
 				t.Errorf("the grant shows %q, and has %q: expected %q", got, g.Paths, want)
 			}
 			return g.Shown()[0]

@@ -66,7 +66,7 @@ func TestVaultPutRefusesTooLargeFileBeforeReadingIt(t *testing.T) {
 }
 
 // A download must not write through a symlink, or a vault could overwrite files outside the output directory.
-func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
+func TestFolderDownloadDoesNotFollowSymlinks(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -93,7 +93,7 @@ func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 
 // Two vault files must not be downloaded to the same local file. A symlink inside the output directory simulates a
 // case-insensitive file system, where two names can collide.
-func TestFolderDownloadOverwritesNoFileWithAnother(t *testing.T) {
+func TestFolderDownloadDetectsFileNameCollision(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -114,7 +114,7 @@ func TestFolderDownloadOverwritesNoFileWithAnother(t *testing.T) {
 }
 
 // When macOS copies a wallet to a USB stick, it adds a ._NAME file next to every file. The wallet must ignore such files.
-func TestWalletIgnoresMetadataFiles(t *testing.T) {
+func TestWalletIgnoresOSMetadataFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -143,7 +143,7 @@ func TestWalletIgnoresMetadataFiles(t *testing.T) {
 	})
 }
 
-func TestVaultPutKeepsStoredRecords(t *testing.T) {
+func TestVaultPutNeedsReplaceFlagToDropStoredRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

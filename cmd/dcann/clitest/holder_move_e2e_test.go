@@ -28,7 +28,7 @@ import (
 
 // An upload that arrives just before the move deletes the old folder would be lost. The gate must reject it, because the folder
 // is frozen.
-func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
+func TestMoveRejectsUploadJustBeforeOldFolderIsDeleted(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		session := d.laptop.session(d, d.oldVault)
 		var refused error
@@ -38,9 +38,9 @@ func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 		})
 
 		d.laptop.mustRun(d.moveArgs()...)
-		if refused == nil || d.countPlaces(d.oldVault) != 0 {
+		if refused == nil || d.countFolders(d.oldVault) != 0 {
 			d.t.Errorf("the upload got %v, and the old vault has %d places: expected a refusal, and no place",
-				refused, d.countPlaces(d.oldVault))
+				refused, d.countFolders(d.oldVault))
 		}
 	})
 }
@@ -93,7 +93,7 @@ func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 	})
 }
 
-func TestMoveVerifiesFilesBeforeSwapAndDeletion(t *testing.T) {
+func TestMoveVerifiesCopiesBeforeSwitchingVaultAndDeleting(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -114,7 +114,7 @@ func TestMoveVerifiesFilesBeforeSwapAndDeletion(t *testing.T) {
 	})
 }
 
-func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
+func TestCancellingUndoneMoveMergesFilesFromNewVault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.mustRun(d.moveArgs()...)
@@ -135,18 +135,18 @@ func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 		for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
 			p.expectStdout(want, "vault", "get", "purchases/"+name)
 		}
-		d.expectPlaces(d.newVault, 0)
+		d.expectFolders(d.newVault, 0)
 	})
 }
 
 func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.oldVault.dropFromPlaceRequests("path", "to", "freeze") // so that neither gate records the move
-		d.newVault.dropFromPlaceRequests("from", "room")
+		d.oldVault.dropFromFolderRequests("path", "to", "freeze") // so that neither gate records the move
+		d.newVault.dropFromFolderRequests("from", "room")
 		d.interruptAfterDeposit(d.moveArgs()...)
-		d.oldVault.dropFromPlaceRequests()
-		d.newVault.dropFromPlaceRequests()
+		d.oldVault.dropFromFolderRequests()
+		d.newVault.dropFromFolderRequests()
 
 		// Remove the JSON members that older wallets did not write to the move's state file.
 		var note map[string]any
@@ -160,16 +160,16 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectShopReads(d.grant, "boots")
 		files := d.phone.mustRun("vault", "ls", "purchases")
-		if strings.Contains(files, "conflict") || d.countPlaces(d.oldVault) != 0 {
+		if strings.Contains(files, "conflict") || d.countFolders(d.oldVault) != 0 {
 			t.Errorf("the old vault has %d places, and the files are\n%s\nexpected no place, and no conflict",
-				d.countPlaces(d.oldVault), files)
+				d.countFolders(d.oldVault), files)
 		}
 	})
 }
 
 // The new vault has no versions from before the move, so vault undelete --at with an earlier time restores each file's oldest
 // version.
-func TestUndeleteToTimeBeforeMove(t *testing.T) {
+func TestUndeleteToTimeBeforeMoveRestoresOldestVersions(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		var clockOffset atomic.Int64
@@ -220,7 +220,7 @@ func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
 		}
 
 		d.laptop.expectStdout("", "strand", "move", "--list")
-		d.expectPlaces(d.newVault, 0)
+		d.expectFolders(d.newVault, 0)
 		d.expectShopReads(d.grant, "shoes")
 	})
 }
@@ -243,7 +243,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")
 		second := d.addVault("Second Vault")
-		first.dropFromPlaceRequests("freeze") // as if another device had unfrozen the folder
+		first.dropFromFolderRequests("freeze") // as if another device had unfrozen the folder
 		p, _ := d.addHolder(first)
 		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
 			p.upload("purchases/"+name, "first")
@@ -298,7 +298,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 	})
 }
 
-func TestGrantsFollowTheirStrand(t *testing.T) {
+func TestEffectOfStrandMoveEditAndRemovalOnGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -309,7 +309,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		p.mustRun("vault", "add", "returns", "--class", purchases)
 		both := d.approve(p)
 		p.expectExit(program.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
-		p.mustRun("grant", "revoke", string(both.name[:holder.ShortName]))
+		p.mustRun("grant", "revoke", string(both.name[:holder.ShortGrantIDLen]))
 
 		// A grant survives an interrupted edit of its strand, and can be renewed.
 		g := d.approve(p, "--strand", "purchases")

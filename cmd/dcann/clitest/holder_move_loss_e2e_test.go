@@ -98,7 +98,7 @@ func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 }
 
 // A move to a third vault is refused while the first move is unfinished. --abandon allows it, and keeps the old folder.
-func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
+func TestSecondMoveNeedsAbandonFlagIfFirstIsUnfinished(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.interruptAfterDeposit(d.moveArgs()...)
@@ -107,12 +107,12 @@ func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 		d.laptop.expectExit(program.ExitRefused, "add --abandon", on...)
 		d.laptop.expectExit(program.ExitOK, "was left unchanged at Old Vault", append(on, "--abandon")...)
 		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
-		d.expectPlaces(d.oldVault, 1)
+		d.expectFolders(d.oldVault, 1)
 	})
 }
 
 // Once the holder has abandoned the old folder, neither repeating the move nor a later move may delete that folder.
-func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
+func TestMoveDoesNotDeleteAbandonedFolder(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.oldVault.intercept(badGateway)
@@ -123,7 +123,7 @@ func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
 		d.oldVault.intercept(nil) // back to normal service
 		d.laptop.expectExit(program.ExitOK, "--finish", d.moveArgs()...)
 		d.laptop.mustRun("strand", "move", "purchases", "--to", d.addVault("Third Vault").id, "--yes")
-		d.expectPlaces(d.oldVault, 1)
+		d.expectFolders(d.oldVault, 1)
 	})
 }
 
@@ -151,11 +151,11 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 		for _, p := range []*person{d.phone, d.phone, d.laptop} {
 			p.expectExit(program.ExitRefused, "add --keep-deleted", append(d.moveArgs(), "--abandon")...)
 		}
-		d.expectPlaces(d.oldVault, 1) // the old folder may hold the last copy
+		d.expectFolders(d.oldVault, 1) // the old folder may hold the last copy
 
 		d.phone.mustRun(append(d.moveArgs(), "--keep-deleted")...)
 		d.phone.expectExit(program.ExitRefused, "not-found", "vault", "get", "purchases/2026.json")
-		d.expectPlaces(d.oldVault, 0)
+		d.expectFolders(d.oldVault, 0)
 	})
 }
 
@@ -272,7 +272,7 @@ func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 	})
 }
 
-func TestMoveWithFailedSwapLeavesStrandWritable(t *testing.T) {
+func TestFailedSwitchToNewVaultLeavesStrandWritable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {

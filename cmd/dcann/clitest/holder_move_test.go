@@ -38,7 +38,7 @@ func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 		d.phone.expectStdoutContains("purchases/deleted", "vault", "ls", "--deleted", "purchases")
 		d.phone.mustRun("vault", "undelete", "purchases")
 		d.laptop.expectStdout("old", "vault", "get", "purchases/deleted")
-		d.expectPlaces(d.oldVault, 0)
+		d.expectFolders(d.oldVault, 0)
 	})
 }
 
@@ -76,21 +76,21 @@ func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 	})
 }
 
-func TestMoveIsRefusedAtGateWithoutMoves(t *testing.T) {
+func TestMoveIsRefusedIfEitherGateLacksMoveSupport(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		for _, v := range []*testVault{d.oldVault, d.newVault} {
 			v.hideFeature(vault.FeatureMoves)
 			d.laptop.expectExit(program.ExitRefused, "does not support moves", d.moveArgs()...)
 			v.hideFeature("")
 		}
-		d.expectPlaces(d.newVault, 0)
+		d.expectFolders(d.newVault, 0)
 		d.phone.upload("purchases/later", "still writable")
 	})
 }
 
 // The upstream lists a file or a directory, but always responds with 404 for it. The move must name it in the error, and skip it
 // with --abandon.
-func TestMoveNamesWhatUpstreamDoesNotServeAndCanLeaveItBehind(t *testing.T) {
+func TestMoveReportsUnreadableUpstreamPathAndAbandonSkipsIt(t *testing.T) {
 	for unserved, wantText := range map[string]string{
 		"/2025/":       "cannot list all of purchases/2025/",
 		"/2025/a.json": "damaged or missing at the old vault First Vault: 2025/a.json",
@@ -123,7 +123,7 @@ func TestMoveNamesWhatUpstreamDoesNotServeAndCanLeaveItBehind(t *testing.T) {
 
 // A cancelled move deletes the files that it copied. It must not delete directories, because they may hold files that the
 // upstream does not list.
-func TestCancelledMoveDeletesNoFolderAtUpstream(t *testing.T) {
+func TestCancelledMoveDoesNotDeleteUpstreamDirectories(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		second := d.addVault("Second Vault")
@@ -155,11 +155,11 @@ func expectFilesAtUpstream(t *testing.T, root string, want int) {
 	}
 }
 
-func TestMoveRevokesNoGrantThatMayWorkAgain(t *testing.T) {
+func TestGrantToSuspendedCompanyBlocksStrandMove(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		d.setStatus(d.shop.ID, "suspended")
 		d.laptop.expectExit(program.ExitRefused, "first end it: dcann grant revoke "+string(d.grant.name), d.moveArgs()...)
-		d.expectPlaces(d.newVault, 0)
+		d.expectFolders(d.newVault, 0)
 
 		// If the company's accreditation is permanently revoked, its grant does not block the move, and ends with it.
 		d.setStatus(d.shop.ID, "revoked")

@@ -49,7 +49,7 @@ func (p *person) expectNoFile(name string) {
 	}
 }
 
-func TestNewSheetLocksOutTheOldSheetAndItsFinder(t *testing.T) {
+func TestNewSheetInvalidatesOldSheetAndOtherDevices(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, id := d.addHolder(d.addVault("Vault"))
@@ -214,7 +214,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 	return true
 }
 
-func TestNewSheetOverQuotaSaysThatItDoesNotWork(t *testing.T) {
+func TestSheetReplacementOverQuotaWarnsToKeepBothSheets(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -237,7 +237,7 @@ func TestNewSheetOverQuotaSaysThatItDoesNotWork(t *testing.T) {
 	})
 }
 
-func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
+func TestLostRecoverySheetCanUndoItsReplacementByDevice(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -285,7 +285,7 @@ func TestLostSheetIsReplacedByDeviceAndCanUndoThat(t *testing.T) {
 	})
 }
 
-func TestRecoverWarnsOfKeyAboveTheSheet(t *testing.T) {
+func TestWalletRecoverWarnsOfKeyStrongerThanRecoverySheet(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -306,7 +306,7 @@ func TestRecoverWarnsOfKeyAboveTheSheet(t *testing.T) {
 	})
 }
 
-func TestRecoverWithYesNeedsUndo(t *testing.T) {
+func TestNonInteractiveWalletRecoverRequiresUndoFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		thief, id := d.addHolder(d.addVault("Vault"))
@@ -330,7 +330,7 @@ func TestRecoverWithYesNeedsUndo(t *testing.T) {
 	})
 }
 
-func TestRecoverSaysThatGrantOfUndoneMoveCannotBeKept(t *testing.T) {
+func TestUndoingStrandMoveWarnsThatGrantCannotBeRenewed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.mustRun(d.moveArgs()...)

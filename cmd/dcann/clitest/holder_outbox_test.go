@@ -152,7 +152,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 
 // Setting an organisation's status repeatedly must not block the next status change. If a repeat were timestamped ahead of the
 // clock, the registry would reject the next status as older.
-func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
+func TestRapidOrgStatusChangesAreAllAccepted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "vault", "sign")

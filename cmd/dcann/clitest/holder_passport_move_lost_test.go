@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-func TestMoveLostByOldCountryIsRepeated(t *testing.T) {
+func TestMoveCanBeRepeatedAfterOldCountryRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "update --key ./phone --grant-key ./online") // makes the lost history longer than the repeated one
@@ -36,7 +36,7 @@ func TestMoveLostByOldCountryIsRepeated(t *testing.T) {
 	})
 }
 
-func TestMoveLostByOldCountryIsRepeatedAfterTheft(t *testing.T) {
+func TestMoveCanBeRepeatedAfterOldCountryRestoreAndKeyTheft(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -57,7 +57,7 @@ func TestMoveLostByOldCountryIsRepeatedAfterTheft(t *testing.T) {
 	})
 }
 
-func TestMoveLostByNewCountryIsRepeated(t *testing.T) {
+func TestMoveCanBeRepeatedAfterNewCountryRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -73,7 +73,7 @@ func TestMoveLostByNewCountryIsRepeated(t *testing.T) {
 	})
 }
 
-func TestMoveLostByBothCountriesIsRepeated(t *testing.T) {
+func TestMoveCanBeRepeatedAfterBothCountriesRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -90,7 +90,7 @@ func TestMoveLostByBothCountriesIsRepeated(t *testing.T) {
 
 // The recovery sheet must be enough to repeat the move. A holder has nothing else if the keys are in a browser, or on a device
 // that was added after the backup.
-func TestMoveLostByOldCountryIsRepeatedWithSheet(t *testing.T) {
+func TestRecoverySheetCanRepeatMoveAfterOldCountryRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		id := e.runLine("wallet init --sheet ./sheet")
@@ -122,7 +122,7 @@ func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
 
 // The backup contains the transfer but not its closing, so the restored country closes the passport a second time, with a
 // different salt.
-func TestMoveBackAfterSecondClosingIsRefused(t *testing.T) {
+func TestMoveBackIsRefusedIfRestoredCountryClosedTransferAgain(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./phone --to xb --wait 0")...)
@@ -139,7 +139,7 @@ func TestMoveBackAfterSecondClosingIsRefused(t *testing.T) {
 	})
 }
 
-func TestMoveThatDestinationLacksHasNotArrived(t *testing.T) {
+func TestPassportMoveFailsIfDestinationIsRestoredDuringTransfer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -163,7 +163,7 @@ func TestMoveBackToErasedRecordIsRefused(t *testing.T) {
 	})
 }
 
-func TestRepairOfLostReturnReachesReadersAbroad(t *testing.T) {
+func TestPassportResolvesAgainAfterRepairOfLostMoveBack(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -185,7 +185,7 @@ func TestRepairOfLostReturnReachesReadersAbroad(t *testing.T) {
 	})
 }
 
-func TestRepairOfLostReturnWithWeakerKeyReachesReadersAbroad(t *testing.T) {
+func TestWeakerKeyCanRepairMoveBackLostInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -203,7 +203,7 @@ func TestRepairOfLostReturnWithWeakerKeyReachesReadersAbroad(t *testing.T) {
 
 // A restore of xa loses the passport's return there, and so revives a removed key. A thief uses that key to move the passport to
 // xc, which was never restored. A resolver that saw the lost history must still reject the record.
-func TestThiefCannotEscapeLostReturnByMovingOn(t *testing.T) {
+func TestResolverRejectsMoveSignedByKeyRevivedInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")
@@ -224,7 +224,7 @@ func TestThiefCannotEscapeLostReturnByMovingOn(t *testing.T) {
 	})
 }
 
-func TestRepairDoesNotRepeatTransferThatWouldStrand(t *testing.T) {
+func TestPassportRepairSkipsTransferThatCannotComplete(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")

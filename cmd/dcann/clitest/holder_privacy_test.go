@@ -38,7 +38,7 @@ func TestChangeOfVisibilityRevokesOpenGrant(t *testing.T) {
 	})
 }
 
-func TestChangeOfVisibilityLeavesOtherStrandsOpen(t *testing.T) {
+func TestMakingStrandPrivateKeepsOpenGrantForOtherStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -73,7 +73,7 @@ func TestStrandWithoutGateCanBeMadePrivate(t *testing.T) {
 	})
 }
 
-func TestMoveAbroadPublishesNoPrivateStrandUnasked(t *testing.T) {
+func TestMoveAbroadPublishesPrivateStrandAcceptanceOnlyOnRequest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		host := e.runLine("org create --rotation ./next --sign-key ./online --name Host --role provider --endpoint https://host.example/")

@@ -25,7 +25,7 @@ import (
 
 // Looking up a company would reveal to the registry which companies the holder deals with. Listing and renewing grants must
 // therefore make no such lookup, except with --check.
-func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
+func TestGrantListAndRenewDoNotRevealCompaniesToRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -150,7 +150,7 @@ func TestRevokeByCompanyName(t *testing.T) {
 	})
 }
 
-func TestRevokeByGrantNameWorksWithoutStrandList(t *testing.T) {
+func TestRevokeByGrantIDWorksWhenStrandListIsUnavailable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.phone.interceptPosts(badGateway) // private strands are read with a POST

@@ -20,7 +20,7 @@ import (
 // grants, in alphabetical order.
 
 // A renewal or a move replaces a grant with a successor. Revoking the old grant by its ID must end the successor too.
-func TestRevokingEndsTheSuccessors(t *testing.T) {
+func TestRevokingGrantAlsoRevokesItsSuccessors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")
@@ -59,7 +59,7 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 }
 
 // The wallet does not trust a vault that lists a grant as ended without a receipt, and still revokes that grant.
-func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
+func TestWalletRequiresReceiptToTreatGrantAsEnded(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -111,7 +111,7 @@ func TestRevocationAtEmptyGateFailsAndIsFinishedLater(t *testing.T) {
 
 // An erased customer has no folders, just as at an empty gate. But this gate has revoked the grants itself, so the revocation
 // succeeds.
-func TestRevocationSucceedsAfterErase(t *testing.T) {
+func TestRevocationSucceedsAfterGateErasesCustomer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

@@ -170,7 +170,7 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 }
 
 // At a gate that keeps no old versions, undelete would destroy the current file, so the holder must delete that file first.
-func TestUndeleteOverwritesNoFileAtGateWithoutTrash(t *testing.T) {
+func TestUndeleteDoesNotOverwriteFileAtGateWithoutTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useWebDAVUpstream(d.newVault)

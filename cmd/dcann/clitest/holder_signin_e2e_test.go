@@ -29,7 +29,7 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 		first := d.approve(p)
 		second := d.approve(p)
 
-		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
+		brief := "  " + string(second.name[:holder.ShortGrantIDLen]) + ": purchases at Vault, until "
 
 		// This approval makes a third grant, so two remain after the first is revoked.
 		p.expectExit(program.ExitOK, brief, "grant", "approve", "--yes", d.requestLink())
@@ -48,7 +48,7 @@ func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 }
 
 // A sign-in reuses the company's grant, unless it asks for records from an earlier month than before.
-func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
+func TestSignInReusesGrantUnlessOlderRecordsAreRequested(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

@@ -22,7 +22,7 @@ import (
 // expectGrants takes the statuses of all grants, in alphabetical order.
 
 // A renewal times out, and reaches the gate only after the holder's next command. The later command must take precedence.
-func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
+func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -105,7 +105,7 @@ func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 }
 
 // An approval times out, and reaches the gate only after the holder's next command. The later command must take precedence.
-func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
+func TestLaterCommandOverridesDelayedGrantApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

@@ -52,7 +52,7 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 
 // If the gate has revoked a grant but cannot sign the receipt, the wallet must report that the grant has ended. It must not print
 // the advice meant for a grant that is still live.
-func TestRevocationLacksOnlyItsReceipt(t *testing.T) {
+func TestRevocationIsReportedAsDoneWhenGateCannotSignReceipt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

@@ -87,7 +87,7 @@ func undoClosing(t *testing.T, way undoWay, wasThief bool) (d *deployment, lapto
 	return d, laptop, id, g
 }
 
-func TestEveryUndoLocksTheThiefOut(t *testing.T) {
+func TestEveryUndoCommandRemovesKeysOfStolenDevice(t *testing.T) {
 	t.Parallel()
 	for _, way := range undoWays {
 		t.Run(way.name, func(t *testing.T) {
@@ -111,7 +111,7 @@ func TestEveryUndoLocksTheThiefOut(t *testing.T) {
 	}
 }
 
-func TestEveryUndoOfOwnMistakeKeepsHerDevices(t *testing.T) {
+func TestEveryUndoCommandKeepsDevicesAfterHoldersOwnMistake(t *testing.T) {
 	t.Parallel()
 	for _, way := range undoWays {
 		t.Run(way.name, func(t *testing.T) {
@@ -155,7 +155,7 @@ func TestUndoOfOwnMistakeOnTheSameDeviceAddsNoKey(t *testing.T) {
 
 // After a restore, the key "phone" changes the record. The repair undoes that change, but the lost operations still list the key,
 // so the repair must ask whether to keep it.
-func TestRepairAsksWhetherSignerOfUndoneChangeStays(t *testing.T) {
+func TestRepairAsksWhetherToKeepKeyThatSignedUndoneChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		type record struct {
@@ -191,7 +191,7 @@ func TestRepairAsksWhetherSignerOfUndoneChangeStays(t *testing.T) {
 	})
 }
 
-func TestEveryUndoIsTested(t *testing.T) {
+func TestUndoTestsCoverEverySourceFileThatUndoesOperations(t *testing.T) {
 	t.Parallel()
 	const root = "../../.."
 	drafts := regexp.MustCompile(`wallet\.Recover\(|Loss\.Repair\(`)
@@ -207,7 +207,7 @@ func TestEveryUndoIsTested(t *testing.T) {
 	}
 }
 
-func TestRotationAsksForListedKeysOnlyIfDeviceMayBeLost(t *testing.T) {
+func TestRotateAsksWhichKeysToKeepOnlyIfDeviceMayBeLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "next", "last", "grant", "auth")
@@ -224,7 +224,7 @@ func TestRotationAsksForListedKeysOnlyIfDeviceMayBeLost(t *testing.T) {
 	})
 }
 
-func TestFoldersOpenAndGrantsAreFoundAfterUndo(t *testing.T) {
+func TestUndoOfStrandRemovalOrMoveRestoresAccessToFilesAndGrants(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		theft  func(*twoDevices) []string
@@ -257,7 +257,7 @@ func TestFoldersOpenAndGrantsAreFoundAfterUndo(t *testing.T) {
 	}
 }
 
-func TestFirstCheckReportsWhatCanBeUndone(t *testing.T) {
+func TestFirstPassportCheckNotifiesOfUndoableChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "thief")

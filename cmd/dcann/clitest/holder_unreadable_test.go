@@ -69,7 +69,7 @@ func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
 
 // A grant from a newer release can be listed, exported and revoked, but not renewed or moved, since the wallet cannot tell
 // what it allows.
-func TestUnreadableGrantWithANewMember(t *testing.T) {
+func TestGrantWithUnknownJSONMemberCanBeRevokedButNotRenewed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		next := d.addVault("Next Vault")
@@ -96,7 +96,7 @@ func TestUnreadableGrantWithANewMember(t *testing.T) {
 }
 
 // A grant that the wallet cannot parse at all must still be listed, and can be revoked by its ID.
-func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
+func TestGrantInUnknownFormatIsListedAndCanBeRevoked(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

@@ -27,7 +27,7 @@ import (
 // expectShopReads takes the content that the shop must get, or the expected error reason. expectGrants takes the statuses of all
 // grants, in alphabetical order.
 
-func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
+func TestInterruptedWalletInitResumesWithSamePassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)

@@ -10,7 +10,7 @@ import (
 )
 
 // org accredit signs only if the applicant's domain lists its identifier, and only what the operator was shown.
-func TestAccredit(t *testing.T) {
+func TestOrgAccreditChecksDomainAndSignsOnlyReviewedRecord(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, key := devNode(t)
 		p := newPerson(t, address, "shop.pem")

@@ -22,7 +22,7 @@ import (
 
 // Every retained backup, plus the change files after it, must restore to the same state. The test runs three rounds of an
 // encrypted full backup and a change file, with --keep 2.
-func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
+func TestEncryptedChangeFilesReplayFromEveryRetainedBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		//lint:ignore SA1019 X25519 keys are supported
@@ -63,7 +63,7 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 }
 
 // restore --until may stop in the middle of a change file, and must give the state that the node had at that time.
-func TestRestoreUntilStopsWithinAFile(t *testing.T) {
+func TestRestoreUntilCanStopInsideChangeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
@@ -107,7 +107,7 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 	})
 }
 
-func TestRestoreNeedsKeyOfLastCheckpoint(t *testing.T) {
+func TestRestoreRequiresLastCheckpointKeyToBeTrusted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		n.backup()
@@ -168,7 +168,7 @@ func TestRestoreNeedsKeyOfLastCheckpoint(t *testing.T) {
 	})
 }
 
-func TestRehearsalHasOneRecoveryPoint(t *testing.T) {
+func TestRecoveryPointOfTestRestoreIsSameInAllOutputs(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		n.backup()
@@ -207,7 +207,7 @@ func TestRehearsalHasOneRecoveryPoint(t *testing.T) {
 	})
 }
 
-func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
+func TestRestoreInterruptedDuringReplayLeavesNoDataAndCanBeRepeated(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
@@ -252,7 +252,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 	})
 }
 
-func TestBackupRefetchesDeletedChanges(t *testing.T) {
+func TestBackupRefetchesChangesOfDeletedChangeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
@@ -268,7 +268,7 @@ func TestBackupRefetchesDeletedChanges(t *testing.T) {
 }
 
 // A gap in the chain of changes triggers an extra full backup, at most three times between regular backups.
-func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
+func TestGapsInChangeFilesTriggerAtMostThreeExtraBackups(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()

@@ -44,7 +44,7 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	})
 }
 
-func TestClusterUpgradeFailsIfMemberHoldsItBack(t *testing.T) {
+func TestClusterUpgradeFailsIfMemberRunsOlderRelease(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for level, wantsRise := range map[string]bool{"1": true, "2": false} {
 			mux := http.NewServeMux()
@@ -180,8 +180,8 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 			return f
 		}
 
-		killed := file("a" + backups.Partial + "1")
-		written := file("b" + backups.Partial + "2")
+		killed := file("a" + backups.PartialInfix + "1")
+		written := file("b" + backups.PartialInfix + "2")
 		if err := os.Chtimes(killed.Name(), time.Time{}, time.Unix(1, 0)); err != nil {
 			t.Fatal(err)
 		}
@@ -232,7 +232,7 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 	})
 }
 
-func TestBackupInterrupted(t *testing.T) {
+func TestInterruptedBackupLeavesNoFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -263,7 +263,7 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 // TestRestoreCanBeInterruptedAndRepeated checks that a signal stops a restore that is blocked on reading a pipe, and that the
 // restore can then be repeated.
-func TestRestoreInterrupted(t *testing.T) {
+func TestRestoreCanBeInterruptedAndRepeated(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "node.yaml")

@@ -240,7 +240,7 @@ type restartable struct {
 
 // restartable returns a restartable for command, with the upper-case placeholders filled in.
 func (f serverFixture) restartable(t *testing.T, command, data string) *restartable {
-	p := &restartable{T: t, fixture: f, data: data, address: testkit.Address(t)}
+	p := &restartable{T: t, fixture: f, data: data, address: testkit.FreeAddress(t)}
 	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", f.vault, "ALICE", f.alice, "REGISTRY", f.registry)
 	p.args = strings.Fields(values.Replace(command))
 	return p

@@ -15,7 +15,7 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Firm")
-		link, _ := startDesk(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
+		link, _ := startClerkPage(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
 		page, form := fillIn(t, link, id, "declined", "a private note")
 		browse(t, page, form, 200, "Declined (1)")
 		decisions := browse(t, link+"decisions.json", nil, 200, "")
@@ -45,7 +45,7 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 	})
 }
 
-func TestApplicantLearnsWhereToApply(t *testing.T) {
+func TestOrgCreateAndIndexPageShowRegistryContact(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t, func(c *node.Config) { c.Contact = "Registry <apply@xz.example>" })
 		a := &applicants{person: newPerson(t, address, "org.pem")}
@@ -86,7 +86,7 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 	})
 }
 
-func TestOrganisationIsToldHowToUndoTheft(t *testing.T) {
+func TestOrgCheckExplainsHowToUndoChangeByStolenKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		a.runLine("key new --out ./safe.pem")
@@ -113,7 +113,7 @@ func TestOrganisationIsToldHowToUndoTheft(t *testing.T) {
 	})
 }
 
-func TestQueueNamesUnreadableContactLine(t *testing.T) {
+func TestOrgQueueReportsMalformedContactLineInDomainFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		a.domainFile.Store(new("email: anna@firm.example"))

@@ -10,7 +10,7 @@ import (
 )
 
 // The applicants' site listens on port 443 in the test's own network namespace, with a certificate for private.example.
-func TestDeskChecksDomainOverHTTPS(t *testing.T) {
+func TestClerkPageChecksApplicantDomainOverHTTPS(t *testing.T) {
 	t.Parallel()
 	if !runInNetworkNamespace(t, "127.0.0.1 localhost private.example uncertified.example\n") {
 		return
@@ -31,7 +31,7 @@ func TestDeskChecksDomainOverHTTPS(t *testing.T) {
 		}
 	})
 	desk := func(name string, flags ...string) string {
-		link, _ := startDesk(t, a.registryProxy.URL, a.file(name), freeAddress(t), flags...)
+		link, _ := startClerkPage(t, a.registryProxy.URL, a.file(name), freeAddress(t), flags...)
 		return link
 	}
 	check := func(link, id string, want ...string) {

@@ -8,7 +8,7 @@ import (
 )
 
 // This test covers the whole path from the clerk page to the signed decision. Package accreditation tests the page's rules.
-func TestDesk(t *testing.T) {
+func TestClerkPageDecisionCanBeSignedAndSubmitted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Seller")
@@ -19,9 +19,9 @@ func TestDesk(t *testing.T) {
 
 		// The link survives a restart.
 		a.expect(program.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
-		link, stop := startDesk(t, a.registryProxy.URL, dir, address)
+		link, stop := startClerkPage(t, a.registryProxy.URL, dir, address)
 		stop()
-		if again, _ := startDesk(t, a.registryProxy.URL, dir, address); again != link {
+		if again, _ := startClerkPage(t, a.registryProxy.URL, dir, address); again != link {
 			t.Errorf("the link has changed to %s: expected %s", again, link)
 		}
 

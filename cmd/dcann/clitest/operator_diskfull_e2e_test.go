@@ -23,7 +23,7 @@ import (
 
 // TestNodeOnFullDiskServesReadsAndResumesWrites checks a node whose disk fills up. The node rejects writes, and says why. It
 // still serves reads, and loses nothing that it acknowledged. It accepts writes again by itself once there is space.
-func TestFullDisk(t *testing.T) {
+func TestNodeOnFullDiskServesReadsAndResumesWrites(t *testing.T) {
 	t.Parallel()
 	const minFree = 16 << 20
 	dir := smallDisk(t, 96)

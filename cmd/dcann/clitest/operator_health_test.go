@@ -12,7 +12,7 @@ import (
 )
 
 // dcann health succeeds only if the server reports that it is ready, and prints the server's response.
-func TestHealth(t *testing.T) {
+func TestHealthSucceedsOnlyIfServerIsReady(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Int32
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -55,7 +55,7 @@ func TestHealth(t *testing.T) {
 
 // Given several URLs, as arguments or in DCANN_REGISTRY, dcann health prints a row for each node, and fails if any node is not
 // ready.
-func TestHealthOfAllNodes(t *testing.T) {
+func TestHealthPrintsRowPerNodeAndFailsIfAnyIsUnready(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		answering := func(status int, text string) string {
 			server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func TestNoVoterIsRemovedUnasked(t *testing.T) {
+func TestClusterInitDisablesDeadVoterRemovalByDefault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		p.runLine("cluster init --dir ./B --country xa %s", nodeFlagsFor("--node", "12345"))
@@ -29,7 +29,7 @@ func TestNoVoterIsRemovedUnasked(t *testing.T) {
 	})
 }
 
-func TestRenewPrintsFilesAsJSON(t *testing.T) {
+func TestClusterRenewListsWrittenFilesInJSON(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		p.runLine("cluster init --dir ./D --country xa %s", nodeFlagsFor("--node", "1"))
@@ -39,6 +39,6 @@ func TestRenewPrintsFilesAsJSON(t *testing.T) {
 	})
 }
 
-func TestOrgStatusWithoutStatusNamesOrgShow(t *testing.T) {
+func TestOrgStatusWithoutStatusFlagSuggestsOrgShow(t *testing.T) {
 	expectOutput(t, nil, "org status DID", program.ExitUsage, "dcann org show DID")
 }

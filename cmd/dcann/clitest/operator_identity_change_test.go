@@ -46,7 +46,7 @@ func (p accreditedProvider) expectShown(parts ...string) {
 	p.runLine("org show DID").expect(program.ExitOK, parts...)
 }
 
-func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
+func TestHandedInOrgUpdateIsSubmittedTogetherWithItsApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
@@ -74,7 +74,7 @@ func TestHandedInUpdateTakesEffectWithItsApproval(t *testing.T) {
 
 // Another machine signed the update, and the operator submitted it. The organisation's wallet therefore does not recognise it,
 // and org check must print the command that confirms it.
-func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
+func TestOrgCheckExplainsHowToConfirmUpdateSubmittedByOperator(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org check DID").expect(program.ExitOK)
@@ -92,7 +92,7 @@ func TestCheckAfterHandedInUpdateSaysHowToConfirmIt(t *testing.T) {
 	})
 }
 
-func TestCommandsCheckHandedInUpdate(t *testing.T) {
+func TestInvalidOrExpiredHandedInOrgUpdateIsRejected(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("domain", "0", "--domain "+localDomain(t, http.NotFound))
@@ -118,7 +118,7 @@ func TestCommandsCheckHandedInUpdate(t *testing.T) {
 
 // The approval of a handed-in update gets that update's time, and ignores --send-in. An approval dated further ahead would block
 // a later suspension.
-func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
+func TestApprovalOfHandedInOrgUpdateIgnoresSendInFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "1m", "--name Other")
@@ -130,7 +130,7 @@ func TestApprovalGetsAgreedTimeDespiteSendIn(t *testing.T) {
 	})
 }
 
-func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
+func TestAccreditOnlyWarnsIfUnchangedDomainFailsItsCheck(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org update DID --yes --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)
@@ -142,7 +142,7 @@ func TestHandedInUpdateMayKeepDomainThatWasConfirmedInAnotherWay(t *testing.T) {
 	})
 }
 
-func TestChangeOfIdentityOfPendingOrganisation(t *testing.T) {
+func TestRenamingPendingOrganisationGivesNoAccreditationWarning(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// The organisation has never been accredited.
 		p := registerProvider(t)
@@ -163,7 +163,7 @@ func (p accreditedProvider) atTerminal(answer, line string) commandResult {
 	return p.typeAtTerminal(answer, p.words("%s", strings.ReplaceAll(line, " DID", " "+p.id))...)
 }
 
-func TestPromptBeforeOutageOrRevocationNamesGentlerWay(t *testing.T) {
+func TestPromptBeforeEndingAccreditationSuggestsSaferCommand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "0", "--name Other")
@@ -201,7 +201,7 @@ func TestPromptBeforeOutageOrRevocationNamesGentlerWay(t *testing.T) {
 	})
 }
 
-func TestRepeatedOrgCreateRegistersNoSecondOrganisation(t *testing.T) {
+func TestOrgCreateIsIdempotent(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		again := func(flags string) commandResult {

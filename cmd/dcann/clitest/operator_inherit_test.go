@@ -21,7 +21,7 @@ func TestAddedNodeInheritsSharedSettings(t *testing.T) {
 
 		p.resultOf("cluster init --dir ./D --set log-level=debug %s", nodeFlagsFor("--add", "4")).
 			expect(program.ExitOK, "differ in min-free")
-		got := rogue.Must(settings.SettingsIn(p.file("D/n4/node.yaml")))
+		got := rogue.Must(settings.ReadRawValues(p.file("D/n4/node.yaml")))
 		for name, want := range map[string]string{"erase-within": "48h", "min-free": "1GiB", "log-level": "debug",
 			"withhold": unregisteredID + "=Court order 7, of 2 May", "name": "n4", "http": "127.0.0.1:7404", "ready-file": ""} {
 			if got[name] != want {

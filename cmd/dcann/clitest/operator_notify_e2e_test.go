@@ -81,7 +81,7 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 
 // TestNodeRefusesToStartIfNotifySocketIsMissing checks that a node does not start if it cannot reach the service manager, which
 // would otherwise wait in vain for the ready message.
-func TestNotifySocketMustExist(t *testing.T) {
+func TestNodeRefusesToStartIfNotifySocketIsMissing(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+filepath.Join(t.TempDir(), "none"))

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestPolicyNextNamesRestrictedKeys(t *testing.T) {
+func TestPolicyNextReportsWhenItRestrictsOrPromotesKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.nodes["xa"].Stop(os.Interrupt)

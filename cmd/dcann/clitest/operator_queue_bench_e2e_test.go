@@ -62,7 +62,7 @@ func BenchmarkQueue(b *testing.B) {
 		b.Fatalf("the queue has %d rows: expected %d", rows, b.N)
 	}
 
-	link, _ := startDesk(b, l.address, b.TempDir(), "127.0.0.1:0")
+	link, _ := startClerkPage(b, l.address, b.TempDir(), "127.0.0.1:0")
 	refill()
 	began := time.Now()
 	browse(b, link, nil, 200, "Trading Ltd")

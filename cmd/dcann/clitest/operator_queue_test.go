@@ -11,7 +11,7 @@ import (
 )
 
 // org queue lists everything that awaits accreditation, each with its warnings: new companies, changed names and new uses.
-func TestQueue(t *testing.T) {
+func TestOrgQueueListsPendingApplicationsWithWarnings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		used := a.apply("Firm 1")
@@ -59,7 +59,7 @@ func TestQueue(t *testing.T) {
 
 // Approvals are prepared in a file, signed offline, and submitted. An approval takes effect only if the applicant's record has
 // not changed since.
-func TestDecisionsAreSignedOffline(t *testing.T) {
+func TestAccreditationDecisionsCanBeSignedOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		ids := []string{a.apply("Stays"), a.apply("Renames")}

@@ -63,7 +63,7 @@ func TestRestoreChoosesBackupAndChanges(t *testing.T) {
 
 // A stale backup's file name has no Raft index, and its timestamp says nothing about the age of its data. The restore must use it
 // only if its content is newer.
-func TestRestoreTakesStaleBackupOnlyIfItHasMore(t *testing.T) {
+func TestRestoreUsesStaleBackupOnlyIfItsDataIsNewer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		var paths []string
@@ -82,7 +82,7 @@ func TestRestoreTakesStaleBackupOnlyIfItHasMore(t *testing.T) {
 	})
 }
 
-func TestRestoreAdvisesNoLossWhileDataExist(t *testing.T) {
+func TestRestoreDoesNotSuggestDiscardingRecoverableWrites(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
@@ -136,7 +136,7 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 
 // A backup's timestamp is later than its last entry, so the --until time that the error suggests is before that timestamp.
 // Restoring to the suggested time must still use that backup.
-func TestAdvisedTimeKeepsTheLastBackup(t *testing.T) {
+func TestRestoreToSuggestedUntilTimeIncludesNewestBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		for range 2 { // in round 2, an older backup exists, but its change files have a gap
@@ -157,7 +157,7 @@ func TestAdvisedTimeKeepsTheLastBackup(t *testing.T) {
 	})
 }
 
-func TestRestoreTakesAnyWayThatExists(t *testing.T) {
+func TestRestoreFallsBackToOtherBackupsAndChangeFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		older := n.backup()

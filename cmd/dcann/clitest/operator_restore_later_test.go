@@ -13,7 +13,7 @@ import (
 
 // The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. However the copies
 // are named on the command line, the restore must fail until the operator chooses to include or ignore those writes.
-func TestRestoreRefusesToDropLaterWritesOfBackupDir(t *testing.T) {
+func TestRestoreFromCopiesFailsIfBackupDirHasLaterWrites(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		full := n.backup()

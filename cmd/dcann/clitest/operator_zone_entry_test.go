@@ -37,7 +37,7 @@ func (b zoneBoard) decide(entry string, says ...string) *federation.Country {
 	b.runLine("zone sign --dir ./zone --zone-root ./zone/1.root.json --key ./board ./%d.json", b.decisions)
 	b.runLine("zone publish --dir ./zone --key ./online ./%d.json", b.decisions)
 	time.Sleep(5 * time.Second) // let the node refresh the zone
-	return rogue.Must(board.Published(federation.Dir(b.file("zone")), nil)).Find("xa")
+	return rogue.Must(board.OpenPublished(federation.Dir(b.file("zone")), nil)).Find("xa")
 }
 
 func (b zoneBoard) changePolicy(flags string) {
@@ -52,7 +52,7 @@ func expectKeys(t *testing.T, c *federation.Country, logs, accreditation int) {
 	}
 }
 
-func TestZoneEntryChangesOnlyWhatItNames(t *testing.T) {
+func TestZoneEntryLeavesUnmentionedKeysAndFieldsUnchanged(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		witness := b.runLine("witness key --key ./phone --name witness.xa.example") + "@http://127.0.0.1:1"
@@ -92,7 +92,7 @@ func TestZoneEntryChangesOnlyWhatItNames(t *testing.T) {
 
 // The first policy lists no checkpoint key, so the key that the second policy replaces appears in no policy. The zone entry must
 // still retire that key.
-func TestZoneEntryEndsKeyThatNoPolicyListed(t *testing.T) {
+func TestZoneEntryRetiresCheckpointKeyAbsentFromAllPolicies(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		c := b.decide(b.writeEntry("add", "--add-checkpoint-key ./next"))
@@ -113,7 +113,7 @@ func TestZoneEntryEndsKeyThatNoPolicyListed(t *testing.T) {
 	})
 }
 
-func TestOldZoneEntryUndoesNoLaterDecision(t *testing.T) {
+func TestOutdatedZoneEntryCannotUndoLaterBoardDecision(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		oldContact := b.writeEntry("old-contact", "--contact first")
@@ -138,7 +138,7 @@ func TestOldZoneEntryUndoesNoLaterDecision(t *testing.T) {
 }
 
 // The restored log publishes nothing while the policy allows only the old log's key, so its policy cannot be verified.
-func TestZoneEntryAfterRestoreNamesWithdrawnKey(t *testing.T) {
+func TestZoneProposalAfterRestoreWarnsOfWithdrawnKey(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		c := b.decide(b.writeEntry("spare", "--add-accreditation-key ./safe"))
@@ -157,7 +157,7 @@ func TestZoneEntryAfterRestoreNamesWithdrawnKey(t *testing.T) {
 	})
 }
 
-func TestTakeoverWithListedSpareKeyInheritsNothing(t *testing.T) {
+func TestSuccessorOperatorInheritsNoKeysOrCosignerInZone(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		witness := b.runLine("witness key --key ./phone --name witness.xa.example") + "@http://127.0.0.1:1"

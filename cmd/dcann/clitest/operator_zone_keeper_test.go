@@ -11,7 +11,7 @@ import (
 
 // The keeper's server is rebuilt from an old copy of the zone, which lacks the board's last decision and the new root. The keeper
 // must fetch both from the nodes.
-func TestRebuiltKeeperTakesNewerZoneFromNodes(t *testing.T) {
+func TestRebuiltKeeperFetchesNewerZoneFromNodes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		for _, old := range []string{"early", "late"} {

@@ -70,7 +70,7 @@ func (tr *traffic) serve(t *testing.T, name string, backend http.Handler) *httpt
 
 // Each command opens one connection per server, and repeats no request. It reads from the registry while it refreshes the root
 // zone, but sends no write until the refresh is done.
-func TestCommandConnectsOnce(t *testing.T) {
+func TestCommandOpensOneConnectionPerServer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		tr := &traffic{connections: map[string]int{}}
 		d := newDeployment(t)

@@ -151,7 +151,7 @@ func deploymentCSV(t *testing.T) csvOutputs {
 
 	d.orgAdmin.mustRun(append([]string{"org", "create", "--rotation", d.orgAdmin.file("Vault"), "--name", "Firm;=2+2;"}, company...)...)
 	write(d.orgAdmin, "org queue")
-	desk, _ := startDesk(t, d.address, d.orgAdmin.file("desk"), freeAddress(t))
+	desk, _ := startClerkPage(t, d.address, d.orgAdmin.file("desk"), freeAddress(t))
 	outputs["node/accreditation/clerkpage/list.go"] = browse(t, desk+"queue.csv", nil, http.StatusOK, "")
 	return outputs
 }

@@ -31,7 +31,7 @@ import (
 // This test fills every field, and passes the result through a real node, resolver and client. Each failure names the functions
 // that may have missed the field. If validation rejects the value generated for a new field, add two valid values to fieldValues
 // below.
-func TestNoFieldIsForgotten(t *testing.T) {
+func TestEveryRecordAndStrandFieldIsCopiedAndCompared(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newFieldTest(t)
 
@@ -112,11 +112,11 @@ func (f *fieldTest) checkRecord(id registry.ID, record filledValue[registry.Reco
 	}
 
 	record.expectNoticed(t, "inventory.effects", func(r registry.Record) bool {
-		return len(inv.Would(registry.Content{Act: registry.Update, Record: &r})) > 0
+		return len(inv.PreviewEffects(registry.Content{Act: registry.Update, Record: &r})) > 0
 	})
 
 	facts := func(r registry.Record) recorddiff.Facts {
-		return recorddiff.Of(&wire.Record{Status: registry.Active, Record: f.sign(r).RecordJSON(),
+		return recorddiff.FactsOfRecord(&wire.Record{Status: registry.Active, Record: f.sign(r).RecordJSON(),
 			Organisation: new(wire.AccreditationStatus), AccreditedUses: r.Uses})
 	}
 	record.expectNoticed(t, "recorddiff.Of", func(r registry.Record) bool { return !maps.Equal(facts(r), facts(want)) },
@@ -141,7 +141,7 @@ func (f *fieldTest) checkStrandCopies(id registry.ID, d registry.Disclosure) {
 	t := f.t
 	parsed, err := registry.ParseDisclosure(d.Text)
 	f.check(err)
-	expectFields(t, "registry.usualDisclosure", parsed.Strand, d.Strand)
+	expectFields(t, "registry.typicalDisclosureBytes", parsed.Strand, d.Strand)
 
 	expectFields(t, "strandValue in node/state, or lookup.appendStrand", f.record(f.node, id).Strands[0], d.Strand)
 	expectFields(t, "resolver.resultOf", f.resolve(id).Strands[0], d.Strand)
@@ -168,16 +168,16 @@ func (f *fieldTest) checkStrandComparisons(id registry.ID, strand filledValue[re
 		d := f.disclose(s)
 		next := wallet.Update(inv.History)
 		next.Record.Strands = []registry.Digest{d.Digest}
-		return inv.Would(next.Content, d)
+		return inv.PreviewEffects(next.Content, d)
 	}
 	strand.expectNoticed(t, "inventory.describe", func(s registry.Strand) bool {
 		return !slices.Equal(preview(s), preview(strand.value))
 	})
 
 	answer := f.record(f.node, id)
-	facts := recorddiff.Of(withStrand(answer, strand.value))
+	facts := recorddiff.FactsOfRecord(withStrand(answer, strand.value))
 	strand.expectNoticed(t, "recorddiff.Of", func(s registry.Strand) bool {
-		return !maps.Equal(recorddiff.Of(withStrand(answer, s)), facts)
+		return !maps.Equal(recorddiff.FactsOfRecord(withStrand(answer, s)), facts)
 	}, ".Visibility") // recorddiff sees only public strands
 
 	// The client must reject a response in which any one strand field differs from the disclosure.

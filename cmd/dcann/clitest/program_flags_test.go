@@ -17,27 +17,27 @@ import (
 func workingCommands() map[string]*cobra.Command {
 	found := map[string]*cobra.Command{}
 	for _, c := range documentedCommands()[1:] {
-		if reflect.ValueOf(c.RunE).Pointer() != reflect.ValueOf(cli.OnlyHolds).Pointer() {
+		if reflect.ValueOf(c.RunE).Pointer() != reflect.ValueOf(cli.RunGroup).Pointer() {
 			found[strings.TrimPrefix(c.CommandPath(), "dcann ")] = c
 		}
 	}
 	return found
 }
 
-func TestEveryCommandDeclaresItsEffect(t *testing.T) {
+func TestEveryCommandHasEffectAnnotation(t *testing.T) {
 	t.Parallel()
-	effects := []string{cli.Reads, cli.Adds, cli.Commits, cli.Loses, cli.Quick, cli.Serves}
+	effects := []string{cli.Reads, cli.Adds, cli.Commits, cli.Loses, cli.Emergency, cli.Serves}
 	for name, c := range workingCommands() {
 		if !slices.Contains(effects, c.Annotations[cli.Effect]) {
 			t.Errorf("dcann %s declares no effect: give it the annotation cli.Effect", name)
 		}
-		if hasYes := c.Flags().Lookup("yes") != nil; hasYes != cli.MayAsk(c) {
+		if hasYes := c.Flags().Lookup("yes") != nil; hasYes != cli.MayPrompt(c) {
 			t.Errorf("dcann %s has its own --yes: declare the effect cli.Loses or cli.Commits instead", name)
 		}
 	}
 }
 
-func TestFlagWithoutEffectIsRefused(t *testing.T) {
+func TestUnusedOrRepeatedFlagIsRejected(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://"+freeAddress(t))
 		for _, c := range []struct{ line, want string }{
@@ -65,7 +65,7 @@ func TestFlagWithoutEffectIsRefused(t *testing.T) {
 }
 
 // The packaged systemd units pass these flags before $OPTIONS, so the commands must accept them twice.
-func TestOptionsOverrideTheFlagsOfUnits(t *testing.T) {
+func TestOptionsVariableOverridesSystemdUnitFlags(t *testing.T) {
 	t.Parallel()
 	backup := []string{"config", "default-dir", "keep", "retry"}
 	testRestore := []string{"config", "identity", "rehearse", "unattended", "metrics-file"}
@@ -90,7 +90,7 @@ func TestOptionsOverrideTheFlagsOfUnits(t *testing.T) {
 }
 
 // A backup's systemd service passes $OPTIONS and then a variable specific to its server. Both may set the same flag.
-func TestOneVariableOfBackupServiceOverridesTheOther(t *testing.T) {
+func TestBackupServiceAcceptsEveryFlagTwice(t *testing.T) {
 	t.Parallel()
 	commands := workingCommands()
 	for _, name := range []string{"backup", "gate backup", "connector backup"} {
@@ -109,19 +109,19 @@ func TestOneVariableOfBackupServiceOverridesTheOther(t *testing.T) {
 	}
 }
 
-func TestEveryLineOfListFlagCounts(t *testing.T) {
+func TestListFlagSplitsAtNewlinesAndCommas(t *testing.T) {
 	t.Parallel()
 	for _, typed := range []string{"a\nb,c", "a\r\nb\r\nc\r\n", "a,\n\nb, c\n"} {
 		flags := new(cobra.Command).Flags()
 		items := flags.StringSlice("remove", nil, "")
-		program.TakeTyped(flags)
+		program.NormaliseFlagInput(flags)
 		if err := flags.Parse([]string{"--remove", typed}); err != nil || !slices.Equal(*items, []string{"a", "b", "c"}) {
 			t.Errorf("%q is read as %q, %v: expected a, b and c", typed, *items, err)
 		}
 	}
 }
 
-func TestUnitIsJSONOnlyIfTyped(t *testing.T) {
+func TestSystemdUnitIsJSONWithOutputFlagButNotEnvVar(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://"+freeAddress(t), "online.pem")
 		p.env = []string{"DCANN_OUTPUT=json"}
@@ -131,7 +131,7 @@ func TestUnitIsJSONOnlyIfTyped(t *testing.T) {
 	})
 }
 
-func TestEveryCommandWithGuardFlagHasCase(t *testing.T) {
+func TestEveryCommandWithTrustTimeoutOrRetryFlagIsTested(t *testing.T) {
 	t.Parallel()
 	for name := range guardedCommands() {
 		if guardLines[name] == "" && guardAction(name) == nil {

@@ -23,7 +23,7 @@ func helpOf(t *testing.T, args ...string) string {
 }
 
 // The help puts commands that are assigned to no audience in its last group. Only the four general commands may end up there.
-func TestEveryCommandHasAnAudience(t *testing.T) {
+func TestEveryCommandBelongsToHelpGroup(t *testing.T) {
 	t.Parallel()
 	groups := help.Groups(documentedCommands()[0])
 	for _, c := range groups[len(groups)-1].Commands {
@@ -84,7 +84,7 @@ func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	}
 }
 
-func TestListAndRemoveHaveBothNames(t *testing.T) {
+func TestListAndRemoveCommandsHaveLsAndRmAliases(t *testing.T) {
 	t.Parallel()
 	for _, c := range documentedCommands() {
 		for _, names := range [][]string{{"list", "ls"}, {"remove", "rm"}} {
@@ -132,7 +132,7 @@ func TestAliasDoesNotShadowCommand(t *testing.T) {
 	}
 }
 
-func TestLowLevelCommandHelpNamesUsualCommand(t *testing.T) {
+func TestLowLevelCommandHelpPointsToHighLevelCommand(t *testing.T) {
 	t.Parallel()
 	for lower, usual := range map[string]string{
 		"passport create": "wallet init", "passport recover": "wallet recover", "passport rotate": "wallet recover",

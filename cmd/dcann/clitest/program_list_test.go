@@ -60,7 +60,7 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 func TestInterruptedResolveListResumes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// The connection breaks in the second batch. The fake registry's n counts lookups across both runs.
-		const rows, brokenAt = lists.BatchItems + 200, lists.BatchItems + 50
+		const rows, brokenAt = lists.MaxBatchItems + 200, lists.MaxBatchItems + 50
 		var asked atomic.Int64
 		p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
 			asked.Store(int64(n))
@@ -84,8 +84,8 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 
 		// The second run must not look up the first batch again.
 		p.expectExit(program.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
-		if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
-			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.BatchItems)
+		if again := asked.Load() - brokenAt; again > rows-lists.MaxBatchItems {
+			t.Errorf("the second run asked for %d rows: expected at most %d", again, rows-lists.MaxBatchItems)
 		}
 
 		// The reference is an uninterrupted run without --out.
@@ -98,7 +98,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 }
 
 // The second run has already read some rows when it detects that the list has changed. It must resolve those rows too.
-func TestInterruptedResolveListStartsAgainWithChangedList(t *testing.T) {
+func TestResumedResolveListStartsOverIfInputChanged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		withID := strings.NewReplacer("$A", string(registry.NewID("xz", registry.OpIDOf([32]byte{})))).Replace
@@ -137,7 +137,7 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 }
 
 // A list in a legacy code page keeps its bytes in the output, and gets no UTF-8 byte order mark.
-func TestResolveListKeepsCellsInEachEncoding(t *testing.T) {
+func TestResolveListPreservesNonASCIICellsInEachEncoding(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		list := "Straße;passport\r\nKövér;" + unregisteredID + "\u00a0\r\n"
@@ -161,7 +161,7 @@ func TestResolveListKeepsCellsInEachEncoding(t *testing.T) {
 	})
 }
 
-func TestResolveListMarksUTF8AfterLongASCII(t *testing.T) {
+func TestResolveListWritesBOMWhenUTF8FollowsLongASCIIPrefix(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		ascii := "name,passport\n" + strings.Repeat(strings.Repeat("x", 9000)+","+unregisteredID+"\n", 30)
@@ -174,7 +174,7 @@ func TestResolveListMarksUTF8AfterLongASCII(t *testing.T) {
 	})
 }
 
-func TestCSVEscapesOnlyControlCharactersOfTheList(t *testing.T) {
+func TestResolveListCSVEscapesOnlyControlCharacters(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		list := p.writeFile("list.csv", "name,passport\n\"Ann\u00a0Lee\nParis\x1b[2J\","+unregisteredID+"\n")
@@ -184,7 +184,7 @@ func TestCSVEscapesOnlyControlCharactersOfTheList(t *testing.T) {
 	})
 }
 
-func TestInterruptedResolveListRetriesRowsThatWaitedForOutage(t *testing.T) {
+func TestResumedResolveListRetriesUnavailableRows(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var ids []string
 		for n := range 3 {

@@ -198,7 +198,7 @@ func walkPaths(t *testing.T, address string, paths []string) {
 
 // transportTo returns a transport that sends all requests to address, which is an http:// or unix: address from a ready file.
 func transportTo(t *testing.T, address string) *http.Transport {
-	transport := &http.Transport{ResponseHeaderTimeout: testkit.Patience, DisableCompression: true}
+	transport := &http.Transport{ResponseHeaderTimeout: testkit.WaitTimeout, DisableCompression: true}
 	transport.DialContext = func(context.Context, string, string) (net.Conn, error) {
 		if socket, ok := strings.CutPrefix(address, "unix:"); ok {
 			return net.Dial("unix", socket)

@@ -10,7 +10,7 @@ import (
 )
 
 // Each command that signs a destructive change prompts in a terminal, and needs --yes elsewhere. Unconfirmed, it signs nothing.
-func TestLossNeedsConfirmation(t *testing.T) {
+func TestDestructiveSigningCommandsNeedConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("key new --out ./daily.pem").expect(program.ExitOK)
@@ -57,7 +57,7 @@ func TestLossNeedsConfirmation(t *testing.T) {
 }
 
 // Destructive commands that sign no registry operation also need --yes.
-func TestLossAtGateNeedsConfirmation(t *testing.T) {
+func TestDestructiveVaultCommandsNeedConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newProxyFixture(t, nil)
 		c := f.newCustomer()
@@ -82,7 +82,7 @@ func TestLossAtGateNeedsConfirmation(t *testing.T) {
 	})
 }
 
-func TestOperatorsLossNeedsConfirmation(t *testing.T) {
+func TestDestructiveClusterCommandsNeedConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		changes := 0
 		mux := http.NewServeMux()
@@ -107,7 +107,7 @@ func TestOperatorsLossNeedsConfirmation(t *testing.T) {
 	})
 }
 
-func TestStrandNeedsRealProvider(t *testing.T) {
+func TestStrandWithInvalidProviderNeedsConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		passport := strings.TrimSpace(p.runLine("passport create --rotation ./owner.pem").stdout)

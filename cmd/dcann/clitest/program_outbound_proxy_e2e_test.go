@@ -55,7 +55,7 @@ func runInNetworkNamespace(t *testing.T, hosts string) bool {
 
 // This test checks that, with --proxy-all, commands and servers reach an organisation's domain and a registry in the root zone.
 // Their public address is reachable only through the proxy, which connects every tunnel to the test's own server.
-func TestProxyAllReachesThirdParties(t *testing.T) {
+func TestProxyAllFlagReachesExternalHostsThroughProxy(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // unroutable in the namespace
 	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
@@ -64,7 +64,7 @@ func TestProxyAllReachesThirdParties(t *testing.T) {
 }
 
 // This test is like TestProxyAllFlagReachesExternalHostsThroughProxy, but the host names do not resolve locally.
-func TestProxyByNameReachesThirdPartiesWithoutDNS(t *testing.T) {
+func TestProxyByNameFlagReachesExternalHostsWithoutDNS(t *testing.T) {
 	t.Parallel()
 	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n") {
 		checkOutboundProxy(t, " --proxy-by-name", "public.example", "auditor.example")

@@ -50,7 +50,8 @@ var directWritersInLibraries = map[string]string{
 }
 
 var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +
-	`(WriteFile|WriteVia|Replace|Create|OpenFile|Rename|RenameToNew|Remove|RemoveAll|Truncate|CopyFS|Save|Begin|Adopt)$|^bolt\.Open$`)
+	`(WriteFile|WriteVia|Replace|Create|CreateOutput|OpenFile|Rename|RenameNoReplace|Remove|RemoveAll|Truncate|CopyFS|Save|` +
+	`NewDraft|DraftFromFile)$|^bolt\.Open$`)
 
 // directWrites returns the file-writing, replacing and deleting functions that the Go source refers to.
 func directWrites(t *testing.T, source string) (found []string) {
@@ -72,7 +73,7 @@ func directWrites(t *testing.T, source string) (found []string) {
 	return found
 }
 
-func TestNoCommandWritesAFileDirectly(t *testing.T) {
+func TestCommandsWriteFilesOnlyThroughSessionWrite(t *testing.T) {
 	t.Parallel()
 	const planted = `package planted; func run(out string) { write := durable.Replace; os.WriteFile(out, nil, 0o600) }`
 	if found := directWrites(t, planted); len(found) != 2 {
@@ -121,7 +122,7 @@ func targetsOf(c *cobra.Command) map[string]program.Target {
 }
 
 // Each command with an output path must be in writers, so that a new one cannot escape the tests.
-func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
+func TestEveryCommandWithOutputFileIsInWritersTable(t *testing.T) {
 	t.Parallel()
 	commands := documentedCommands()
 	var known []*cobra.Command
@@ -140,7 +141,7 @@ func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
 	}
 }
 
-func TestNoOutputPathReplacesAKeyOrASheet(t *testing.T) {
+func TestOutputNeverOverwritesKeyOrRecoverySheet(t *testing.T) {
 	t.Parallel()
 	p := newPerson(t, "http://127.0.0.1:1")
 	p.mustRun("key", "new", "--out", p.file("key.pem"))
@@ -149,7 +150,7 @@ func TestNoOutputPathReplacesAKeyOrASheet(t *testing.T) {
 	checked := 0
 	for _, c := range documentedCommands()[1:] {
 		for flag, kind := range targetsOf(c) {
-			if kind == program.Download || kind == program.Resumed || kind == program.Backup { // checked only after a request
+			if kind == program.DownloadFile || kind == program.ResumableFile || kind == program.BackupFile { // checked only after a request
 				continue
 			}
 			line := strings.Fields(c.CommandPath())[1:]

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-func TestTypedPassphraseFileIsNeverIgnored(t *testing.T) {
+func TestPassphraseFileFlagIsNeverSilentlyIgnored(t *testing.T) {
 	t.Parallel()
 	p := newPerson(t, "http://127.0.0.1:1")
 	flag := "--passphrase-file=" + p.writeFile("passphrase", "correct horse\n")

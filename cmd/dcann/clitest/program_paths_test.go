@@ -19,7 +19,7 @@ import (
 
 // Every path setting of every server rejects an unexpanded ~ or $. Otherwise "data: ~/registry" would create a
 // directory named ~, and the node would bootstrap a second registry in it.
-func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
+func TestServersRejectPathsWithUnexpandedTildeOrVariable(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "settings.yaml")
 	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
@@ -37,7 +37,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		case 0:
 			args = append(args, "--"+f.Name+"="+value)
 		case 1:
-			env = []string{program.VariablesOf(f)[0] + "=" + value}
+			env = []string{program.EnvNamesOf(f)[0] + "=" + value}
 		default:
 			text = fmt.Sprintf("%s: %q\n", f.Name, value)
 		}

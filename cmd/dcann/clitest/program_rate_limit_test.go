@@ -12,7 +12,7 @@ import (
 
 // The registry rate-limits only the first lookup of a list of two. With --retry 0s the command exits as unavailable. With time to
 // retry it succeeds. In both cases resolve prints its results in the order of the list.
-func TestRateLimitedLinesAreRetried(t *testing.T) {
+func TestRateLimitedListRowsAreRetried(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		first := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
 		second := registry.NewID("xz", registry.OpIDOf([32]byte{2}))

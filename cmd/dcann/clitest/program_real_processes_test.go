@@ -19,8 +19,8 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	initCluster := "cluster init --country xz --log-host localhost --set admin=off --set min-free=1MiB --dir " + dir
 	var nodes []string
 	for i := range 3 {
-		address := testkit.Address(t)
-		initCluster += fmt.Sprintf(" --node n%d=%s,%s", i, testkit.Address(t), address)
+		address := testkit.FreeAddress(t)
+		initCluster += fmt.Sprintf(" --node n%d=%s,%s", i, testkit.FreeAddress(t), address)
 		nodes = append(nodes, "http://"+address)
 	}
 	expectOutput(t, nil, initCluster, program.ExitOK, "dcann serve")
@@ -61,7 +61,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		return id
 	}
 
-	port := testkit.Port(t)
+	port := testkit.FreePort(t)
 	provider := organisation("vault", "--role", "provider", "--endpoint", "http://localhost:"+port+"/")
 	shop := organisation("shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
 	servers = append(servers, startCommand(t, nil, "gate", "--provider", provider, "--sign-key", orgAdmin.file("wallet/keys/vault-sign.pem"),

@@ -96,7 +96,7 @@ func TestCommandReference(t *testing.T) {
 }
 
 // Each command without subcommands must have an example, and examples may use only commands and flags that exist.
-func TestExamples(t *testing.T) {
+func TestEveryCommandHasValidHelpExample(t *testing.T) {
 	t.Parallel()
 	commands := documentedCommands()
 	for _, c := range commands {

@@ -19,7 +19,7 @@ const willHold = "will be held"
 
 // plantBackupFromClone creates an empty file whose name is that of the backup file like, but with a later time and position. It
 // imitates a backup from a clone of the server's disk that has accepted further writes. Servers read only the name.
-func plantDrillFile(t *testing.T, like string) {
+func plantBackupFromClone(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))
 	name = regexp.MustCompile(`Z(-\w{12})-\d+\.backup`).ReplaceAllString(name, "Z$1-99999.backup")
@@ -28,14 +28,14 @@ func plantDrillFile(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 }
 
-func checkDrillHoldsNothing(t *testing.T, name string) {
+func checkCloneBackupCausesNoHold(t *testing.T, name string) {
 	c := newRealCountry(t)
 	s := c.server(name)
 	s.addSetting("backup-recipients: none")
 	s.start()
 	backUp := func() { c.runLine("%s --config %s --min-free 0 --retry 1m", backupWords[name], s.config) }
 	backUp()
-	plantDrillFile(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // for a gate, a journal change file
+	plantBackupFromClone(t, rogue.Must(filepath.Glob(s.backups + "/*"))[0]) // for a gate, a journal change file
 
 	for range 2 {
 		s.stop()
@@ -46,7 +46,7 @@ func checkDrillHoldsNothing(t *testing.T, name string) {
 }
 
 // The backup job's clock is a minute fast, so the time in the backup's name falls after the server has stopped.
-func checkFastJobClockHoldsNothing(t *testing.T, name string) {
+func checkFastBackupClockCausesNoHold(t *testing.T, name string) {
 	c := newRealCountry(t)
 	s := c.server(name)
 	s.addSetting("backup-recipients: none")
@@ -61,11 +61,11 @@ func checkFastJobClockHoldsNothing(t *testing.T, name string) {
 	}
 }
 
-func TestFastJobClockHoldsNoServer(t *testing.T) {
+func TestBackupJobWithFastClockIsNotMistakenForRollback(t *testing.T) {
 	t.Parallel()
 	for name := range backupWords {
 		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) { checkFastJobClockHoldsNothing(t, name) })
+			inVirtualTime(t, func(t *testing.T) { checkFastBackupClockCausesNoHold(t, name) })
 		})
 	}
 }

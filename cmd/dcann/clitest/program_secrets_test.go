@@ -35,7 +35,7 @@ var secrets = map[string]struct {
 	"the weekly test restore's key": {start: leakBackupKey},
 
 	"an accreditation key":            {start: leakAccreditationKey},
-	"the clerk's link":                {start: leakDeskLink},
+	"the clerk's link":                {start: leakClerkPageLink},
 	"the checkpoint key":              {start: leakCheckpointKey},
 	"a node's key, or the CA key":     {start: leakNodeKey, realTime: true},
 	"a node's admin token":            {start: leakAdminToken},
@@ -44,7 +44,7 @@ var secrets = map[string]struct {
 	"the zone's online key":           {start: leakOnlineKey},
 }
 
-func TestEverySecretOfTheManualHasARow(t *testing.T) {
+func TestEveryDocumentedSecretIsInReplacementTestTable(t *testing.T) {
 	_, table, _ := strings.Cut(textOf("../../../docs/reference/security.md"), "\n| secret |")
 	table, _, _ = strings.Cut(table, "\n\n")
 

@@ -16,7 +16,7 @@ import (
 )
 
 // The timeout(1) command sends a signal both to its child and to its process group, so a server can receive it twice.
-func TestStopThatArrivesTwiceStillDrains(t *testing.T) {
+func TestDuplicateSIGTERMStillShutsDownGracefully(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, t.TempDir(), "--shutdown-delay", "2s")
 	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
@@ -28,7 +28,7 @@ func TestStopThatArrivesTwiceStillDrains(t *testing.T) {
 	}
 }
 
-func TestLaterSignalEndsShutdown(t *testing.T) {
+func TestLaterSIGTERMAbortsGracefulShutdown(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, t.TempDir(), "--shutdown-delay", "1m")
 	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
@@ -43,7 +43,7 @@ func TestLaterSignalEndsShutdown(t *testing.T) {
 }
 
 // Each command's first file is a named pipe, so the signal arrives while the command is blocked reading it.
-func TestEarlyHangupEndsAllCommandsButServers(t *testing.T) {
+func TestSIGHUPAtStartupKillsCommandsButNotServers(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]int{"serve --config": 2, "resolver --config": 2, "gate --config": 2, "key show": -1} {
 		pipe := filepath.Join(t.TempDir(), "pipe")

@@ -16,7 +16,7 @@ import (
 )
 
 // If a flag's help says that it can be switched off, the flag must accept the value "never".
-func TestNeverIsTakenWhereHelpOffersIt(t *testing.T) {
+func TestFlagsAcceptValueNeverIfHelpMentionsIt(t *testing.T) {
 	checked := 0
 	var visit func(c *cobra.Command)
 	visit = func(c *cobra.Command) {
@@ -41,7 +41,7 @@ func TestNeverIsTakenWhereHelpOffersIt(t *testing.T) {
 	}
 }
 
-func TestMisleadingValuesGetOneWarning(t *testing.T) {
+func TestZeroSettingThatMeansDefaultWarnsOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		for setting, want := range map[string]string{
@@ -74,7 +74,7 @@ func TestMisleadingValuesGetOneWarning(t *testing.T) {
 }
 
 // The file contains only zero bytes, so a command that read it would report a different error.
-func TestSubmitRefusesHugeFileUnread(t *testing.T) {
+func TestSubmitRejectsHugeFileWithoutReadingIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		huge := p.writeFile("huge", "")

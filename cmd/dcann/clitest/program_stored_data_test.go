@@ -27,7 +27,7 @@ import (
 type dataRules struct {
 	BackupsAreEncrypted, NamedRestoreBringsChanges, RestoreRevivesNoSecret, RollbackIsNoticed, LossIsNoticed dataRule
 
-	DrillHoldsNothing, BackupNoticesRollback dataRule
+	CloneBackupCausesNoHold, BackupNoticesRollback dataRule
 }
 
 type dataRule struct {
@@ -36,29 +36,29 @@ type dataRule struct {
 }
 
 var (
-	encrypts      = dataRule{test: checkBackupsAreEncrypted}
-	noticesLoss   = dataRule{test: checkLossIsNoticed}
-	ignoresDrill  = dataRule{test: checkDrillHoldsNothing}
-	hasNoBackups  = dataRule{exempt: "it has no backups"}
-	onlyPublic    = dataRule{exempt: "it stores only what it can fetch again"}
-	withoutBackup = dataRules{hasNoBackups, hasNoBackups, hasNoBackups, hasNoBackups, noticesLoss, hasNoBackups, hasNoBackups}
-	withoutData   = dataRules{onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic}
+	encrypts           = dataRule{test: checkBackupsAreEncrypted}
+	noticesLoss        = dataRule{test: checkLossIsNoticed}
+	ignoresCloneBackup = dataRule{test: checkCloneBackupCausesNoHold}
+	hasNoBackups       = dataRule{exempt: "it has no backups"}
+	onlyPublic         = dataRule{exempt: "it stores only what it can fetch again"}
+	withoutBackup      = dataRules{hasNoBackups, hasNoBackups, hasNoBackups, hasNoBackups, noticesLoss, hasNoBackups, hasNoBackups}
+	withoutData        = dataRules{onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic, onlyPublic}
 )
 
 var rulesByServer = map[string]dataRules{
 	"node": {encrypts, dataRule{test: checkNamedNodeRestore}, dataRule{exempt: "its keys are files, which no backup has"},
 		dataRule{test: checkNodeRollback}, dataRule{test: checkRebuiltNodeWaits},
-		ignoresDrill, dataRule{test: checkBackupNoticesNodeRollback}},
+		ignoresCloneBackup, dataRule{test: checkBackupNoticesNodeRollback}},
 	"gate": {encrypts, dataRule{test: checkNamedGateRestore}, dataRule{test: checkGateSecretIsNew},
-		dataRule{test: checkGateRollback}, noticesLoss, ignoresDrill, dataRule{test: checkBackupNoticesGateRollback}},
+		dataRule{test: checkGateRollback}, noticesLoss, ignoresCloneBackup, dataRule{test: checkBackupNoticesGateRollback}},
 	"connector": {encrypts, dataRule{exempt: "it has only full backups"}, dataRule{test: checkLoginKeysAreNew},
 		dataRule{test: checkConnectorRollback}, noticesLoss,
-		ignoresDrill, dataRule{test: checkBackupNoticesConnectorRollback}},
+		ignoresCloneBackup, dataRule{test: checkBackupNoticesConnectorRollback}},
 	"attestor": withoutBackup, "coalition": withoutBackup, "witness": withoutBackup, "auditor": withoutBackup,
 	"resolver": withoutData, "wallet": withoutData, "keeper": withoutData,
 }
 
-func TestEachServerKeepsTheRulesOfStoredData(t *testing.T) {
+func TestEveryServerFollowsBackupAndDataLossRules(t *testing.T) {
 	t.Parallel()
 	for _, kind := range root.ServerKinds() {
 		rules := rulesByServer[kind.Name]
@@ -451,7 +451,7 @@ func checkLoginKeysAreNew(t *testing.T, _ string) {
 	c.check(c.verifyIDToken(t.Context(), c.signIn(customer, "openid")))
 }
 
-func TestConnectorInitMakesBackupKeyInRealCountry(t *testing.T) {
+func TestConnectorInitCreatesBackupKeyForProductionRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
 		s := c.server("connector")

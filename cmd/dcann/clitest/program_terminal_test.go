@@ -12,7 +12,7 @@ import (
 )
 
 // This test puts control characters into each text field of a registry's responses. None may reach the terminal.
-func TestRegistryCannotControlTheTerminal(t *testing.T) {
+func TestControlCharactersInRegistryResponsesAreEscaped(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const evil = "x\x1b]0;evil\x07\u009b2J\u202e\r\nforged: line"
 		const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
@@ -79,12 +79,12 @@ func TestRegistryCannotControlTheTerminal(t *testing.T) {
 	})
 }
 
-func TestEventsCannotControlTheTerminal(t *testing.T) {
+func TestWatchEscapesControlCharactersInEvents(t *testing.T) {
 	t.Parallel()
 	evil := wire.Event{Cursor: wire.Cursor{Next: 1}, Type: "x\x1b]0;evil\x07\u009b2J\u202e\r\nforged: line"}
 	node := rogue.NewNode()
 	defer node.Close()
-	node.Answer(func(w http.ResponseWriter, r *http.Request) {
+	node.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
 		if node.Requests.Load() == 1 {
 			_, _ = w.Write(append(rogue.Must(wire.Encode(evil)), '\n'))

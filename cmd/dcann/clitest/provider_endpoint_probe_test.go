@@ -60,7 +60,7 @@ func TestUnreachableEndpointNeedsConfirmation(t *testing.T) {
 	})
 }
 
-func TestOrgUpdateSaysHowToCorrectValue(t *testing.T) {
+func TestOrgUpdateErrorSuggestsFixForInvalidValue(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org update DID --key ./owner.pem --domain Müller.example").expect(program.ExitUsage, "xn--mller-kva.example")

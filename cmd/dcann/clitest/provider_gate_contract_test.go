@@ -16,7 +16,7 @@ import (
 
 // This test makes a real gate send every successful response in the OpenAPI file. The fixture f is also the HTTP transport, and
 // validates each response against that file.
-func TestGateContract(t *testing.T) {
+func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
 		f.start()
@@ -94,7 +94,7 @@ func TestGateContract(t *testing.T) {
 }
 
 // The error reasons in the OpenAPI file, and their HTTP statuses, must match those in the code.
-func TestGateContractHasEveryReason(t *testing.T) {
+func TestGateOpenAPIListsEveryErrorReason(t *testing.T) {
 	t.Parallel()
 
 	// Both map a reason to its HTTP status: want from the constants in the source, and got from the OpenAPI file.
@@ -112,7 +112,7 @@ func TestGateContractHasEveryReason(t *testing.T) {
 		}
 	}
 
-	schema, _ := readGateContract(t).At("#/components/schemas/Reason/then")
+	schema, _ := readGateContract(t).Resolve("#/components/schemas/Reason/then")
 	for _, group := range schema["oneOf"].([]any) {
 		for _, reason := range group.(map[string]any)["enum"].([]any) {
 			got[reason.(string)] = group.(map[string]any)["title"].(string)

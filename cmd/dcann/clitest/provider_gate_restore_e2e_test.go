@@ -37,25 +37,25 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 	if f.journalIsBackedUp() {
 		t.Error("the metric has moved, although the bucket has nothing")
 	}
-	f.typeCommand("backup", "verified")
+	f.runGateProcess("backup", "verified")
 	if !f.journalIsBackedUp() {
 		t.Error("the metric has not moved after a backup")
 	}
 
 	_, err := c.Revoke(t.Context(), revoked)
 	f.check(err)
-	f.typeCommand("backup --journal", ".journal.age")
-	f.typeCommand(rehearse, "later revocations replayed: 1")
+	f.runGateProcess("backup --journal", ".journal.age")
+	f.runGateProcess(rehearse, "later revocations replayed: 1")
 
 	f.stop(syscall.SIGKILL)
 	for _, name := range []string{"data", "revocations", "revocations.seen", "revocations.lock", "revocations.origin", "scratch"} {
 		f.check(os.RemoveAll(f.file(name)))
 	}
 
-	f.typeCommand(rehearse, "would pause 1 grants")
+	f.runGateProcess(rehearse, "would pause 1 grants")
 	acceptance := regexp.MustCompile(`--accept-journal-copy \S+`)
-	printed := acceptance.FindString(f.typeCommand("restore --plan", "journal: a copy of"))
-	f.typeCommand(restore+" "+printed, "later revocations replayed: 1")
+	printed := acceptance.FindString(f.runGateProcess("restore --plan", "journal: a copy of"))
+	f.runGateProcess(restore+" "+printed, "later revocations replayed: 1")
 
 	f.start()
 	c.expectShopRead(kept, "")
@@ -81,7 +81,7 @@ func (f *gateFixture) backUpToBucket(endpoint string) {
 }
 
 // runGateProcess runs a subcommand of dcann gate as a process, checks that it succeeds and prints text, and returns all output.
-func (f *gateFixture) typeCommand(line, text string) string {
+func (f *gateFixture) runGateProcess(line, text string) string {
 	f.t.Helper()
 	cmd := exec.CommandContext(f.t.Context(), "dcann", strings.Fields("gate "+line+" --config gate.yaml")...)
 	cmd.Dir = f.file(".")

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestGateRestoreChoosesFromDirectory(t *testing.T) {
+func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -65,7 +65,7 @@ func TestGateRestoreChoosesFromDirectory(t *testing.T) {
 
 // A gate that stores files in a bucket restores the newest backup. Any other gate restores the newest backup that includes file
 // contents.
-func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
+func TestGateTestRestorePicksSameBackupAsRealRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -112,7 +112,7 @@ func TestGateRehearsalReadsWhatRestoreWould(t *testing.T) {
 }
 
 // The manual does not describe these cases, so the restore's messages must explain them.
-func TestGateRestoreExplainsDoubtfulFiles(t *testing.T) {
+func TestGateRestoreExplainsSkippedOrDamagedBackupFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -187,7 +187,7 @@ func (c *gateClient) mustRevoke(name grant.Name) {
 	c.fixture.check(err)
 }
 
-func TestGateRestoreIgnoresStoppedDrill(t *testing.T) {
+func TestGateRestoreCanSkipTimelineOfStoppedTestGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -221,7 +221,7 @@ func TestGateRestoreIgnoresStoppedDrill(t *testing.T) {
 	})
 }
 
-func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
+func TestGateRestoreKeepsRevocationLostInDiskRollback(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -261,7 +261,7 @@ func TestGateRestoreAfterSnapshotOfBothDisks(t *testing.T) {
 	})
 }
 
-func TestUnattendedGateRehearsalNeedsRecentJournal(t *testing.T) {
+func TestUnattendedGateTestRestoreNeedsRecentJournal(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -297,7 +297,7 @@ func TestUnattendedGateRehearsalNeedsRecentJournal(t *testing.T) {
 
 // A gate restored for a test has erased Alice, and has copied its journal into production's backup directory. Production has
 // revoked one of her grants. A restore must replay only production's journal.
-func TestGateRestoreOfUndatedBackupGuessesNoTimeline(t *testing.T) {
+func TestGateRestoreOfCustomNamedBackupDoesNotGuessTimeline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -310,7 +310,7 @@ func TestGateRestoreOfUndatedBackupGuessesNoTimeline(t *testing.T) {
 		c.mustRevoke(revoked)
 		f.backUpTo(dir, "-whole-", "--journal")
 		f.stop(os.Interrupt)
-		own := admin.ReadOrigin(f.file("revocations")).Timeline
+		own := admin.ReadJournalOrigin(f.file("revocations")).Timeline
 
 		testGate := []string{"--data=" + f.file("drill"), "--revocations=" + f.file("drill-journal")}
 		f.expectGate(program.ExitOK, "restored", append([]string{"restore", "--no-changes", backup}, testGate...)...)

@@ -64,7 +64,7 @@ func (f *twoCountries) withPublicStrand(registryURL string) string {
 
 // Declaring a signing key stolen voids the provider's acceptances of strands. With a new key, the gate must accept them again by
 // itself, also in a country that is unreachable at first.
-func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
+func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	t.Parallel()
 	f := newTwoCountries(t)
 	v := f.provider
@@ -135,7 +135,7 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 
 	// Once xb is reachable, the gate accepts the strand abroad too.
 	zone.down.Store(false)
-	testkit.Within(t, time.Minute+testkit.Patience, testkit.Condition("the gate stops warning", func() bool {
+	testkit.Within(t, time.Minute+testkit.WaitTimeout, testkit.Condition("the gate stops warning", func() bool {
 		return warnings() == ""
 	}))
 	awaitEndpoints(abroad, 1)

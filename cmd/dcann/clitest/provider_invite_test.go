@@ -29,7 +29,7 @@ func expectFolder(holder *person, code, strand, folder string) {
 	holder.expectStdout(folder, "vault", "get", strand+"/old.txt")
 }
 
-func TestProviderInvitesFiveHundredFolders(t *testing.T) {
+func TestGateInviteCreatesCodesForFiveHundredAccounts(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)
 		listAccounts(p.person, p.storage, 500)
@@ -118,7 +118,7 @@ func TestInviteReportsEachBadRow(t *testing.T) {
 	})
 }
 
-func TestInviteGivesNoCodeForFolderOfTwoAccounts(t *testing.T) {
+func TestInviteRejectsAccountsWithOverlappingFolders(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)
 		p.storage.addFolder("a/1")
@@ -148,7 +148,7 @@ func TestInviteGivesNoCodeForFolderOfTwoAccounts(t *testing.T) {
 	})
 }
 
-func TestInviteKeepsEncodingOfOtherColumns(t *testing.T) {
+func TestInviteOutputPreservesEncodingOfInputCSV(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)
 		p.writeFile("accounts.csv", "account;name;folder\r\n1;S\xf6hne;"+p.storage.addFolder("a/1")+"\r\n")
@@ -163,7 +163,7 @@ func TestInviteKeepsEncodingOfOtherColumns(t *testing.T) {
 	})
 }
 
-func TestGateFromInitIsRestoredOnNewMachine(t *testing.T) {
+func TestGateCreatedByInitCanBeRestoredOnNewMachine(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)
 		listAccounts(p.person, p.storage, 2)
@@ -286,7 +286,7 @@ func TestGateReloadsItsSigningKey(t *testing.T) {
 
 // This test runs the example commands that dcann help providers prints. It uses a real country code, because that enables rules
 // for journals and backups that do not apply in a test country.
-func TestProvidersHelpWorksInRealCountry(t *testing.T) {
+func TestProviderHelpStepsWorkWithProductionRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
 		files := newStorage(t)
@@ -326,7 +326,7 @@ func TestProvidersHelpWorksInRealCountry(t *testing.T) {
 	})
 }
 
-func TestGateInitRefusesEarlyAndOverwritesNothing(t *testing.T) {
+func TestGateInitValidatesFlagsFirstAndNeverOverwritesFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
 		const gateInit = "gate init --dir ./vault --trust ./trust.txt --name Vault "

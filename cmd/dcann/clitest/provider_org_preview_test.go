@@ -26,7 +26,7 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 			// A string that starts with "!" must be absent from the output. The proxy rejects the direct update, so that the
 			// offline steps can make the same change.
 			preview := []string{c.want, "to be signed", "!retired", "!no longer valid", "!b.example/ removed"}
-			p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.Refuse(w, registry.Invalid) })
+			p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.WriteProblem(w, registry.Invalid) })
 			p.runLine("org update DID --yes --key ./owner.pem "+c.flags).expect(program.ExitRefused, preview...)
 			p.interceptPosts(nil)
 
@@ -64,7 +64,7 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	})
 }
 
-func TestUndoneRenameAnnouncesNoOutage(t *testing.T) {
+func TestUndoingOrgRenameDoesNotWarnOfLostAccreditation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		p.runLine("org update DID --yes --key ./owner.pem --rotation ./owner.pem,./new.pem").expect(program.ExitOK)

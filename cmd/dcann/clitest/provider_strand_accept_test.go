@@ -152,7 +152,7 @@ func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
 	})
 }
 
-func TestStrandLimitFailsOnlyItsRow(t *testing.T) {
+func TestStrandAcceptListFailsOnlyRowThatExceedsQuota(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		v := newGatelessVault(t)
 		repeated := v.customer("granted", "s/1")
@@ -169,7 +169,7 @@ func TestStrandLimitFailsOnlyItsRow(t *testing.T) {
 	})
 }
 
-func TestOrgUpdateWarnsIfFirstEndpointIsNoGate(t *testing.T) {
+func TestOrgUpdateWarnsIfFirstEndpointIsNotGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const webDAV = "urn:ietf:rfc:4918=https://dav.example/"
 		v := newGatelessVault(t)

@@ -10,7 +10,7 @@ import (
 
 // Each page is opened right after a write is acknowledged, when the write is not yet published and the cache still holds the
 // previous version.
-func TestNodesExplorerAgreesWithItsAPI(t *testing.T) {
+func TestNodeExplorerShowsAcknowledgedWritesImmediately(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const window = 10 * time.Second
 		address, accreditation := devNode(t, func(c *node.Config) { c.RecoveryWindow = window })

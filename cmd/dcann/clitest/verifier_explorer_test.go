@@ -72,7 +72,7 @@ func (a *applicants) explore(typed string, want ...string) {
 }
 
 // Each page is opened right after a change, while the explorer's cache still holds the previous version.
-func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
+func TestExplorerShowsConsistentOrganisationStatus(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const banner = "Not accredited."
 		a := newApplicants(t)
@@ -113,7 +113,7 @@ func TestExplorerShowsOneStatusForAnOrganisation(t *testing.T) {
 	})
 }
 
-func TestExplorerFindsLapsedOrganisationsByExactMatch(t *testing.T) {
+func TestExplorerFindsSuspendedOrRevokedOrgOnlyByExactMatch(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		a.setStatus(a.apply("Vault Two", "--domain", "two.example"), "active")
@@ -141,7 +141,7 @@ func TestExplorerFindsLapsedOrganisationsByExactMatch(t *testing.T) {
 	})
 }
 
-func TestExplorerFindsOrganisationsAsPeopleTypeThem(t *testing.T) {
+func TestExplorerSearchNormalisesNamesDomainsAndLEIs(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const lei = "529900T8BM49AURSDO55"
 		a := newApplicants(t)
@@ -169,7 +169,7 @@ func TestExplorerFindsOrganisationsAsPeopleTypeThem(t *testing.T) {
 	})
 }
 
-func TestExplorerShowsChangesThatAreNotFinal(t *testing.T) {
+func TestExplorerShowsChangesThatCanStillBeUndone(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Bank")

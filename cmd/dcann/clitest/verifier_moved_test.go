@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestMovedPassportVerifiesOfflineAndInFullCheck(t *testing.T) {
+func TestMovedPassportPassesOfflineVerifyAndClusterCheck(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		verifyIn := func(country string) {

@@ -29,7 +29,7 @@ const (
 // memory limit. Pebble charges memtables to the cache, and all memtables together get half of it. Small stores get memtables of
 // the minimum size, and large stores split the remainder equally. The zero value assumes a single log. A MemoryBudget is safe for
 // concurrent use.
-type Budget struct {
+type MemoryBudget struct {
 	mu     sync.Mutex
 	logs   int
 	shares map[*database]*share // one for each open store
@@ -43,14 +43,14 @@ type share struct {
 }
 
 // SetLogCount sets the number of logs that share the budget.
-func (b *Budget) SetLogs(n int) {
+func (b *MemoryBudget) SetLogCount(n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.logs = n
 }
 
 // acquire returns the shared cache and the memtable size for d. The caller must call release.
-func (b *Budget) acquire(d *database) (cache *pebble.Cache, memTableBytes uint64) {
+func (b *MemoryBudget) acquire(d *database) (cache *pebble.Cache, memTableBytes uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -69,7 +69,7 @@ func (b *Budget) acquire(d *database) (cache *pebble.Cache, memTableBytes uint64
 }
 
 // isResized records an open store's number of subjects, and reports whether acquire would now return a different memtable size.
-func (b *Budget) isResized(d *database, subjects int64) bool {
+func (b *MemoryBudget) isResized(d *database, subjects int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -80,7 +80,7 @@ func (b *Budget) isResized(d *database, subjects int64) bool {
 
 // extraFor returns the value that own.extra may have now. It is below an equal share until the other stores have shrunk their
 // memtables. The caller holds b.mu.
-func (b *Budget) extraFor(own *share) int64 {
+func (b *MemoryBudget) extraFor(own *share) int64 {
 	if !own.large {
 		return 0
 	}
@@ -100,7 +100,7 @@ func (b *Budget) extraFor(own *share) int64 {
 	return max(0, min(spare/large, spare-taken, maxMemTableBytes-minMemTableBytes))
 }
 
-func (b *Budget) release(d *database) {
+func (b *MemoryBudget) release(d *database) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 

@@ -28,8 +28,8 @@ func must[T any](v T, err error) T {
 }
 
 // openStores opens one empty store per country, as a zone's auditor does. The caller must close them.
-func openStores(t *testing.T, budget *Budget, countries int) (stores []*Store) {
-	budget.SetLogs(countries)
+func openStores(t *testing.T, budget *MemoryBudget, countries int) (stores []*Store) {
+	budget.SetLogCount(countries)
 	disk := vfs.NewMem()
 	for i := range countries {
 		s := New(disk, fmt.Sprint("/country", i), budget)
@@ -80,9 +80,9 @@ func memTableBytes(s *Store) (size int64) {
 }
 
 // A small memtable makes Pebble rewrite a large state more often. The test changes the memory limit, so it does not run in parallel.
-func TestEmptyCountriesLeaveMemTablesToLargeOne(t *testing.T) {
+func TestLargeStoreGetsMaxMemTablesWhenOthersAreEmpty(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 << 30))
-	stores := openStores(t, new(Budget), 27)
+	stores := openStores(t, new(MemoryBudget), 27)
 	defer closeStores(t, stores)
 
 	large := stores[0]
@@ -98,10 +98,10 @@ func TestEmptyCountriesLeaveMemTablesToLargeOne(t *testing.T) {
 
 // The stores of several countries grow large one after another. Together they must always fit into the memory limit of a single
 // auditor.
-func TestStoresShareOneBudget(t *testing.T) {
+func TestAllStoresFitInSharedMemoryBudget(t *testing.T) {
 	const limit = 512 << 20
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	var budget Budget
+	var budget MemoryBudget
 	stores := openStores(t, &budget, 5)
 	cache := budget.cache
 	if cache.MaxSize() != limit/cacheShare {
@@ -141,7 +141,7 @@ func requireWithinBudget(t *testing.T, stores []*Store, cache *pebble.Cache) {
 }
 
 // Growing a store's memtables closes and reopens it. The test makes the disk fail during the reopening.
-func TestResizeOutlastsFailingDisk(t *testing.T) {
+func TestMemTableResizeRecoversFromDiskError(t *testing.T) {
 	for kind, fault := range map[errorfs.OpKind]error{errorfs.OpCreate: syscall.ENOSPC, errorfs.OpList: syscall.EMFILE} {
 		synctest.Test(t, func(t *testing.T) {
 			var failing atomic.Bool
@@ -151,7 +151,7 @@ func TestResizeOutlastsFailingDisk(t *testing.T) {
 				}
 				return nil
 			}))
-			s := New(disk, "/state", new(Budget))
+			s := New(disk, "/state", new(MemoryBudget))
 			defer closeStores(t, []*Store{s})
 			if err := errors.Join(s.Open(), s.LoadMap(t.Context())); err != nil {
 				t.Fatal(err)
@@ -169,7 +169,7 @@ func TestResizeOutlastsFailingDisk(t *testing.T) {
 
 			failing.Store(false)
 			time.Sleep(time.Minute)
-			must(s.Recheck())
+			must(s.RecheckProgress())
 			addSubject(t, s)
 			addSubject(t, s)
 			if got := memTableBytes(s); got != maxMemTableBytes {

@@ -20,7 +20,7 @@ import (
 type database struct {
 	fs     vfs.FS
 	dir    string
-	budget *Budget
+	budget *MemoryBudget
 	disk   *pebbledisk.Disk
 
 	pending chan error // receives the background call's result; nil if no call is running
@@ -30,7 +30,7 @@ type database struct {
 	db   *pebble.DB
 }
 
-func newDatabase(on vfs.FS, dir string, budget *Budget) *database {
+func newDatabase(on vfs.FS, dir string, budget *MemoryBudget) *database {
 	return &database{fs: on, dir: dir, budget: budget, disk: pebbledisk.New(on, dir, false, func(error) {})}
 }
 

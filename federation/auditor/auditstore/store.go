@@ -50,7 +50,7 @@ type Store struct {
 }
 
 // New returns a Store for the directory dir. It does no I/O.
-func New(on vfs.FS, dir string, budget *Budget) *Store {
+func New(on vfs.FS, dir string, budget *MemoryBudget) *Store {
 	return &Store{db: newDatabase(on, dir, budget)}
 }
 
@@ -117,13 +117,13 @@ func (s *Store) Tile(t merkle.Tile) ([]byte, error) {
 }
 
 // RecheckProgress is the position of the background pass that verifies the auditor's leaves file.
-type Recheck struct {
+type RecheckProgress struct {
 	NextTile int64
 	Finished int64 // Unix time at which the last pass ended
 }
 
 // RecheckProgress returns the value last stored by SetRecheckProgress, or the zero value.
-func (s *Store) Recheck() (r Recheck, _ error) {
+func (s *Store) RecheckProgress() (r RecheckProgress, _ error) {
 	value, err := s.db.get(recheckKey)
 	if err != nil || value == nil {
 		return r, err
@@ -135,7 +135,7 @@ func (s *Store) Recheck() (r Recheck, _ error) {
 }
 
 // SetRecheckProgress stores r. It becomes durable with the next flush.
-func (s *Store) SetRecheck(r Recheck) error {
+func (s *Store) SetRecheckProgress(r RecheckProgress) error {
 	if err := s.db.open(); err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (s *Store) Flush() error {
 const maxTail = 16 << 10
 
 // FlushIfBehind starts a background flush if at least maxTail leaves have been committed since the last flush.
-func (s *Store) LimitTail() error {
+func (s *Store) FlushIfBehind() error {
 	if s.head.Size-s.flushed < maxTail {
 		return nil
 	}

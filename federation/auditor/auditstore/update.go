@@ -86,7 +86,7 @@ func (u *Update) saveBucket(name []byte, hash merkle.Hash) error {
 }
 
 // Commit writes u, the new head, and the log's new tile hashes (pieces) in one batch. It does not wait for the disk.
-func (s *Store) Commit(u *Update, head Head, pieces []merkle.Piece) (err error) {
+func (s *Store) Commit(u *Update, head Head, pieces []merkle.TileSegment) (err error) {
 	head.mapRoot, err = u.Root()
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func (u *Update) putSubjects() (added int64) {
 }
 
 // putTiles appends pieces to their tiles. Level 0 is not stored, because it can be computed from the leaves.
-func (s *Store) putTiles(batch *pebble.Batch, pieces []merkle.Piece) error {
+func (s *Store) putTiles(batch *pebble.Batch, pieces []merkle.TileSegment) error {
 	for _, p := range pieces {
 		if p.Level == 0 {
 			continue

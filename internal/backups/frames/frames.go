@@ -77,7 +77,7 @@ func NewReader(r io.Reader) *Reader {
 }
 
 // MatchMagic reads the first line and reports whether it equals magic.
-func (r *Reader) Begins(magic string) bool {
+func (r *Reader) MatchMagic(magic string) bool {
 	line, _ := r.in.ReadSlice('\n')
 	return string(line) == magic
 }

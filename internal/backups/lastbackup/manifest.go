@@ -78,7 +78,7 @@ func (m *Manifest) Text() ([]byte, error) {
 }
 
 // Unlisted returns the names that are not in the manifest. It returns nil if the manifest cannot be read.
-func (m *Manifest) Unknown(names []string) []string {
+func (m *Manifest) Unlisted(names []string) []string {
 	if len(names) == 0 {
 		return nil
 	}

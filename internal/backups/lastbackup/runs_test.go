@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestRunsExcuseOnlyWhatWasMadeWhileTheDataRan(t *testing.T) {
+func TestRunsCoverOnlyBackupsMadeWhileServerRan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		data := t.TempDir()
 		later := func() time.Time {
@@ -17,18 +17,18 @@ func TestRunsExcuseOnlyWhatWasMadeWhileTheDataRan(t *testing.T) {
 
 		before := later()
 		first := OpenRuns(data)
-		first.Note("timeline", 10)
+		first.Update("timeline", 10)
 		during := later()
 		first.Close()
 		stopped := later()
 
 		second := OpenRuns(data)
-		second.Note("timeline", 10)
+		second.Update("timeline", 10)
 		present := later()
 		expect := func(want bool, times map[string]time.Time) {
 			t.Helper()
 			for name, made := range times {
-				if got := second.Excuses(made); got != want {
+				if got := second.Covers(made); got != want {
 					t.Errorf("Excuses(%s) = %v, want %v", name, got, want)
 				}
 			}
@@ -37,7 +37,7 @@ func TestRunsExcuseOnlyWhatWasMadeWhileTheDataRan(t *testing.T) {
 		expect(false, map[string]time.Time{"before": before, "between the runs": stopped, "the future": present.Add(time.Hour)})
 
 		// The store is rolled back while the server runs, but the runs file is not.
-		second.Note("timeline", 9)
+		second.Update("timeline", 9)
 		expect(false, map[string]time.Time{"the first run": during, "this run": present})
 
 		second.Accept(stopped)
@@ -46,20 +46,20 @@ func TestRunsExcuseOnlyWhatWasMadeWhileTheDataRan(t *testing.T) {
 	})
 }
 
-func TestRunsRememberBackupsOfEarlierRelease(t *testing.T) {
+func TestRunsCoverBackupsMadeByEarlierRelease(t *testing.T) {
 	for _, inherited := range []bool{false, true} {
 		data := t.TempDir()
 		made := time.Now().Add(-time.Hour).Truncate(time.Second)
 		if !inherited {
-			OpenRuns(data).Note("timeline", 1) // the current release does this before each backup
+			OpenRuns(data).Update("timeline", 1) // the current release does this before each backup
 		}
 		if err := OpenJournal(data).Set(made); err != nil {
 			t.Fatal(err)
 		}
 
-		OpenRuns(data).Note("timeline", 1)
+		OpenRuns(data).Update("timeline", 1)
 		runs := OpenRuns(data)
-		if runs.Excuses(made) != inherited || runs.Excuses(made.Add(time.Second)) {
+		if runs.Covers(made) != inherited || runs.Covers(made.Add(time.Second)) {
 			t.Errorf("inherited is %v, but the record is %+v", inherited, runs.stored)
 		}
 	}

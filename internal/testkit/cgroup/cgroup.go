@@ -105,13 +105,13 @@ func write(dir, name, text string) error {
 }
 
 // CommandPrefix returns a wrapper command line that joins the group, and then executes the arguments appended to it.
-func (g *Group) Prefix() []string {
+func (g *Group) CommandPrefix() []string {
 	return []string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(g.dir, "cgroup.procs")}
 }
 
 // Command returns a command that runs program inside the group.
 func (g *Group) Command(program string, args ...string) *exec.Cmd {
-	argv := slices.Concat(g.Prefix(), []string{program}, args)
+	argv := slices.Concat(g.CommandPrefix(), []string{program}, args)
 	return exec.Command(argv[0], argv[1:]...)
 }
 
@@ -119,7 +119,7 @@ func (g *Group) Close() error { return os.Remove(g.dir) }
 
 // DropPageCache drops the files below dir from the page cache. A cached page stays charged to the group that read it first, so
 // another group could otherwise use it without being charged.
-func Evict(dir string) error {
+func DropPageCache(dir string) error {
 	const script = `sync -f "$0" && find "$0" -type f -exec dd if={} iflag=nocache count=0 status=none ';'`
 	if out, err := exec.Command("sh", "-c", script, dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("cannot drop %s from the page cache: %w: %s", dir, err, out)

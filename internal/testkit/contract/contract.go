@@ -38,7 +38,7 @@ func Read(t testing.TB, path string, template func(path string) string) *File {
 	c := &File{t: t, path: path, template: template, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
 	text, err := os.ReadFile(path)
 	err = errors.Join(err, yaml.Unmarshal(text, &c.file))
-	ForbidOtherMembers(c.file)
+	ForbidUnknownProperties(c.file)
 	c.compiler.AssertFormat()
 	if err = errors.Join(err, c.compiler.AddResource("urn:openapi", c.file)); err != nil {
 		t.Fatal(err)
@@ -48,15 +48,15 @@ func Read(t testing.TB, path string, template func(path string) string) *File {
 
 // ForbidUnknownProperties modifies a decoded OpenAPI file so that an object may have only the properties that its schema lists.
 // The published files allow unknown properties, because clients must ignore those that a later release adds.
-func ForbidOtherMembers(v any) {
+func ForbidUnknownProperties(v any) {
 	switch v := v.(type) {
 	case []any:
 		for _, element := range v {
-			ForbidOtherMembers(element)
+			ForbidUnknownProperties(element)
 		}
 	case map[string]any:
 		for _, member := range v {
-			ForbidOtherMembers(member)
+			ForbidUnknownProperties(member)
 		}
 		if v["type"] == "object" && v["properties"] != nil && v["additionalProperties"] == nil {
 			v["additionalProperties"] = false
@@ -65,13 +65,13 @@ func ForbidOtherMembers(v any) {
 }
 
 // Resolve follows a JSON pointer and any $ref at its end. It returns the object, or nil, and the resolved pointer.
-func (c *File) At(pointer string) (map[string]any, string) {
+func (c *File) Resolve(pointer string) (map[string]any, string) {
 	m, _ := c.file.(map[string]any)
 	for _, name := range strings.Split(pointer, "/")[1:] {
 		m, _ = m[strings.ReplaceAll(name, "~1", "/")].(map[string]any)
 	}
 	if ref, ok := m["$ref"].(string); ok {
-		return c.At(ref)
+		return c.Resolve(ref)
 	}
 	return m, pointer
 }
@@ -81,9 +81,9 @@ func member(name string) string { return "/" + strings.ReplaceAll(name, "/", "~1
 // Check fails the test if a response does not match the file. The response body can still be read afterwards.
 func (c *File) Check(r *http.Request, answer *http.Response) {
 	operation := "#/paths" + member(c.template(r.URL.Path)) + member(strings.ToLower(r.Method))
-	response, pointer := c.At(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
+	response, pointer := c.Resolve(operation + "/responses/" + strconv.Itoa(answer.StatusCode))
 	if response == nil && answer.StatusCode >= 400 {
-		response, pointer = c.At(operation + "/responses/default")
+		response, pointer = c.Resolve(operation + "/responses/default")
 	}
 
 	err := errors.New("the file has no such answer")
@@ -100,7 +100,7 @@ func (c *File) Check(r *http.Request, answer *http.Response) {
 }
 
 func (c *File) checkHeaders(response string, got http.Header) (err error) {
-	headers, _ := c.At(response + "/headers")
+	headers, _ := c.Resolve(response + "/headers")
 	for name, h := range headers {
 		if got.Get(name) != "" || h.(map[string]any)["required"] == true {
 			err = errors.Join(err, c.validate(response+"/headers/"+name+"/schema", got.Get(name)))
@@ -110,7 +110,7 @@ func (c *File) checkHeaders(response string, got http.Header) (err error) {
 }
 
 func (c *File) checkBody(response string, answer *http.Response) (err error) {
-	content, _ := c.At(response + "/content")
+	content, _ := c.Resolve(response + "/content")
 	mediaType, _, _ := mime.ParseMediaType(answer.Header.Get("Content-Type"))
 	switch {
 	case content["*/*"] != nil, content == nil && answer.ContentLength <= 0:
@@ -153,11 +153,11 @@ func (c *File) CheckAllSeen() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	paths, _ := c.At("#/paths")
+	paths, _ := c.Resolve("#/paths")
 	for path, item := range paths {
 		for method := range item.(map[string]any) { // "parameters" has no responses
 			pointer := "#/paths" + member(path) + member(method) + "/responses"
-			responses, _ := c.At(pointer)
+			responses, _ := c.Resolve(pointer)
 			for _, status := range slices.Sorted(maps.Keys(responses)) {
 				if status < "400" && !c.seen[pointer+"/"+status] {
 					c.t.Errorf("%s %s never answered %s", method, path, status)

@@ -17,17 +17,17 @@ type Body struct {
 // object.
 func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
 	bodies := map[string]Body{}
-	paths, _ := c.At("#/paths")
+	paths, _ := c.Resolve("#/paths")
 	for path, item := range paths {
 		for method := range item.(map[string]any) {
 			pointer := "#/paths" + member(path) + member(method)
-			operation, _ := c.At(pointer)
+			operation, _ := c.Resolve(pointer)
 			if operation == nil || !include(operation) { // skip "parameters", which is not an operation
 				continue
 			}
 
 			c.addBodies(bodies, pointer+"/requestBody")
-			responses, _ := c.At(pointer + "/responses")
+			responses, _ := c.Resolve(pointer + "/responses")
 			for status := range responses {
 				c.addBodies(bodies, pointer+"/responses/"+status)
 			}
@@ -38,13 +38,13 @@ func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
 
 // addBodies adds the media types of the request body or the response at a pointer.
 func (c *File) addBodies(bodies map[string]Body, pointer string) {
-	_, pointer = c.At(pointer)
-	content, _ := c.At(pointer + "/content")
+	_, pointer = c.Resolve(pointer)
+	content, _ := c.Resolve(pointer + "/content")
 	for mediaType := range content {
 		body := Body{Pointer: pointer + "/content" + member(mediaType), MediaType: mediaType, Examples: map[string]any{}}
-		examples, _ := c.At(body.Pointer + "/examples")
+		examples, _ := c.Resolve(body.Pointer + "/examples")
 		for name := range examples {
-			example, _ := c.At(body.Pointer + "/examples/" + name)
+			example, _ := c.Resolve(body.Pointer + "/examples/" + name)
 			body.Examples[name] = example["value"]
 		}
 		bodies[body.Pointer] = body

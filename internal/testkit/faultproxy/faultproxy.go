@@ -19,18 +19,18 @@ type Fault struct {
 }
 
 // MaintenancePage is the HTML body that the proxy returns instead of the server's response.
-const Page = "<!doctype html><title>Maintenance</title><p>This site is down for maintenance.\n"
+const MaintenancePage = "<!doctype html><title>Maintenance</title><p>This site is down for maintenance.\n"
 
 // Faults lists all faults. No client may mistake any of them for the server's response.
 var Faults = []Fault{
-	{Name: "404", Status: http.StatusNotFound, Type: "text/html", Body: Page},
-	{Name: "401", Status: http.StatusUnauthorized, Type: "text/html", Body: Page},
-	{Name: "page", Status: http.StatusOK, Type: "text/html", Body: Page},
-	{Name: "redirect", Status: http.StatusFound, Type: "text/html", Body: Page},
+	{Name: "404", Status: http.StatusNotFound, Type: "text/html", Body: MaintenancePage},
+	{Name: "401", Status: http.StatusUnauthorized, Type: "text/html", Body: MaintenancePage},
+	{Name: "page", Status: http.StatusOK, Type: "text/html", Body: MaintenancePage},
+	{Name: "redirect", Status: http.StatusFound, Type: "text/html", Body: MaintenancePage},
 	{Name: "empty", Status: http.StatusOK},
 	{Name: "204", Status: http.StatusNoContent},
 	{Name: "json", Status: http.StatusOK, Type: "application/json", Body: `{"message":"down for maintenance"}`},
-	{Name: "lost", Status: http.StatusGatewayTimeout, Type: "text/html", Body: Page, Lost: true},
+	{Name: "lost", Status: http.StatusGatewayTimeout, Type: "text/html", Body: MaintenancePage, Lost: true},
 	{Name: "cut", Lost: true},
 }
 
@@ -82,7 +82,7 @@ func (p *Proxy) Clear() (seen []string, hit bool) {
 }
 
 // FaultFor records a request, and reports whether to inject the rule's fault into it. CORS preflight requests are ignored.
-func (p *Proxy) Take(r *http.Request) (_ Fault, met bool) {
+func (p *Proxy) FaultFor(r *http.Request) (_ Fault, met bool) {
 	if r.Method == http.MethodOptions {
 		return Fault{}, false
 	}
@@ -100,7 +100,7 @@ func (p *Proxy) Take(r *http.Request) (_ Fault, met bool) {
 // Handler puts the proxy in front of a server.
 func (p *Proxy) Handler(server http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		f, met := p.Take(r)
+		f, met := p.FaultFor(r)
 		if !met {
 			server.ServeHTTP(w, r)
 			return

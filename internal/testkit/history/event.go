@@ -31,7 +31,7 @@ const (
 func (o Outcome) String() string { return [...]string{"ok", "refused", "unknown"}[o] }
 
 // NeverReturned is the Event.Return of a call whose outcome is unknown.
-const Open = time.Duration(math.MaxInt64)
+const NeverReturned = time.Duration(math.MaxInt64)
 
 // Special values of Event.Staleness. NoStaleness means that the header is missing, which is a violation if the read returned a
 // record. UnknownStaleness means that the node does not know its staleness, which is a violation for a bounded read.
@@ -99,34 +99,34 @@ func (s *Subject) Acked() map[registry.OpID]Event {
 
 // Violation is an observed breach of a guarantee that a registry must always keep.
 type Violation struct {
-	Kind   Fault
+	Kind   ViolationKind
 	ID     registry.ID // empty if it does not concern a single passport
 	Detail string
 }
 
 // ViolationKind classifies a violation. The summary counts violations by kind.
-type Fault string
+type ViolationKind string
 
 // The kinds of violation.
 const (
-	NotLinearizable Fault = "not linearizable"   // the writes contradict each other
-	StaleRead       Fault = "stale linearizable" // only the linearizable reads contradict the rest
-	FalseRefusal    Fault = "false refusal"      // only the rejections contradict the rest
-	OwnWriteGone    Fault = "own write vanished" // a read misses a write that min_index covers
-	Staler          Fault = "staler than stated" // a read misses a write older than its Dcann-Staleness
-	TooStale        Fault = "bounded over 5 s"   // a bounded read is too stale, or a read omits its staleness
-	TwoStories      Fault = "two stories"        // responses disagree on log positions
-	Lost            Fault = "acknowledged, lost" // at the end, a node lacks an acknowledged operation
-	Differ          Fault = "states differ"      // at the end, the nodes hold different states
-	Broken          Fault = "broken answer"      // status 500, or another response that no node may give
-	NoRecovery      Fault = "no recovery"        // not healthy after all faults were repaired
-	Crashed         Fault = "crash of a node"    // a panic, a fatal error or a data race
-	UnreadableLog   Fault = "unreadable log"     // a server log line that a JSON pipeline would reject
-	ForeignData     Fault = "foreign data taken" // a node ran on the data of another node
-	TwoOfOneName    Fault = "two of one name"    // a clone runs beside its original, or replaces it
-	WrongClock      Fault = "wrong clock"        // a node is ready although its clock is wrong
-	WrongLog        Fault = "wrong log"          // checkpoints disagree, or an acknowledged operation cannot be proved
-	WrongTime       Fault = "wrong time"         // an operation's registry time is not when it was submitted
+	NotLinearizable  ViolationKind = "not linearizable"   // the writes contradict each other
+	StaleRead        ViolationKind = "stale linearizable" // only the linearizable reads contradict the rest
+	FalseRefusal     ViolationKind = "false refusal"      // only the rejections contradict the rest
+	OwnWriteGone     ViolationKind = "own write vanished" // a read misses a write that min_index covers
+	StalerThanStated ViolationKind = "staler than stated" // a read misses a write older than its Dcann-Staleness
+	TooStale         ViolationKind = "bounded over 5 s"   // a bounded read is too stale, or a read omits its staleness
+	PositionConflict ViolationKind = "two stories"        // responses disagree on log positions
+	AckedWriteLost   ViolationKind = "acknowledged, lost" // at the end, a node lacks an acknowledged operation
+	StatesDiffer     ViolationKind = "states differ"      // at the end, the nodes hold different states
+	InvalidResponse  ViolationKind = "broken answer"      // status 500, or another response that no node may give
+	NoRecovery       ViolationKind = "no recovery"        // not healthy after all faults were repaired
+	Crashed          ViolationKind = "crash of a node"    // a panic, a fatal error or a data race
+	UnreadableLog    ViolationKind = "unreadable log"     // a server log line that a JSON pipeline would reject
+	ForeignData      ViolationKind = "foreign data taken" // a node ran on the data of another node
+	DuplicateNode    ViolationKind = "two of one name"    // a clone runs beside its original, or replaces it
+	WrongClock       ViolationKind = "wrong clock"        // a node is ready although its clock is wrong
+	WrongLog         ViolationKind = "wrong log"          // checkpoints disagree, or an acknowledged operation cannot be proved
+	WrongTime        ViolationKind = "wrong time"         // an operation's registry time is not when it was submitted
 )
 
 // String formats the event as one line: the time, the client, the node, the request and the response.
@@ -136,7 +136,7 @@ func (e Event) String() string {
 		what = fmt.Sprintf("submit %s on %s", short(e.Op), short(e.Prev))
 	}
 	ends := "never"
-	if e.Return != Open {
+	if e.Return != NeverReturned {
 		ends = e.Return.Round(time.Microsecond).String()
 	}
 	return fmt.Sprintf("%v to %s, client %d at %s: %s: %s %s head %s seq %d position %d index %d staleness %v",

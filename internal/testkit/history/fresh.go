@@ -12,7 +12,7 @@ import (
 // was acknowledged more than s before the call, and every write that min_index covers.
 func freshness(s *Subject) []Violation {
 	var found []Violation
-	say := func(kind Fault, e *Event, format string, args ...any) {
+	say := func(kind ViolationKind, e *Event, format string, args ...any) {
 		detail := fmt.Sprintf("%s read at %s by client %d, called %v: ", e.Level, e.Node, e.Client, e.Call)
 		found = append(found, Violation{kind, s.ID, detail + fmt.Sprintf(format, args...)})
 	}
@@ -37,7 +37,7 @@ func freshness(s *Subject) []Violation {
 			case e.MinIndex >= ack.Index && ack.Index > 0:
 				say(OwnWriteGone, e, "waited for index %d, shows %s; %s was acknowledged with index %d", e.MinIndex, e.seen(), op, ack.Index)
 			case e.Staleness != NoStaleness && ack.Return < e.Call-e.Staleness:
-				say(Staler, e, "says %v, shows %s; %s was acknowledged %v before", e.Staleness, e.seen(), op, (e.Call - ack.Return).Round(time.Millisecond))
+				say(StalerThanStated, e, "says %v, shows %s; %s was acknowledged %v before", e.Staleness, e.seen(), op, (e.Call - ack.Return).Round(time.Millisecond))
 			}
 		}
 	}

@@ -43,7 +43,7 @@ func wrote(client, call, ret, n int) Event {
 // lost is a submission of operation n that never returned, so its outcome is unknown.
 func lost(client, call, n int) Event {
 	e := wrote(client, call, 0, n)
-	e.Return = Open
+	e.Return = NeverReturned
 	e.Outcome = Unknown
 	e.Position = 0
 	e.Index = 0
@@ -94,12 +94,12 @@ const (
 )
 
 // Check must find exactly the listed violations in one passport's history, and WriteHTML must be able to render that history.
-func TestJudgeClassifiesHistories(t *testing.T) {
+func TestCheckClassifiesViolations(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string
 		events []Event
-		want   []Fault
+		want   []ViolationKind
 	}{
 		// Correct histories.
 		{"one after the other", []Event{wrote(1, 0, 1, 1), saw(2, 2, 3, 1, lin), wrote(1, 4, 5, 2), saw(2, 6, 7, 2, lin)}, nil},
@@ -115,19 +115,19 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 		{"stale on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 1500, 1501, 0, stale), func(e *Event) { e.Staleness = UnknownStaleness })}, nil},
 
 		// Violations of linearizability.
-		{"a lost write", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 7, 1, registry.Conflict, 1)}, []Fault{FalseRefusal}},
-		{"a lost write, seen by a read", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), saw(2, 4, 5, 1, lin)}, []Fault{StaleRead, Staler}},
-		{"two winners", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), with(wrote(2, 4, 5, 3), func(e *Event) { e.Prev = opID(1) })}, []Fault{NotLinearizable}},
-		{"a write that none submitted", []Event{wrote(1, 0, 1, 1), saw(2, 2, 3, 5, lin)}, []Fault{StaleRead}},
-		{"a linearizable read goes back", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 9, 2), saw(2, 3, 4, 2, lin), saw(3, 5, 6, 1, lin)}, []Fault{StaleRead}},
-		{"a linearizable read finds nothing", []Event{wrote(1, 0, 1, 1), saw(2, 3, 4, 0, lin)}, []Fault{StaleRead, Staler}},
-		{"refused though it was the head", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Conflict, 1)}, []Fault{FalseRefusal}},
-		{"not found though it was made", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.NotFound, 0)}, []Fault{FalseRefusal}},
-		{"refused by what a read has shown to be past", []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 5, 6, 2, lin), refused(2, 7, 8, 3, 2, registry.Conflict, 1)}, []Fault{FalseRefusal}},
-		{"forbidden", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Forbidden, 0)}, []Fault{FalseRefusal}},
-		{"gone", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Gone, 0)}, []Fault{FalseRefusal}},
-		{"a known operation refused", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 2, 1, registry.Conflict, 2)}, []Fault{FalseRefusal}},
-		{"a conflict with a head of the future", []Event{wrote(1, 0, 1, 1), refused(2, 2, 3, 7, 6, registry.Conflict, 2), wrote(1, 4, 5, 2)}, []Fault{FalseRefusal}},
+		{"a lost write", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 7, 1, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
+		{"a lost write, seen by a read", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), saw(2, 4, 5, 1, lin)}, []ViolationKind{StaleRead, StalerThanStated}},
+		{"two winners", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), with(wrote(2, 4, 5, 3), func(e *Event) { e.Prev = opID(1) })}, []ViolationKind{NotLinearizable}},
+		{"a write that none submitted", []Event{wrote(1, 0, 1, 1), saw(2, 2, 3, 5, lin)}, []ViolationKind{StaleRead}},
+		{"a linearizable read goes back", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 9, 2), saw(2, 3, 4, 2, lin), saw(3, 5, 6, 1, lin)}, []ViolationKind{StaleRead}},
+		{"a linearizable read finds nothing", []Event{wrote(1, 0, 1, 1), saw(2, 3, 4, 0, lin)}, []ViolationKind{StaleRead, StalerThanStated}},
+		{"refused though it was the head", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
+		{"not found though it was made", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.NotFound, 0)}, []ViolationKind{FalseRefusal}},
+		{"refused by what a read has shown to be past", []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(2, 5, 6, 2, lin), refused(2, 7, 8, 3, 2, registry.Conflict, 1)}, []ViolationKind{FalseRefusal}},
+		{"forbidden", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Forbidden, 0)}, []ViolationKind{FalseRefusal}},
+		{"gone", []Event{wrote(1, 0, 1, 1), refused(1, 2, 3, 2, 1, registry.Gone, 0)}, []ViolationKind{FalseRefusal}},
+		{"a known operation refused", []Event{wrote(1, 0, 1, 1), wrote(1, 2, 3, 2), refused(2, 4, 5, 2, 1, registry.Conflict, 2)}, []ViolationKind{FalseRefusal}},
+		{"a conflict with a head of the future", []Event{wrote(1, 0, 1, 1), refused(2, 2, 3, 7, 6, registry.Conflict, 2), wrote(1, 4, 5, 2)}, []ViolationKind{FalseRefusal}},
 
 		// Violations of the weaker read levels.
 		{"own write vanished", []Event{
@@ -137,34 +137,34 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 				e.MinIndex = 20
 				e.Staleness = time.Minute
 			}),
-		}, []Fault{OwnWriteGone}},
+		}, []ViolationKind{OwnWriteGone}},
 		{"own record vanished", []Event{
 			wrote(1, 0, 1, 1),
 			with(saw(1, 4, 5, 0, bounded), func(e *Event) {
 				e.MinIndex = 10
 				e.Staleness = time.Second
 			}),
-		}, []Fault{OwnWriteGone}},
+		}, []ViolationKind{OwnWriteGone}},
 		{"staler than it says", []Event{
 			wrote(1, 0, 1, 1),
 			wrote(1, 2, 3, 2),
 			with(saw(2, 2500, 2501, 1, bounded), func(e *Event) { e.Staleness = 2 * time.Second }),
-		}, []Fault{Staler}},
-		{"bounded and too old", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = 6 * time.Second })}, []Fault{TooStale}},
-		{"bounded on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = UnknownStaleness })}, []Fault{TooStale}},
-		{"not a word of staleness", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, stale), func(e *Event) { e.Staleness = NoStaleness })}, []Fault{TooStale}},
+		}, []ViolationKind{StalerThanStated}},
+		{"bounded and too old", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = 6 * time.Second })}, []ViolationKind{TooStale}},
+		{"bounded on a node that does not know", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, bounded), func(e *Event) { e.Staleness = UnknownStaleness })}, []ViolationKind{TooStale}},
+		{"not a word of staleness", []Event{wrote(1, 0, 1, 1), with(saw(2, 2, 3, 1, stale), func(e *Event) { e.Staleness = NoStaleness })}, []ViolationKind{TooStale}},
 	}
 
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			s := &Subject{ID: "did:dcann:xa:b", Events: tc.events}
-			v := Judge(s, time.Second)
+			v := Check(s, time.Second)
 			if v.Undecided {
-				t.Fatal("Judge is undecided, want a result")
+				t.Fatal("Check is undecided, want a result")
 			}
 
-			var got []Fault
+			var got []ViolationKind
 			for _, violation := range v.Violations {
 				got = append(got, violation.Kind)
 			}
@@ -173,24 +173,24 @@ func TestJudgeClassifiesHistories(t *testing.T) {
 				t.Errorf("got %v, want %v", v.Violations, tc.want)
 			}
 			var page bytes.Buffer
-			if err := Draw(s, time.Second, &page); err != nil || !bytes.Contains(page.Bytes(), []byte("<html")) {
-				t.Errorf("Draw: got %v, want an HTML page", err)
+			if err := WriteHTML(s, time.Second, &page); err != nil || !bytes.Contains(page.Bytes(), []byte("<html")) {
+				t.Errorf("WriteHTML: got %v, want an HTML page", err)
 			}
 		})
 	}
 }
 
 // After a partition, the outcome of many writes is unknown. A search that tried all of them would not finish.
-func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
+func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name string
 		last int // the operation that the final reads show
-		want []Fault
+		want []ViolationKind
 	}{
 		{"one of them took effect", 102, nil},
 		{"none did", 1, nil},
-		{"one that was never sent", 200, []Fault{StaleRead}},
+		{"one that was never sent", 200, []ViolationKind{StaleRead}},
 	}
 
 	for _, tc := range tests {
@@ -210,12 +210,12 @@ func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 				read.Seq = 1
 			}
 
-			v := Judge(&Subject{Events: append(events, read, with(read, func(e *Event) {
+			v := Check(&Subject{Events: append(events, read, with(read, func(e *Event) {
 				e.Call = ms(902)
 				e.Return = ms(903)
 			}))}, 5*time.Second)
 
-			var got []Fault
+			var got []ViolationKind
 			for _, violation := range v.Violations {
 				got = append(got, violation.Kind)
 			}
@@ -246,10 +246,10 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			var l Ledger
-			if found := l.Enter(one); len(found) > 0 {
+			if found := l.Add(one); len(found) > 0 {
 				t.Fatalf("first passport: got the violations %v, want none", found)
 			}
-			if found := l.Enter(&Subject{ID: "two", Events: []Event{tc.other}}); len(found) != tc.want {
+			if found := l.Add(&Subject{ID: "two", Events: []Event{tc.other}}); len(found) != tc.want {
 				t.Errorf("got %v, want %d violations", found, tc.want)
 			}
 		})
@@ -258,7 +258,7 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 
 // Registry time comes from a clock that is at most 5 s off, read between the first call and the first acknowledgement. Other
 // calls for the same operation do not matter.
-func TestTimelyBoundsRegistryTime(t *testing.T) {
+func TestRegistryTimeMustLieBetweenSubmitAndAck(t *testing.T) {
 	t.Parallel()
 	start := time.UnixMilli(1_800_000_000_000)
 
@@ -273,7 +273,7 @@ func TestTimelyBoundsRegistryTime(t *testing.T) {
 	for i := range s.Events { // the clock of the clients' machine was stepped forward
 		s.Events[i].Call = s.Events[i].Call - ms(500)
 		s.Events[i].Skew = ms(500)
-		if s.Events[i].Return != Open {
+		if s.Events[i].Return != NeverReturned {
 			s.Events[i].Return -= ms(500)
 		}
 	}
@@ -287,13 +287,13 @@ func TestTimelyBoundsRegistryTime(t *testing.T) {
 		18_001:     false,
 		86_400_000: false,
 	} {
-		v, ok := s.Timely(opID(1), registry.MillisOf(start.Add(ms(at))), start)
+		v, ok := s.CheckRegistryTime(opID(1), registry.MillisOf(start.Add(ms(at))), start)
 		if ok != want || !ok && v.Kind != WrongTime {
 			t.Errorf("registry time %v: got %v, %v, want %v", ms(at), ok, v, want)
 		}
 	}
 
-	if _, ok := s.Timely(opID(2), 0, start); !ok {
-		t.Error("Timely of an unacknowledged operation = false, want true")
+	if _, ok := s.CheckRegistryTime(opID(2), 0, start); !ok {
+		t.Error("CheckRegistryTime of an unacknowledged operation = false, want true")
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Result is the outcome of Check for one subject.
-type Verdict struct {
+type Result struct {
 	Violations []Violation
 	// Undecided is true if the search for a linearization timed out. The subject must then be treated as unchecked.
 	Undecided bool
@@ -17,8 +17,8 @@ type Verdict struct {
 
 // Check checks the linearizability and freshness of one subject, whose calls have all ended. timeout limits the search for a
 // linearization; 0 means no limit.
-func Judge(s *Subject, timeout time.Duration) Verdict {
-	var v Verdict
+func Check(s *Subject, timeout time.Duration) Result {
+	var v Result
 	ops := s.operations()
 	switch porcupine.CheckOperationsTimeout(model, ops, timeout) {
 	case porcupine.Unknown:
@@ -33,7 +33,7 @@ func Judge(s *Subject, timeout time.Duration) Verdict {
 
 // classify determines the kind of a linearizability violation, by testing which kind of call must be removed for the rest to be
 // linearizable.
-func classify(ops []porcupine.Operation, timeout time.Duration) Fault {
+func classify(ops []porcupine.Operation, timeout time.Duration) ViolationKind {
 	explains := func(drop func(in, out) bool) bool {
 		return porcupine.CheckOperationsTimeout(model, without(ops, drop), timeout) == porcupine.Ok
 	}
@@ -47,7 +47,7 @@ func classify(ops []porcupine.Operation, timeout time.Duration) Fault {
 }
 
 // WriteHTML writes an HTML page that plots a subject's calls over time, with their longest partial linearizations.
-func Draw(s *Subject, timeout time.Duration, w io.Writer) error {
+func WriteHTML(s *Subject, timeout time.Duration, w io.Writer) error {
 	_, info := porcupine.CheckOperationsVerbose(model, s.operations(), timeout)
 	return porcupine.Visualize(model, info, w)
 }

@@ -15,7 +15,7 @@ type Ledger struct {
 
 // Add records the positions that a subject's events report. It returns a violation for each position that contradicts an earlier
 // one.
-func (l *Ledger) Enter(s *Subject) []Violation {
+func (l *Ledger) Add(s *Subject) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}
 		l.of = map[registry.OpID]uint64{}
@@ -32,7 +32,7 @@ func (l *Ledger) Enter(s *Subject) []Violation {
 			op = e.Head
 		}
 		if v, ok := l.enter(op, e.Position); !ok {
-			found = append(found, Violation{TwoStories, s.ID, v})
+			found = append(found, Violation{PositionConflict, s.ID, v})
 		}
 	}
 	return found

@@ -13,9 +13,9 @@ const maxClockOffset = 5 * time.Second
 // CheckRegistryTime reports whether an acknowledged operation has a valid registry time: the leader's clock at some moment
 // between the operation's first submission and its first acknowledgement. start is when the run began, by the wall clock of the
 // clients' machine, which is assumed to be correct.
-func (s *Subject) Timely(op registry.OpID, at registry.Millis, start time.Time) (Violation, bool) {
-	first := Open
-	last := Open
+func (s *Subject) CheckRegistryTime(op registry.OpID, at registry.Millis, start time.Time) (Violation, bool) {
+	first := NeverReturned
+	last := NeverReturned
 	for _, e := range s.Events {
 		if e.Action != Submit || e.Op != op {
 			continue
@@ -25,7 +25,7 @@ func (s *Subject) Timely(op registry.OpID, at registry.Millis, start time.Time) 
 			last = min(last, e.Return+e.Skew)
 		}
 	}
-	if last == Open {
+	if last == NeverReturned {
 		return Violation{}, true // never acknowledged
 	}
 

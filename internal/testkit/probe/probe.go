@@ -12,7 +12,7 @@ import (
 )
 
 // ReadResponse takes the return values of an HTTP call, reads and closes the body, and returns it with the response.
-func Read(res *http.Response, err error) (*http.Response, []byte, error) {
+func ReadResponse(res *http.Response, err error) (*http.Response, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
@@ -23,8 +23,8 @@ func Read(res *http.Response, err error) (*http.Response, []byte, error) {
 }
 
 // ReadOKBody is like ReadResponse, but returns only the body, and fails unless the status is 200.
-func Body(res *http.Response, err error) ([]byte, error) {
-	res, body, err := Read(res, err)
+func ReadOKBody(res *http.Response, err error) ([]byte, error) {
+	res, body, err := ReadResponse(res, err)
 	if err == nil && res.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s: %s: %.600s", res.Request.URL, res.Status, body)
 	}
@@ -37,12 +37,12 @@ func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Body(c.Do(request))
+	return ReadOKBody(c.Do(request))
 }
 
 // SumMetric sums the samples in a Prometheus text page whose lines begin with prefix and contain all of texts. found reports
 // whether any sample matched.
-func Metric(page []byte, prefix string, texts ...string) (sum float64, found bool) {
+func SumMetric(page []byte, prefix string, texts ...string) (sum float64, found bool) {
 	for line := range strings.Lines(string(page)) {
 		lacks := func(text string) bool { return !strings.Contains(line, text) }
 		if !strings.HasPrefix(line, prefix) || slices.ContainsFunc(texts, lacks) {

@@ -19,7 +19,7 @@ import (
 func Build(ctx context.Context, path, tags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
 	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})
-	_, err := Check(ctx, exec.Command("go", args...))
+	_, err := ExecOutput(ctx, exec.Command("go", args...))
 	return err
 }
 

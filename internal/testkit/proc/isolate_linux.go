@@ -11,7 +11,7 @@ import (
 // host's network changes, and a host mount stays alive in each namespace that has copied it.
 //
 // It needs root. For other users it does nothing, and testkit.NeedRoot fails the tests.
-func Isolate() {
+func ReexecInNamespaces() {
 	const done = "PROC_ISOLATED"
 	if os.Getenv(done) != "" || os.Geteuid() != 0 {
 		return

@@ -40,7 +40,7 @@ func Launch(cmd *exec.Cmd) (*Process, error) {
 		cmd.Stderr = log
 	}
 	if cmd.WaitDelay == 0 {
-		cmd.WaitDelay = testkit.Patience // a descendant may keep a pipe open
+		cmd.WaitDelay = testkit.WaitTimeout // a descendant may keep a pipe open
 	}
 
 	killGroup, err := startInGroup(cmd)
@@ -91,8 +91,8 @@ func (p *Process) Done() <-chan struct{} { return p.done }
 func (p *Process) Wait() int {
 	select {
 	case <-p.done:
-	case <-time.After(testkit.Patience):
-		fmt.Fprintf(p.log, "\nkilled: it did not end within %v\n", testkit.Patience)
+	case <-time.After(testkit.WaitTimeout):
+		fmt.Fprintf(p.log, "\nkilled: it did not end within %v\n", testkit.WaitTimeout)
 		p.Close()
 	}
 	return p.cmd.ProcessState.ExitCode()
@@ -105,7 +105,7 @@ func (p *Process) Stop(signal os.Signal) int {
 }
 
 // awaitTimeout is only a guard against hangs. On a busy machine, an interpreter can take minutes to load a server.
-const awaitPatience = 8 * time.Minute
+const awaitTimeout = 8 * time.Minute
 
 // Await polls ready until it returns nil. It gives up when the process exits, ctx is done, or 8 minutes have passed. The error
 // then includes the end of the process's output.
@@ -122,7 +122,7 @@ func (p *Process) Await(ctx context.Context, ready func() error) error {
 
 	var last error
 	// Try once more, in case the process became ready just before it exited.
-	if testkit.Poll(ctx, awaitPatience, ready) != nil {
+	if testkit.Poll(ctx, awaitTimeout, ready) != nil {
 		last = ready()
 	}
 	if last != nil {

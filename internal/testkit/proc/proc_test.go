@@ -103,7 +103,7 @@ func TestRunKeepsStreamsAndExitCode(t *testing.T) {
 	}
 }
 
-func TestExecEndsWithItsContext(t *testing.T) {
+func TestExecStopsWhenContextIsCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := Exec(ctx, shell("sleep 1000")); !errors.Is(err, context.Canceled) {
@@ -111,7 +111,7 @@ func TestExecEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestAwaitShowsTheLogOfAProcessThatEnded(t *testing.T) {
+func TestAwaitErrorIncludesOutputOfExitedProcess(t *testing.T) {
 	p := Start(t, shell("printf 'no %s' port >&2; exit 4"))
 	err := p.Await(t.Context(), func() error { return io.EOF })
 	if !errors.Is(err, io.EOF) || !strings.Contains(err.Error(), "exit status 4") || !strings.HasSuffix(err.Error(), "no port") {
@@ -119,7 +119,7 @@ func TestAwaitShowsTheLogOfAProcessThatEnded(t *testing.T) {
 	}
 }
 
-func TestRunsShareALog(t *testing.T) {
+func TestLaunchWithLogAppendsAcrossRuns(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	for _, script := range []string{"echo first", "echo second >&2"} {
 		p, err := LaunchWithLog(shell(script), path)

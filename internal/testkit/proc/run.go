@@ -54,7 +54,7 @@ func Exec(ctx context.Context, cmd *exec.Cmd) (Result, error) {
 }
 
 // ExecOutput is like Exec, but returns the standard output, and treats a non-zero exit code as an error.
-func Check(ctx context.Context, cmd *exec.Cmd) (string, error) {
+func ExecOutput(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	r, err := Exec(ctx, cmd)
 	if err == nil {
 		err = r.Err()

@@ -37,10 +37,10 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		q.PolicyFrom, _ = strconv.ParseUint(r.FormValue(wire.ParamPolicyFrom), 10, 64)
 		id, _ := registry.ParseID(strings.TrimSuffix(strings.TrimPrefix(path, wire.PathRecords), wire.SuffixBundle))
 		body = v.Bundle(id, q).JSON()
-	case noTile != nil || !tile.In(v.Size):
-		Refuse(w, registry.NotFound)
+	case noTile != nil || !tile.ExistsAtSize(v.Size):
+		WriteProblem(w, registry.NotFound)
 		return
-	case tile.Level == merkle.Entries:
+	case tile.Level == merkle.EntriesLevel:
 		for _, leaf := range v.Leaves[256*tile.Index:][:tile.Width] {
 			typ = wire.TypeTile
 			body = merkle.AppendEntry(body, leaf)
@@ -69,7 +69,7 @@ func (v View) bundles(r *http.Request) []byte {
 }
 
 // WriteProblem responds with a problem document of the given kind.
-func Refuse(w http.ResponseWriter, kind registry.Kind) {
+func WriteProblem(w http.ResponseWriter, kind registry.Kind) {
 	w.Header().Set("Content-Type", wire.TypeProblem)
 	w.WriteHeader(wire.StatusOf(kind))
 	_, _ = w.Write(Must(wire.Encode(wire.ProblemOf(registry.Errorf(kind, "this node does not have that")))))
@@ -100,12 +100,12 @@ func NewNodeAt(address string) *Node {
 }
 
 // SetHandler makes h serve all further requests. h is usually a View.
-func (n *Node) Show(h http.Handler) { n.shown.Store(&h) }
+func (n *Node) SetHandler(h http.Handler) { n.shown.Store(&h) }
 
 // SetHandlerFunc makes f serve all further requests.
-func (n *Node) Answer(f http.HandlerFunc) { n.Show(f) }
+func (n *Node) SetHandlerFunc(f http.HandlerFunc) { n.SetHandler(f) }
 
 // Fail makes the node reject all further requests with an error of this kind.
 func (n *Node) Fail(kind registry.Kind) {
-	n.Answer(func(w http.ResponseWriter, _ *http.Request) { Refuse(w, kind) })
+	n.SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { WriteProblem(w, kind) })
 }

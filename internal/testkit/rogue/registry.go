@@ -26,12 +26,12 @@ const Country = registry.Country("xz")
 // Registry is one branch of a malicious registry's history. It starts with a policy, an accredited provider (Vault), and a
 // passport (Alice) with a strand that the provider has accepted. It is not safe for concurrent use.
 type Registry struct {
-	Origin       string
-	LogKey       jws.PrivateKey
-	Epoch        uint64
-	Skew         time.Duration // how far the registry's clock is ahead
-	Vault, Alice registry.ID
-	Strand       registry.Disclosure
+	Origin         string
+	LogKey         jws.PrivateKey
+	TimelineNumber uint64
+	Skew           time.Duration // how far the registry's clock is ahead
+	Vault, Alice   registry.ID
+	Strand         registry.Disclosure
 
 	key      jws.PrivateKey // signs everything but checkpoints
 	listed   jws.PrivateKey // the signing and grant key listed in the records
@@ -64,22 +64,22 @@ func New() *Registry { return NewIn(Country) }
 func NewIn(country registry.Country) *Registry {
 	r := &Registry{
 		country: country, customers: map[registry.ID]registry.Disclosure{},
-		Origin: proof.Origin("rogue.example", country, 0), Epoch: 1, Skew: -7 * 24 * time.Hour,
+		Origin: proof.Origin("rogue.example", country, 0), TimelineNumber: 1, Skew: -7 * 24 * time.Hour,
 		key: testkit.Key(), listed: testkit.Key(), LogKey: testkit.Key(), subjects: map[merkle.Key]subject{},
 	}
 	p := registry.DefaultPolicy(r.country)
-	p.Accreditation = r.Accreditation()
+	p.Accreditation = r.AccreditationKeys()
 	p.Iat = r.tick().Unix()
 	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(r.country)), 0, Must(p.Sign(r.key)).Compact())
 
 	r.Vault = r.Create(r.vault("https://vault.example/"))
-	r.SetStatus(merkle.TypeActive, registry.OrgActive)
+	r.SetVaultStatus(merkle.TypeActive, registry.OrgActive)
 
 	r.Strand = Must(registry.NewDisclosure(registry.Strand{
 		ID: "purchases", Provider: r.Vault, Path: "s/8f3c", Visibility: registry.Public, Class: []string{"https://w3id.org/dpv/pd#Interest"},
 	}))
 	r.Alice = r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: r.passport()})
-	r.Accept(true)
+	r.SetAcceptance(true)
 	r.Skew = 0
 	return r
 }
@@ -96,14 +96,14 @@ func (r *Registry) Fork() *Registry {
 // Restore simulates restoring r from backup. It returns a fork of backup on the next timeline, with a new log origin.
 func (r *Registry) Restore(backup *Registry) *Registry {
 	f := backup.Fork()
-	f.Epoch = r.Epoch + 1
-	f.Origin = proof.Origin("rogue.example", r.country, f.Epoch)
+	f.TimelineNumber = r.TimelineNumber + 1
+	f.Origin = proof.Origin("rogue.example", r.country, f.TimelineNumber)
 	f.Skew = r.Skew
 	return f
 }
 
 // VerifierKey returns the log's public key, in the format of a trust file.
-func (r *Registry) Key() string {
+func (r *Registry) VerifierKey() string {
 	return Must(note.NewEd25519VerifierKey(r.Origin, r.LogKey.Public().Ed25519()))
 }
 
@@ -178,17 +178,17 @@ func (r *Registry) operateBy(key jws.PrivateKey, t merkle.Type, c registry.Conte
 }
 
 // UpdateAlice appends an update to Alice's passport that changes only its decoys.
-func (r *Registry) Update() {
+func (r *Registry) UpdateAlice() {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: r.Alice, Record: r.passport()})
 }
 
 // DeactivateAlice deactivates Alice's passport.
-func (r *Registry) Deactivate() {
+func (r *Registry) DeactivateAlice() {
 	r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: r.Alice})
 }
 
 // EraseAlice erases Alice's passport, regardless of its status.
-func (r *Registry) Erase() {
+func (r *Registry) EraseAlice() {
 	r.operate(merkle.TypeErase, registry.Content{Act: registry.Erase, ID: r.Alice})
 }
 
@@ -198,12 +198,12 @@ func (r *Registry) MoveVault(url string) {
 }
 
 // SetVaultStatus sets the accreditation status of the provider Vault.
-func (r *Registry) SetStatus(t merkle.Type, status registry.OrgStatus) {
+func (r *Registry) SetVaultStatus(t merkle.Type, status registry.OrgStatus) {
 	r.accredit(t, r.Vault, status, 1)
 }
 
 // SetAcceptance appends Vault's acceptance of Alice's strand, or its withdrawal if accepted is false.
-func (r *Registry) Accept(accepted bool) {
+func (r *Registry) SetAcceptance(accepted bool) {
 	c := registry.AcceptanceContent{Iss: r.Vault, Sub: r.Alice, Strand: r.Strand.Digest, Accepted: &accepted, Iat: r.tick().Unix()}
 	t := merkle.TypeWithdrawn
 	k := merkle.StrandKey(string(r.Alice), r.Strand.Text)
@@ -220,10 +220,12 @@ func (r *Registry) RepeatAcceptance() {
 }
 
 // AccreditationKeys returns the accreditation keys that the policy lists.
-func (r *Registry) Accreditation() []jws.Multikey { return []jws.Multikey{r.key.Public().Multikey()} }
+func (r *Registry) AccreditationKeys() []jws.Multikey {
+	return []jws.Multikey{r.key.Public().Multikey()}
+}
 
 // FollowZone appends a version of the root zone to the log.
-func (r *Registry) Follow(z registry.ZoneVersion) {
+func (r *Registry) FollowZone(z registry.ZoneVersion) {
 	r.enter(merkle.TypeZone, merkle.ZoneKey(), r.subjects[merkle.ZoneKey()].opening.Count, z.Text())
 }
 
@@ -235,4 +237,4 @@ func (r *Registry) Grow(n int) {
 }
 
 // ReplaceMap replaces r's map with that of another branch, and leaves the log unchanged.
-func (r *Registry) TakeMap(of *Registry) { r.subjects = maps.Clone(of.subjects) }
+func (r *Registry) ReplaceMap(of *Registry) { r.subjects = maps.Clone(of.subjects) }

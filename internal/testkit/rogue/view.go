@@ -35,13 +35,13 @@ type View struct {
 func (r *Registry) Seal() View {
 	v := View{of: r.Fork(), keys: slices.SortedFunc(maps.Keys(r.subjects), compareKeys)}
 	v.subjects = Must(merkle.BuildMap(0, &rows{View: &v}, nil))
-	v.seal = proof.Seal{Root: proof.Bytes32(v.subjects.Root()), Epoch: r.Epoch, Time: r.tick()}
-	r.leaves = append(r.leaves, Must(merkle.NewSeal(v.subjects.Root(), r.Epoch, int64(r.now))))
-	return v.With(r.leaves)
+	v.seal = proof.Seal{Root: proof.Bytes32(v.subjects.Root()), Epoch: r.TimelineNumber, Time: r.tick()}
+	r.leaves = append(r.leaves, Must(merkle.NewSeal(v.subjects.Root(), r.TimelineNumber, int64(r.now))))
+	return v.WithLeaves(r.leaves)
 }
 
 // WithLeaves returns a copy of v whose log consists of leaves, with a checkpoint signed by the same key.
-func (v View) With(leaves []merkle.Leaf) View {
+func (v View) WithLeaves(leaves []merkle.Leaf) View {
 	v.log = merkle.Log{}
 	v.tiles = map[merkle.Tile][]byte{}
 	return v.GrownTo(leaves)
@@ -49,7 +49,7 @@ func (v View) With(leaves []merkle.Leaf) View {
 
 // GrownTo is like WithLeaves, for leaves that extend v's log. It hashes only the new leaves.
 func (v View) GrownTo(leaves []merkle.Leaf) View {
-	var pieces []merkle.Piece
+	var pieces []merkle.TileSegment
 	v.log, pieces = v.log.Append(leaves[v.log.Size():]...)
 	v.Leaves = slices.Clip(leaves)
 	v.tiles = maps.Clone(v.tiles)
@@ -70,7 +70,7 @@ func (r *Registry) Sign(text string) string {
 		note.Verifier
 		jws.Signer
 	}
-	return string(Must(note.Sign(&note.Note{Text: text}, signer{Must(note.NewVerifier(r.Key())), r.LogKey})))
+	return string(Must(note.Sign(&note.Note{Text: text}, signer{Must(note.NewVerifier(r.VerifierKey())), r.LogKey})))
 }
 
 // Tile implements merkle.Tiles.
@@ -79,7 +79,7 @@ func (v View) Tile(t merkle.Tile) ([]byte, error) {
 }
 
 // WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at size old.
-func (v View) Request(old int64) wire.AddCheckpoint {
+func (v View) WitnessRequest(old int64) wire.AddCheckpoint {
 	p, _ := v.Prefix(old, v) // fails for old = 0 or a larger log, which have no proof
 	return wire.AddCheckpoint{Old: old, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
@@ -87,9 +87,9 @@ func (v View) Request(old int64) wire.AddCheckpoint {
 // Cosign requests a cosignature from the witness at url, and appends it to the checkpoint's note.
 func (v *View) Cosign(ctx context.Context, url string) error {
 	w := client.Witness{URL: url, Transport: &http.Transport{DisableKeepAlives: true}}
-	line, err := w.Add(ctx, v.Request(0))
+	line, err := w.Add(ctx, v.WitnessRequest(0))
 	if size, ok := errors.AsType[wire.WitnessSize](err); ok {
-		line, err = w.Add(ctx, v.Request(int64(size)))
+		line, err = w.Add(ctx, v.WitnessRequest(int64(size)))
 	}
 	if err == nil {
 		v.Note += line

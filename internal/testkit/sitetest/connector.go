@@ -29,7 +29,7 @@ func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body,
 		res, err = c.PostForm(address, form)
 	}
 
-	res, text, err := probe.Read(res, err)
+	res, text, err := probe.ReadResponse(res, err)
 	s.Must(err)
 	if res.StatusCode >= 400 {
 		s.T.Fatalf("%s: %s\n%s", address, res.Status, text)
@@ -38,7 +38,7 @@ func (s *Site) Visit(jar http.CookieJar, address string, form url.Values) (body,
 }
 
 // FormField returns the value of the named form field in an HTML page.
-func (s *Site) Field(page, name string) string {
+func (s *Site) FormField(page, name string) string {
 	s.T.Helper()
 	m := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(page)
 	if m == nil {
@@ -86,9 +86,9 @@ type Connector struct {
 
 // StartConnector starts a connector, and signs in the holder that StartGate created, with a grant for purchases.
 func (s *Site) StartConnector() Connector {
-	public := s.AddressOn("127.0.0.1")
-	api := s.AddressOn("127.0.0.1")
-	application := s.AddressOn("127.0.0.1")
+	public := s.FreeAddressOn("127.0.0.1")
+	api := s.FreeAddressOn("127.0.0.1")
+	application := s.FreeAddressOn("127.0.0.1")
 	issuer := "http://" + Localhost(public)
 	callback := "http://" + Localhost(application) + "/callback"
 	s.Run("connector init --dir connector --name Tea --url %s --scope purchases --redirect-uri %s --webhook http://%s/webhook",
@@ -111,7 +111,7 @@ func (s *Site) StartConnector() Connector {
 		"code_challenge":        {oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())},
 	}.Encode(), nil)
 
-	_, link := s.Visit(jar, issuer+"/wallet", url.Values{"login": {s.Field(page, "login")}, "wallet": {"https://wallet.example/"}})
+	_, link := s.Visit(jar, issuer+"/wallet", url.Values{"login": {s.FormField(page, "login")}, "wallet": {"https://wallet.example/"}})
 	if _, back := s.Visit(jar, s.Run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
 		s.T.Fatalf("the login ends at %s, want a code", back)
 	}
@@ -124,7 +124,7 @@ func (s *Site) Customers(api string) []any {
 	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
 	s.Must(err)
 	r.Header.Set("Authorization", "Bearer "+s.Read("connector/app.secret"))
-	_, body, err := probe.Read((&http.Client{Timeout: Timeout}).Do(r))
+	_, body, err := probe.ReadResponse((&http.Client{Timeout: Timeout}).Do(r))
 	s.Must(err)
 	return s.JSONValues(string(body))
 }

@@ -20,7 +20,7 @@ func Localhost(address string) string { return strings.Replace(address, "127.0.0
 // StartGate starts a node and a gate with s.Program, and stores the files "kept" and "deleted" and two grants.
 func (s *Site) StartGate(flags ...string) Gate {
 	s.T.Helper()
-	s.OneNode()
+	s.StartSingleNode()
 	return s.AddGate(flags...)
 }
 
@@ -30,8 +30,8 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 	s.Save("trust.txt", s.Run("trust"))
 	s.Env = append(s.Env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+Timeout.String())
 
-	address := s.AddressOn("127.0.0.1")
-	g.Vault = s.Register("vault", "--name Vault --role provider --endpoint http://%s/", Localhost(address))
+	address := s.FreeAddressOn("127.0.0.1")
+	g.Vault = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://%s/", Localhost(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
 	g.Shop = s.NewShop()
 	s.Run("wallet init --sheet sheet.txt") // waits for its own proof, which also covers the accreditations

@@ -16,8 +16,8 @@ func (s *Site) InitCluster(country string, nodes int) (urls []string) {
 	s.T.Helper()
 	line := fmt.Sprintf("cluster init --dir %s --country %[1]s --log-host %[1]s.example --recovery-window 1s", country)
 	for i := range nodes {
-		public := s.Address()
-		line += fmt.Sprintf(" --node n%d=%s,%s", i+1, s.Address(), public)
+		public := s.FreeAddress()
+		line += fmt.Sprintf(" --node n%d=%s,%s", i+1, s.FreeAddress(), public)
 		urls = append(urls, "http://"+public)
 	}
 
@@ -27,26 +27,26 @@ func (s *Site) InitCluster(country string, nodes int) (urls []string) {
 }
 
 // StartNode starts a node, such as xa/n1.
-func (s *Site) Serve(node string) {
+func (s *Site) StartNode(node string) {
 	s.T.Helper()
 	s.Start(node, "serve --config %s/node.yaml --min-free 32MiB", node)
 }
 
 // StartSingleNode bootstraps a one-node registry for the country xa, starts it, and directs all commands to it.
-func (s *Site) OneNode() (url string) {
+func (s *Site) StartSingleNode() (url string) {
 	s.T.Helper()
 	url = s.InitCluster("xa", 1)[0]
 	s.Env = append(s.Env, "DCANN_REGISTRY="+url)
-	s.Serve("xa/n1")
+	s.StartNode("xa/n1")
 	s.AwaitText(url+"/readyz", "")
 	return url
 }
 
 // StartDevNode starts a --dev node for the country xz, with its data in the directory "registry". It directs all commands to that
 // node, and makes them verify with trust.txt.
-func (s *Site) DevNode() (node *Process, address string) {
+func (s *Site) StartDevNode() (node *Process, address string) {
 	s.T.Helper()
-	address = s.AddressOn("127.0.0.1")
+	address = s.FreeAddressOn("127.0.0.1")
 	node = s.NewServer("registry", "serve --dev --country xz --data registry --min-free 1MiB --http %s", address)
 	s.Env = append(s.Env, "DCANN_REGISTRY="+node.StartReady())
 	s.Accreditation = "registry/accreditation.pem"
@@ -66,7 +66,7 @@ func (s *Site) NewKeys(names ...string) {
 
 // RegisterOrg creates and accredits an organisation. format and args give additional flags for "org create". The keys are in
 // NAME.pem and NAME-sign.pem.
-func (s *Site) Register(name, format string, args ...any) (id string) {
+func (s *Site) RegisterOrg(name, format string, args ...any) (id string) {
 	s.T.Helper()
 	s.NewKeys(name, name+"-sign")
 	id = s.Run("org create --rotation %s.pem --sign-key %[1]s-sign.pem %s", name, fmt.Sprintf(format, args...))
@@ -83,29 +83,29 @@ func (s *Site) Accredit(id string) {
 // NewVault registers and accredits a provider.
 func (s *Site) NewVault() (id string) {
 	s.T.Helper()
-	return s.Register("vault", "--name Vault --role provider --endpoint https://vault.example/")
+	return s.RegisterOrg("vault", "--name Vault --role provider --endpoint https://vault.example/")
 }
 
 // NewShop registers and accredits a company with one use.
 func (s *Site) NewShop() (id string) {
 	s.T.Helper()
-	return s.Register("shop", "--name Shop --role recipient --domain shop.example "+
+	return s.RegisterOrg("shop", "--name Shop --role recipient --domain shop.example "+
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
 }
 
 // PublicStrandFlags holds the "strand add" flags for a public strand of purchases.
-const PublicStrand = "--id purchases --path s/1 --visibility public --class PurchasesAndSpendingHabit"
+const PublicStrandFlags = "--id purchases --path s/1 --visibility public --class PurchasesAndSpendingHabit"
 
 // NewCustomer creates a passport with a public strand that is not yet accepted.
 func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry.Digest) {
 	s.NewKeys(name)
 	id = s.Run("passport create --registry %s --rotation %s.pem", node, name)
 	return id, registry.Digest(s.Run("strand add --registry %s --key %s.pem --provider %s %s %s",
-		node, name, vault, PublicStrand, id))
+		node, name, vault, PublicStrandFlags, id))
 }
 
 // ClusterStatus returns the output of dcann cluster status on node n1.
-func (s *Site) Overview() (o wire.Overview, err error) {
+func (s *Site) ClusterStatus() (o wire.Overview, err error) {
 	out, err := s.Try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
 	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))
 }
@@ -117,7 +117,7 @@ func (s *Site) AwaitHealthy(urls []string) {
 		s.AwaitText(url+"/readyz", "")
 	}
 	s.Await(func() error {
-		o, err := s.Overview()
+		o, err := s.ClusterStatus()
 		if len(o.Nodes) != len(urls) || slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Healthy || !n.Voter }) {
 			return fmt.Errorf("%+v, %v: expected %d healthy voters", o, err, len(urls))
 		}
@@ -128,7 +128,7 @@ func (s *Site) AwaitHealthy(urls []string) {
 // EnsureLeader returns nil if the named node is the leader. Otherwise it requests a leadership transfer and returns an error, so
 // that the caller can poll.
 func (s *Site) EnsureLeader(name string) error {
-	if o, err := s.Overview(); err != nil || o.Leader == name {
+	if o, err := s.ClusterStatus(); err != nil || o.Leader == name {
 		return err
 	}
 	_, err := s.Try("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", name)

@@ -92,22 +92,22 @@ func SkipIfShort(t testing.TB) {
 }
 
 // WithEnv returns a copy of the site, in the same directory, whose commands get additional environment variables.
-func (s *Site) With(env ...string) *Site {
+func (s *Site) WithEnv(env ...string) *Site {
 	other := *s
 	other.Env = slices.Concat(s.Env, env)
 	return &other
 }
 
 // WithPrefix returns a copy of the site, in the same directory, with prefix appended to its wrapper command.
-func (s *Site) Under(prefix ...string) *Site {
-	other := s.With("PATH=" + os.Getenv("PATH")) // the wrapper may need PATH to run other programs
+func (s *Site) WithPrefix(prefix ...string) *Site {
+	other := s.WithEnv("PATH=" + os.Getenv("PATH")) // the wrapper may need PATH to run other programs
 	other.Prefix = slices.Concat(s.Prefix, prefix)
 	return other
 }
 
 // WithMemoryLimit returns a copy of the site, in the same directory, whose processes share a limit of memory bytes. It needs root
 // on Linux.
-func (s *Site) Limited(memory int64) (*Site, error) {
+func (s *Site) WithMemoryLimit(memory int64) (*Site, error) {
 	group, err := cgroup.New(memory)
 	if err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (s *Site) Limited(memory int64) (*Site, error) {
 			s.T.Error(err)
 		}
 	})
-	return s.Under(group.Prefix()...), nil
+	return s.WithPrefix(group.CommandPrefix()...), nil
 }
 
 // Must ends the test on an error.
@@ -161,7 +161,7 @@ func (s *Site) CommandOf(program string, args ...string) *exec.Cmd {
 func (s *Site) Try(format string, args ...any) (string, error) {
 	ctx, cancel := context.WithTimeout(s.T.Context(), s.CommandTimeout)
 	defer cancel()
-	out, err := proc.Check(ctx, s.Command(fmt.Sprintf(format, args...)))
+	out, err := proc.ExecOutput(ctx, s.Command(fmt.Sprintf(format, args...)))
 	return strings.TrimSpace(out), err
 }
 
@@ -223,7 +223,7 @@ func (s *Site) AwaitText(url, want string) (body string) {
 
 // Get returns the status and the body of a response.
 func Get(url string) (status int, body string, err error) {
-	res, text, err := probe.Read((&http.Client{Timeout: Timeout}).Get(url))
+	res, text, err := probe.ReadResponse((&http.Client{Timeout: Timeout}).Get(url))
 	if err != nil {
 		return 0, "", err
 	}
@@ -231,11 +231,11 @@ func Get(url string) (status int, body string, err error) {
 }
 
 // FreeAddress reserves a free loopback address.
-func (s *Site) Address() string { return s.AddressOn(testkit.Loopback()) }
+func (s *Site) FreeAddress() string { return s.FreeAddressOn(testkit.Loopback()) }
 
 // FreeAddressOn reserves a free address on host, and adds it to Addresses.
-func (s *Site) AddressOn(host string) string {
-	address := testkit.AddressOn(s.T, host)
+func (s *Site) FreeAddressOn(host string) string {
+	address := testkit.FreeAddressOn(s.T, host)
 	s.Addresses = append(s.Addresses, address)
 	return address
 }

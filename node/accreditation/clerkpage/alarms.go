@@ -29,7 +29,7 @@ func (r *row) unapproved() *note {
 			if slices.ContainsFunc(n.Uses, accredited) {
 				return &n
 			}
-		case accreditation.IsApplicant(n.Accreditation) || n.aboutIdentityOf(&r.Entry): // otherwise the change was reverted
+		case accreditation.IsApplicant(n.Accreditation) || n.matchesIdentityOf(&r.Entry): // otherwise the change was reverted
 			return &n
 		}
 	}
@@ -73,14 +73,14 @@ func (r *row) setNotes(all []note) {
 		return
 	}
 
-	isUndecided := all[0].about(&r.Entry) && all[0].Verdict != accreditation.Declined
+	isUndecided := all[0].appliesTo(&r.Entry) && all[0].Verdict != accreditation.Declined
 	if r.overruled() != nil || isUndecided || r.isInFile() {
-		r.Waits = accreditation.WaitsNew
+		r.Waits = accreditation.QueuedAsNew
 		r.reopened = true
 	}
 }
 
 // isInFile reports whether a downloaded file has a decision on the current application. If so, the status may change at any time.
 func (r *row) isInFile() bool {
-	return slices.ContainsFunc(r.Notes, func(n note) bool { return !n.Saved.IsZero() && n.about(&r.Entry) })
+	return slices.ContainsFunc(r.Notes, func(n note) bool { return !n.Saved.IsZero() && n.appliesTo(&r.Entry) })
 }

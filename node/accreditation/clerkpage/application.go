@@ -70,7 +70,7 @@ func (v view) Mail() string {
 }
 
 // read fetches the current application of the organisation whose ID is typed, and runs its checks.
-func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
+func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
 	id, err := input.ID(typed)
 	if err != nil {
 		return v, err
@@ -89,12 +89,12 @@ func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view,
 	v.List = d.cache.status(l)
 
 	v.row = &row{Entry: *e}
-	v.Alike = l.index.Alike(e)
+	v.Alike = l.index.Find(e)
 	v.Check = d.checks.check(ctx, e, checkAgain)
 	return v, d.notes.fill(v.row)
 }
 
-func (d *Desk) application(w http.ResponseWriter, r *http.Request) error {
+func (d *Server) application(w http.ResponseWriter, r *http.Request) error {
 	v, err := d.read(r.Context(), r.FormValue("id"), r.URL.Query().Has("check"))
 	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {
 		return d.showEnded(w, r.FormValue("id"), err)
@@ -106,7 +106,7 @@ func (d *Desk) application(w http.ResponseWriter, r *http.Request) error {
 }
 
 // showEnded shows a revoked or closed organisation with its notes. why is the error that explains its state.
-func (d *Desk) showEnded(w http.ResponseWriter, typed string, why error) error {
+func (d *Server) showEnded(w http.ResponseWriter, typed string, why error) error {
 	id, _ := input.ID(typed) // read has already validated the ID
 	r := &row{Entry: accreditation.Entry{ID: id}}
 	if err := d.notes.fill(r); err != nil {
@@ -119,14 +119,14 @@ func (d *Desk) showEnded(w http.ResponseWriter, typed string, why error) error {
 
 // buttonLabels maps each verdict to the label of its button on the application's page.
 var buttonLabels = map[accreditation.Verdict]string{
-	accreditation.Approved:    "Approve",
-	accreditation.PapersAsked: "Request documents",
-	accreditation.Declined:    "Decline",
-	"":                        "Withdraw decision",
+	accreditation.Approved:           "Approve",
+	accreditation.DocumentsRequested: "Request documents",
+	accreditation.Declined:           "Decline",
+	"":                               "Withdraw decision",
 }
 
 // showUnsaved shows a form that could not be handled, so that the clerk can send it again.
-func (d *Desk) showUnsaved(w http.ResponseWriter, r *http.Request, why error) error {
+func (d *Server) showUnsaved(w http.ResponseWriter, r *http.Request, why error) error {
 	id := r.FormValue("id")
 	content := map[string]any{"ID": id, "Form": r.PostForm, "Why": why.Error()}
 	if l := d.cache.latest(); l != nil {
@@ -142,7 +142,7 @@ func (d *Desk) showUnsaved(w http.ResponseWriter, r *http.Request, why error) er
 
 // decide handles the application's form: it saves a decision, or only rechecks the domain. If it does not save, the response
 // shows the typed note, so that the note is not lost.
-func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
+func (d *Server) decide(w http.ResponseWriter, r *http.Request) error {
 	if err := r.ParseForm(); err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (v view) hasSaved(d accreditation.Decision) bool {
 		return false
 	}
 	last := v.Notes[0]
-	return last.about(&v.Entry) && last.Verdict == d.Verdict && last.Epoch == d.Epoch && last.Note == v.Typed &&
+	return last.appliesTo(&v.Entry) && last.Verdict == d.Verdict && last.Epoch == d.Epoch && last.Note == v.Typed &&
 		slices.Equal(last.Warnings, d.Warnings)
 }
 
@@ -207,13 +207,13 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 	switch {
 	case v.Waits == "" && (!approved || v.Alarm() == nil):
 		return "This organisation has nothing awaiting a decision."
-	case !form.Has("verdict") || verdict != "" && !verdict.Known():
+	case !form.Has("verdict") || verdict != "" && !verdict.Valid():
 		return "Choose one of the decisions below."
 	case len([]rune(v.Typed)) > maxNote:
 		return fmt.Sprintf("The note is too long. Shorten it to %d characters.", maxNote)
 	case verdict == accreditation.Declined && v.Typed == "":
 		return "Enter your reason in the note."
-	case verdict == accreditation.PapersAsked && v.Typed == "":
+	case verdict == accreditation.DocumentsRequested && v.Typed == "":
 		return "List the documents you need in the note."
 	case approved && deceptive != nil:
 		return "This application cannot be approved: " + deceptive.Error()

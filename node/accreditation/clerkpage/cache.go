@@ -159,7 +159,7 @@ func (c *listCache) run(ctx context.Context) {
 
 func (c *listCache) read(ctx context.Context) (*listing, error) {
 	began := c.now()
-	all, err := accreditation.List(ctx, c.client, nil)
+	all, err := accreditation.ListOrganisations(ctx, c.client, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -28,14 +28,14 @@ type checked struct {
 
 // domainChecks caches the results of domain checks, so that the list page never waits for a domain.
 type domainChecks struct {
-	domains *accreditation.Domains
+	domains *accreditation.DomainChecker
 	now     func() time.Time
 
 	mu      sync.Mutex
 	results map[claim]checked
 }
 
-func newDomainChecks(domains *accreditation.Domains, now func() time.Time) *domainChecks {
+func newDomainChecks(domains *accreditation.DomainChecker, now func() time.Time) *domainChecks {
 	return &domainChecks{domains: domains, now: now, results: map[claim]checked{}}
 }
 
@@ -61,7 +61,7 @@ func (d *domainChecks) check(ctx context.Context, e *accreditation.Entry, again 
 	if recent && !again || e.Domain == "" {
 		return c
 	}
-	c = accreditation.DomainCheck{Result: accreditation.Unreachable, Detail: e.Domain + " has not answered in time"}
+	c = accreditation.DomainCheck{Result: accreditation.DomainUnreachable, Detail: e.Domain + " has not answered in time"}
 	waiting, cancel := context.WithTimeout(ctx, checkWait)
 	defer cancel()
 	d.domains.Check(waiting, []*accreditation.Entry{e}, func(_ *accreditation.Entry, found accreditation.DomainCheck) { c = found })

@@ -42,7 +42,7 @@ const LinkFile = "link.txt"
 var tokenInLink = regexp.MustCompile(`/([A-Z2-7]{26,})/`)
 
 // Server serves the clerk's page. It is safe for concurrent use.
-type Desk struct {
+type Server struct {
 	dir, token string
 	client     *client.Client
 	cache      *listCache
@@ -52,11 +52,11 @@ type Desk struct {
 }
 
 // Open returns a Server that keeps its data in dir, which it creates if needed. c must read linearizably.
-func Open(dir string, c *client.Client, domains *accreditation.Domains, now func() time.Time) (*Desk, error) {
+func Open(dir string, c *client.Client, domains *accreditation.DomainChecker, now func() time.Time) (*Server, error) {
 	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return nil, err
 	}
-	d := &Desk{dir: dir, token: rand.Text(), client: c, checks: newDomainChecks(domains, now), now: now}
+	d := &Server{dir: dir, token: rand.Text(), client: c, checks: newDomainChecks(domains, now), now: now}
 	link, err := os.ReadFile(filepath.Join(dir, LinkFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -73,16 +73,16 @@ func Open(dir string, c *client.Client, domains *accreditation.Domains, now func
 }
 
 // Close closes the notes database.
-func (d *Desk) Close() error { return d.notes.db.Close() }
+func (d *Server) Close() error { return d.notes.db.Close() }
 
 // WriteLink writes the page's link for the listening address at to LinkFile, and returns the link.
-func (d *Desk) WriteLink(at net.Addr) (string, error) {
+func (d *Server) WriteLink(at net.Addr) (string, error) {
 	link := fmt.Sprintf("http://%s/%s/", at, d.token)
 	return link, durable.WriteFile(filepath.Join(d.dir, LinkFile), []byte(link+"\n"), 0o600)
 }
 
 // Serve handles requests on l, and runs scans and domain checks in the background. It returns nil when ctx ends.
-func (d *Desk) Serve(ctx context.Context, l net.Listener, log *slog.Logger) error {
+func (d *Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) error {
 	work, ctx := errgroup.WithContext(ctx)
 	server := httpservice.HTTPServer(d.handler(), log)
 	server.BaseContext = func(net.Listener) context.Context { return ctx }
@@ -102,7 +102,7 @@ func (d *Desk) Serve(ctx context.Context, l net.Listener, log *slog.Logger) erro
 func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // handler returns the page's routes. It rejects any request that another site open in the clerk's browser could have made.
-func (d *Desk) handler() http.Handler {
+func (d *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", handle(d.list))
 	mux.Handle("GET /refresh", handle(d.refresh))

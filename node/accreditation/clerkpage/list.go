@@ -24,7 +24,7 @@ type row struct {
 // Decided returns the newest note if it applies to the current application. Otherwise, if the organisation is not in the queue,
 // it returns the note from Alarm. In all other cases it returns a note with an empty verdict.
 func (r *row) Decided() note {
-	if len(r.Notes) > 0 && r.Notes[0].about(&r.Entry) {
+	if len(r.Notes) > 0 && r.Notes[0].appliesTo(&r.Entry) {
 		return r.Notes[0]
 	}
 	if n := r.Alarm(); n != nil && r.Waits == "" {
@@ -44,7 +44,7 @@ func (r *row) toSign() bool {
 func (r *row) StillInFile() *note {
 	now := r.Decided()
 	for _, n := range r.Notes {
-		inFile := r.Waits != "" && !n.Saved.IsZero() && n.about(&r.Entry)
+		inFile := r.Waits != "" && !n.Saved.IsZero() && n.appliesTo(&r.Entry)
 		if inFile && (now.Verdict != n.Verdict || now.Epoch != n.Epoch) {
 			return &n
 		}
@@ -54,14 +54,14 @@ func (r *row) StillInFile() *note {
 
 // Overtaken reports whether the application has changed since the clerk's last decision.
 func (r *row) Overtaken() bool {
-	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].about(&r.Entry)
+	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].appliesTo(&r.Entry)
 }
 
 // settled reports whether the organisation needs no attention: it is not in the queue, and has no alarm.
 func (r *row) settled() bool { return r.Waits == "" && r.Alarm() == nil }
 
 // rows returns the rows that await a decision or have an alarm, oldest first. It does not fill in their look-alikes.
-func (d *Desk) rows(l *listing) ([]*row, error) {
+func (d *Server) rows(l *listing) ([]*row, error) {
 	rows := make([]*row, len(l.open))
 	for i, e := range l.open {
 		rows[i] = &row{Entry: *e}
@@ -105,7 +105,7 @@ const rereadWait = 2 * time.Second
 
 // currentRows returns the cached list and its rows. It refetches each organisation that has a decision in a downloaded file,
 // since that file may have been submitted.
-func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
+func (d *Server) currentRows(ctx context.Context) (*listing, []*row, error) {
 	l, err := d.cache.current(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -127,7 +127,7 @@ func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, rereadWait)
 	defer cancel()
-	entries, _ := accreditation.Reread(ctx, d.client, sent) // best effort: the page shows the list's age
+	entries, _ := accreditation.FetchEntries(ctx, d.client, sent) // best effort: the page shows the list's age
 	for _, e := range entries {
 		l = d.cache.update(e)
 	}
@@ -136,7 +136,7 @@ func (d *Desk) currentRows(ctx context.Context) (*listing, []*row, error) {
 }
 
 // list shows the rows with one verdict, or the open and settled ones that match a search.
-func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
+func (d *Server) list(w http.ResponseWriter, r *http.Request) error {
 	l, rows, err := d.currentRows(r.Context())
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	q := r.URL.Query()
 	verdict := accreditation.Verdict(q.Get("show"))
 	words := strings.Fields(names.Fold(q.Get("q")))
-	tabs := []tab{{Label: "To review"}, {Verdict: accreditation.PapersAsked, Label: "Documents requested"},
+	tabs := []tab{{Label: "To review"}, {Verdict: accreditation.DocumentsRequested, Label: "Documents requested"},
 		{Verdict: accreditation.Approved, Label: "Approved"}, {Verdict: accreditation.Declined, Label: "Declined"}}
 	for i := range tabs {
 		tabs[i].Current = tabs[i].Verdict == verdict && len(words) == 0
@@ -180,7 +180,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 }
 
 // refresh waits for a fresh list, and then redirects to the list page, so that reloading the page does not start another scan.
-func (d *Desk) refresh(w http.ResponseWriter, r *http.Request) error {
+func (d *Server) refresh(w http.ResponseWriter, r *http.Request) error {
 	if _, err := d.cache.fresh(r.Context()); err != nil {
 		return err
 	}
@@ -198,12 +198,12 @@ func savedIn(rows []*row, id string) *row {
 	return nil
 }
 
-func (d *Desk) offer(w http.ResponseWriter, mediaType, name, extension string) {
+func (d *Server) offer(w http.ResponseWriter, mediaType, name, extension string) {
 	w.Header().Set("Content-Type", mediaType)
 	w.Header().Set("Content-Disposition", `attachment; filename="`+name+d.now().UTC().Format("-2006-01-02-1504")+extension+`"`)
 }
 
-func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
+func (d *Server) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 	l, err := d.cache.fresh(r.Context())
 	if err != nil {
 		return err
@@ -241,7 +241,7 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 const reportedFor = 7 * 24 * time.Hour
 
 // decisions serves the decision file for dcann sign. A decision that needs a signature stays in the file until it is in force.
-func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
+func (d *Server) decisions(w http.ResponseWriter, r *http.Request) error {
 	l, err := d.cache.fresh(r.Context())
 	if err != nil {
 		return err
@@ -270,7 +270,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 				n.Warnings = append(n.Warnings, "since the decision: "+other.String())
 			}
 		}
-		if row.Check.Result == accreditation.NotConfirmed && !slices.Contains(n.Warnings, row.Check.Detail) {
+		if row.Check.Result == accreditation.DomainNotConfirmed && !slices.Contains(n.Warnings, row.Check.Detail) {
 			n.Warnings = append(n.Warnings, "since the decision: "+row.Check.Detail)
 		}
 
@@ -280,7 +280,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 
-	f, err := accreditation.NewFile(about.Policy, all)
+	f, err := accreditation.NewDecisionFile(about.Policy, all)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ type listing struct {
 
 	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan found them
 	newer  map[registry.ID]*accreditation.Entry // opened since the scan began, and different from the listed ones
-	index  accreditation.Index
+	index  accreditation.LookAlikeIndex
 
 	// open holds the entries that may need attention, oldest first, so that a page view need not visit the settled organisations.
 	open []*accreditation.Entry
@@ -29,7 +29,7 @@ func newListing(all []*accreditation.Entry, notes notes) (*listing, error) {
 	l := &listing{
 		listed: make(map[registry.ID]*accreditation.Entry, len(all)),
 		newer:  map[registry.ID]*accreditation.Entry{},
-		index:  accreditation.NewIndex(all),
+		index:  accreditation.NewLookAlikeIndex(all),
 	}
 
 	for _, e := range all {
@@ -60,7 +60,7 @@ func (l *listing) with(e *accreditation.Entry) *listing {
 	next := *l
 	next.newer = maps.Clone(l.newer)
 	next.newer[e.ID] = e
-	next.index = l.index.With(slices.SortedFunc(maps.Values(next.newer), accreditation.OldestFirst))
+	next.index = l.index.WithOverrides(slices.SortedFunc(maps.Values(next.newer), accreditation.OldestFirst))
 
 	others := slices.DeleteFunc(slices.Clone(l.open), func(other *accreditation.Entry) bool { return other.ID == e.ID })
 	at, _ := slices.BinarySearchFunc(others, e, accreditation.OldestFirst)
@@ -78,7 +78,7 @@ func sameApplication(a, b *accreditation.Entry) bool {
 func (l *listing) addLookAlikes(rows ...*row) {
 	for _, r := range rows {
 		if r.Waits != "" {
-			r.Alike = l.index.Alike(&r.Entry)
+			r.Alike = l.index.Find(&r.Entry)
 		}
 	}
 }

@@ -27,12 +27,12 @@ type note struct {
 }
 
 // appliesTo reports whether the note was written for the application as it is in e, with the same head and status.
-func (n note) about(e *accreditation.Entry) bool {
+func (n note) appliesTo(e *accreditation.Entry) bool {
 	return n.Head == e.Head && n.Accreditation == e.Accreditation
 }
 
 // matchesIdentityOf reports whether the note was written for the name, LEI, jurisdiction, roles and domain that e has.
-func (n note) aboutIdentityOf(e *accreditation.Entry) bool {
+func (n note) matchesIdentityOf(e *accreditation.Entry) bool {
 	op, err := registry.ReplayOperation([]byte(n.Operation))
 	if err != nil || op.Record == nil {
 		return true // a damaged note must not silence an alarm

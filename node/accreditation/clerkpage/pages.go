@@ -17,8 +17,8 @@ import (
 //go:embed pages
 var files embed.FS
 
-var pages = template.Must(template.New("").Funcs(explorer.Words).
-	Funcs(template.FuncMap{"age": formatAge, "visible": text.Visible}).ParseFS(files, "pages/*.html"))
+var pages = template.Must(template.New("").Funcs(explorer.TemplateFuncs).
+	Funcs(template.FuncMap{"age": formatAge, "visible": text.EscapeControls}).ParseFS(files, "pages/*.html"))
 
 // formatAge rounds down to minutes, hours or days.
 func formatAge(age time.Duration) string {
@@ -27,11 +27,11 @@ func formatAge(age time.Duration) string {
 	case age < time.Minute:
 		return "less than a minute"
 	case age < time.Hour:
-		return text.Counted(int(age/time.Minute), "minute", "minutes")
+		return text.Plural(int(age/time.Minute), "minute", "minutes")
 	case age < day:
-		return text.Counted(int(age/time.Hour), "hour", "hours")
+		return text.Plural(int(age/time.Hour), "hour", "hours")
 	}
-	return text.Counted(int(age/day), "day", "days")
+	return text.Plural(int(age/day), "day", "days")
 }
 
 // handle adapts h to an http.Handler that shows h's error as a page.
@@ -46,7 +46,7 @@ func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
 			return
 		}
 		status, title := describe(err)
-		_ = show(w, status, "message", title, text.Visible(err.Error())) // this template cannot fail
+		_ = show(w, status, "message", title, text.EscapeControls(err.Error())) // this template cannot fail
 	})
 }
 

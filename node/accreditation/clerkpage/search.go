@@ -12,7 +12,7 @@ import (
 
 // search returns the rows that contain all the words: first the open rows, then the settled organisations that have notes. The
 // words must already be folded with names.Fold.
-func (d *Desk) search(l *listing, open []*row, words []string) ([]*row, error) {
+func (d *Server) search(l *listing, open []*row, words []string) ([]*row, error) {
 	var settled []*row
 	err := d.notes.each(func(id registry.ID, all []note) {
 		r := &row{Entry: lastEntry(l, id, all)}

@@ -13,17 +13,17 @@ type Kind string
 
 // Membership events.
 const (
-	ChangeRequested   Kind = "membership change requested"
-	MemberJoined      Kind = "member joined"
-	MemberMoved       Kind = "member moved"
-	MemberRemoved     Kind = "member removed"
-	DeadMemberRemoved Kind = "dead member removed"
-	MemberLostData    Kind = "member lost its data"
-	NodeRemoved       Kind = "node removed"
-	NodeRemovedAway   Kind = "node removed while away"
-	OutdatedData      Kind = "outdated data"
-	BackupsUnlisted   Kind = "backups cannot be listed"
-	ForeignData       Kind = "data of another registry"
+	ChangeRequested      Kind = "membership change requested"
+	MemberJoined         Kind = "member joined"
+	MemberMoved          Kind = "member moved"
+	MemberRemoved        Kind = "member removed"
+	DeadMemberRemoved    Kind = "dead member removed"
+	MemberLostData       Kind = "member lost its data"
+	NodeRemoved          Kind = "node removed"
+	NodeRemovedWhileAway Kind = "node removed while away"
+	OutdatedData         Kind = "outdated data"
+	BackupListingFailed  Kind = "backups cannot be listed"
+	ForeignRegistryData  Kind = "data of another registry"
 )
 
 // ErrNodeRemoved is the cause in the errors with which a node rejects requests after its removal from the cluster.
@@ -44,16 +44,16 @@ const (
 
 // Health and clock events.
 const (
-	NodeUnable     Kind = "node unable to lead"
-	NodeImpaired   Kind = "node impaired"
-	NodeRecovered  Kind = "node recovered"
-	NewLeader      Kind = "new leader"
-	SteppingDown   Kind = "leader stepping down"
-	TransferFailed Kind = "leadership transfer failed"
-	ClockSuspect   Kind = "clock suspect"
-	ClockTrusted   Kind = "clock trusted"
-	TimeAhead      Kind = "registry time ahead"
-	TimeCaughtUp   Kind = "registry time caught up"
+	NodeUnableToLead         Kind = "node unable to lead"
+	NodeImpaired             Kind = "node impaired"
+	NodeRecovered            Kind = "node recovered"
+	NewLeader                Kind = "new leader"
+	SteppingDown             Kind = "leader stepping down"
+	LeadershipTransferFailed Kind = "leadership transfer failed"
+	ClockSuspect             Kind = "clock suspect"
+	ClockTrusted             Kind = "clock trusted"
+	RegistryTimeAhead        Kind = "registry time ahead"
+	RegistryTimeCaughtUp     Kind = "registry time caught up"
 )
 
 // Storage events.
@@ -81,31 +81,31 @@ var levels = map[Kind]slog.Level{
 	StateMismatch:      slog.LevelError,
 	RegistrySplit:      slog.LevelError,
 	ScrubFailed:        slog.LevelError,
-	NodeUnable:         slog.LevelError,
+	NodeUnableToLead:   slog.LevelError,
 	ClockSuspect:       slog.LevelError,
 	PublishingFailed:   slog.LevelError,
 	NoWitnessQuorum:    slog.LevelError,
 	CertificateExpired: slog.LevelError,
 
-	DeadMemberRemoved: slog.LevelWarn,
-	MemberLostData:    slog.LevelWarn,
-	NodeRemovedAway:   slog.LevelWarn,
-	OutdatedData:      slog.LevelWarn,
-	BackupsUnlisted:   slog.LevelWarn,
-	ForeignData:       slog.LevelWarn,
-	MemberUnreachable: slog.LevelWarn,
-	PeerPortProblem:   slog.LevelWarn,
-	SenderRefused:     slog.LevelWarn,
-	SnapshotNotSent:   slog.LevelWarn,
-	SnapshotStalled:   slog.LevelWarn,
-	NodeImpaired:      slog.LevelWarn,
-	SteppingDown:      slog.LevelWarn,
-	TransferFailed:    slog.LevelWarn,
-	TimeAhead:         slog.LevelWarn,
-	SnapshotExpired:   slog.LevelWarn,
-	CompactionFailed:  slog.LevelWarn,
-	NewLog:            slog.LevelWarn,
-	WitnessFailed:     slog.LevelWarn,
+	DeadMemberRemoved:        slog.LevelWarn,
+	MemberLostData:           slog.LevelWarn,
+	NodeRemovedWhileAway:     slog.LevelWarn,
+	OutdatedData:             slog.LevelWarn,
+	BackupListingFailed:      slog.LevelWarn,
+	ForeignRegistryData:      slog.LevelWarn,
+	MemberUnreachable:        slog.LevelWarn,
+	PeerPortProblem:          slog.LevelWarn,
+	SenderRefused:            slog.LevelWarn,
+	SnapshotNotSent:          slog.LevelWarn,
+	SnapshotStalled:          slog.LevelWarn,
+	NodeImpaired:             slog.LevelWarn,
+	SteppingDown:             slog.LevelWarn,
+	LeadershipTransferFailed: slog.LevelWarn,
+	RegistryTimeAhead:        slog.LevelWarn,
+	SnapshotExpired:          slog.LevelWarn,
+	CompactionFailed:         slog.LevelWarn,
+	NewLog:                   slog.LevelWarn,
+	WitnessFailed:            slog.LevelWarn,
 }
 
 // Reporter reports an event. The argument what is a sentence for the operator that says what happened and what to do. fields are
@@ -113,7 +113,7 @@ var levels = map[Kind]slog.Level{
 type Reporter func(kind Kind, what string, fields ...any)
 
 // NewReporter returns a Reporter that writes to log.
-func Logger(log *slog.Logger) Reporter {
+func NewReporter(log *slog.Logger) Reporter {
 	log = log.With("component", "cluster")
 	return func(kind Kind, what string, fields ...any) {
 		log.With(fields...).Log(context.Background(), levels[kind], string(kind), "what", what)

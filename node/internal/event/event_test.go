@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestManualListsEventsAboveInfo(t *testing.T) {
+func TestMonitoringGuideListsAllWarnAndErrorEvents(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/guides/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
@@ -31,9 +31,9 @@ func TestManualListsEventsAboveInfo(t *testing.T) {
 	}
 }
 
-func TestRoutineEventIsShownAtDefaultLevel(t *testing.T) {
+func TestRoutineEventIsLoggedAtInfoLevel(t *testing.T) {
 	var out bytes.Buffer
-	report := Logger(slog.New(slog.NewTextHandler(&out, nil)))
+	report := NewReporter(slog.New(slog.NewTextHandler(&out, nil)))
 	report(MemberJoined, "node n4 joins", "member", "n4")
 
 	want := `level=INFO msg="member joined" component=cluster member=n4 what="node n4 joins"` + "\n"

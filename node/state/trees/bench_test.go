@@ -44,7 +44,7 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 // BenchmarkLoad measures how much loading the Merkle log and map adds to a node's startup time. Few of their rows fit in the
 // block cache.
 func BenchmarkLoad(b *testing.B) {
-	db := newFilledDB(b, testkit.Size(*subjects, 2000))
+	db := newFilledDB(b, testkit.BenchSize(*subjects, 2000))
 	for b.Loop() {
 		if _, err := Load(db); err != nil {
 			b.Fatal(err)

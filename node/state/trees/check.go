@@ -38,7 +38,7 @@ func Check(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]
 				stored.Log.Size(), rebuilt.Size())
 		}
 
-		var pieces []merkle.Piece
+		var pieces []merkle.TileSegment
 		rebuilt, pieces = rebuilt.Append(leaves...)
 		last = leaves[len(leaves)-1]
 		for _, p := range pieces {
@@ -55,7 +55,7 @@ func Check(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]
 }
 
 // checkPiece checks that the stored tile contains the rebuilt hashes p.Hashes, beginning with hash number p.At.
-func checkPiece(r pebble.Reader, p merkle.Piece) error {
+func checkPiece(r pebble.Reader, p merkle.TileSegment) error {
 	tile := merkle.Tile{Level: p.Level, Index: p.Index, Width: p.At + len(p.Hashes)/len(merkle.Hash{})}
 	hashes, err := Tiles{r}.Tile(tile)
 	if err != nil {

@@ -11,7 +11,7 @@
 //
 //	key                                value
 //	lH                                 size of the log 8 ‖ its root 32 ‖ root of the map 32
-//	lL ‖ level 1 ‖ index 8 ‖ offset 1  hashes of a tile, from this offset on (merkle.Piece)
+//	lL ‖ level 1 ‖ index 8 ‖ offset 1  hashes of a tile, from this offset on (merkle.TileSegment)
 //	lM ‖ subject 32                    the openings of a subject (merkle.Row)
 //	lB ‖ name                          the hash of a bucket of the map
 //	lC ‖ subject 32 ‖ count 8          the chain of a strand after count leaves 32 ‖ its next leaf 82

@@ -34,7 +34,7 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 
 // PublishedMap returns the map as of the last published checkpoint, whose log size is t.PublishedSize. since must hold all leaves
 // of the log from that size on.
-func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
+func (t Trees) PublishedMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
 	rows, err := openRows(r)
 	if err != nil {
 		return m, err
@@ -48,9 +48,9 @@ func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err 
 		if err != nil {
 			return m, err
 		}
-		changes = append(changes, merkle.Change{Key: l.Subject(), Opening: row.At(t.Kept)})
+		changes = append(changes, merkle.Change{Key: l.Subject(), Opening: row.At(t.PublishedSize)})
 	}
-	return t.Map.Update(t.Kept, changes, rows, nil)
+	return t.Map.Update(t.PublishedSize, changes, rows, nil)
 }
 
 // linkSize is the size of a link: a row that holds one leaf of a strand, preceded by the strand's hash chain before that leaf.
@@ -73,7 +73,7 @@ func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 }
 
 // StrandChain returns the hash chain over the first count leaves of a strand. The strand must have more than count leaves.
-func Chain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
+func StrandChain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
 	if count == 0 {
 		return chain, nil
 	}
@@ -116,7 +116,7 @@ func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	// The next chain is in the following link or, for the strand's last leaf, in the map.
 	next, _, err := Prove(r, t.Map, leaf.Subject())
 	if err == nil && next.Count > before.Count+1 {
-		next.Chain, err = Chain(r, leaf.Subject(), before.Count+1)
+		next.Chain, err = StrandChain(r, leaf.Subject(), before.Count+1)
 	}
 	if err == nil && next.Chain != before.Next(leaf).Chain {
 		return damaged

@@ -19,7 +19,7 @@ type Trees struct {
 
 	// PublishedSize is the log size of the last published checkpoint, or 0 if there is none. Proofs are built against the map of
 	// that size, so each map row keeps its opening at that size as well as the newest one.
-	Kept int64
+	PublishedSize int64
 }
 
 // local is the first byte of every key in this package: the prefix of the state's node-local rows. The second byte is a capital
@@ -158,7 +158,7 @@ func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Lea
 
 		changes = append(changes, merkle.Change{Key: subject, Opening: opening})
 		key := append([]byte{local, spaceRow}, subject[:]...)
-		if err := b.Set(key, row.With(size, opening, t.Kept), nil); err != nil {
+		if err := b.Set(key, row.With(size, opening, t.PublishedSize), nil); err != nil {
 			return nil, err
 		}
 	}
@@ -183,7 +183,7 @@ func sortedBySubject(leaves []merkle.Leaf) []merkle.Leaf {
 
 // extend appends leaves to the log.
 func (t *Trees) extend(b *pebble.Batch, leaves ...merkle.Leaf) error {
-	var pieces []merkle.Piece
+	var pieces []merkle.TileSegment
 	t.Log, pieces = t.Log.Append(leaves...)
 	for _, p := range pieces {
 		if err := b.Set(append(tileKey(p.Level, p.Index), byte(p.At)), p.Hashes, nil); err != nil {

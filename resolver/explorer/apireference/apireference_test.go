@@ -48,7 +48,7 @@ func TestPageHasOnlyRelativeLinksAndNoInlineScript(t *testing.T) {
 	}
 }
 
-func TestBundleIsCompressedOnlyOnRequest(t *testing.T) {
+func TestSwaggerBundleIsGzippedOnlyIfClientAcceptsIt(t *testing.T) {
 	r := routes{}
 	Mount(r, Node)
 	const name = "swagger-ui-bundle.js"
@@ -71,7 +71,7 @@ func TestBundleIsCompressedOnlyOnRequest(t *testing.T) {
 	}
 }
 
-func TestNoticesAreOfTheEmbeddedVersion(t *testing.T) {
+func TestLicenceNoticesMatchEmbeddedSwaggerUIVersion(t *testing.T) {
 	version, err := os.ReadFile("swagger-ui/VERSION")
 	if err != nil {
 		t.Fatal(err)

@@ -82,7 +82,7 @@ func (f *Flight[T]) isAbandoned() bool { return f.left.Load() && f.waiting.Load(
 
 // IsAbandoned reports whether ctx belongs to a flight whose callers have all stopped waiting. Another caller can still join the
 // flight.
-func Abandoned(ctx context.Context) bool {
+func IsAbandoned(ctx context.Context) bool {
 	isAbandoned, inFlight := ctx.Value(abandonedKey{}).(func() bool)
 	return inFlight && isAbandoned()
 }

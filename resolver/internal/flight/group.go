@@ -48,7 +48,7 @@ func (g *Group[T]) Len() int {
 }
 
 // MaxFreshFlights is the number of flights with the same name that a FreshGroup runs concurrently.
-const FreshAtOnce = 2
+const MaxFreshFlights = 2
 
 // FreshGroup deduplicates work for callers that need the work to start after their call. Such callers cannot join a running
 // flight, so they share the next one. Any number of callers therefore causes at most MaxFreshFlights fetches per round trip.
@@ -68,7 +68,7 @@ func NewFreshGroup[T any](r *Runner, outage error) *FreshGroup[T] {
 }
 
 // Queued returns the flight with this name that is waiting to start, or nil.
-func (g *FreshGroup[T]) Next(name string) *Flight[T] {
+func (g *FreshGroup[T]) Queued(name string) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.waiting[name]
@@ -101,7 +101,7 @@ func (g *FreshGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if g.running[name] < FreshAtOnce {
+	if g.running[name] < MaxFreshFlights {
 		g.running[name]++
 		return nil
 	}

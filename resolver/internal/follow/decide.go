@@ -14,9 +14,9 @@ type Verdict int
 
 // The results of Decide. Only Unchanged extends a cached response's TTL.
 const (
-	Unknown   Verdict = iota // the log cannot show whether the response is current
-	Unread                   // the leaves before Facts.From must be read first
-	Unchanged                // unchanged up to the log size Facts.To
+	Unknown            Verdict = iota // the log cannot show whether the response is current
+	NeedsEarlierLeaves                // the leaves before Facts.From must be read first
+	Unchanged                         // unchanged up to the log size Facts.To
 	Changed
 )
 
@@ -28,7 +28,7 @@ func Decide(f Facts, provedAt int64) Verdict {
 	case f.LastBarrier > provedAt, provedAt > f.To:
 		return Unknown
 	case provedAt < f.From:
-		return Unread
+		return NeedsEarlierLeaves
 	}
 	return Unchanged
 }

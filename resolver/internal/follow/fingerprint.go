@@ -21,7 +21,7 @@ func fingerprintOf(log merkle.Log, last merkle.Leaf) Fingerprint {
 }
 
 // UnixSeconds returns the time of the last leaf, in Unix seconds.
-func (f Fingerprint) Second() int64 {
+func (f Fingerprint) UnixSeconds() int64 {
 	if f >= 0 {
 		return int64(f) / 1000
 	}
@@ -35,6 +35,6 @@ func (f Fingerprint) Matches(known Fingerprint) bool {
 	}
 
 	// f is from an old cursor, and holds a proof's time. That is the last leaf's time, or a witness's slightly earlier time.
-	later := known.Second() - f.Second()
+	later := known.UnixSeconds() - f.UnixSeconds()
 	return later == 0 || later == 1
 }

@@ -35,7 +35,7 @@ func (r Range) End() merkle.Log { return r.end }
 func (r Range) from() int64 { return r.end.Size() - int64(len(r.leaves)) }
 
 // ErasedSubjects returns the keys of the records that the range's leaves erase.
-func (r Range) Erased() (subjects []merkle.Key) {
+func (r Range) ErasedSubjects() (subjects []merkle.Key) {
 	for _, leaf := range r.leaves {
 		if leaf.Type() == merkle.TypeErase {
 			subjects = append(subjects, leaf.Subject())

@@ -51,7 +51,7 @@ func (t *Table) Facts(subjects ...merkle.Key) Facts {
 
 // ChangedSubjects returns the subjects changed by the leaves in [from, to), sorted and without duplicates. kept is false if the
 // table does not cover that whole range.
-func (t *Table) Changed(from, to int64) (keys []ShortKey, kept bool) {
+func (t *Table) ChangedSubjects(from, to int64) (keys []ShortKey, kept bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	if from < t.from || to > t.to {
@@ -78,13 +78,13 @@ func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
 }
 
 // OldestKept returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
-func (t *Table) Oldest() int64 { return max(0, t.Facts().To-t.capacity*3/4) }
+func (t *Table) OldestKept() int64 { return max(0, t.Facts().To-t.capacity*3/4) }
 
 // Add extends the table at either end. If r neither overlaps nor adjoins the table, it replaces the table's content.
 func (t *Table) Add(r Range) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {
-		t.forgetBefore(t.Oldest())
+		t.forgetBefore(t.OldestKept())
 	}
 }
 

@@ -31,7 +31,7 @@ func rangeOf(t *testing.T, leaves []merkle.Leaf, from, to int64) Range {
 
 // The table grows at both ends, overflows, and receives ranges with gaps. Its verdicts must always match a linear scan of the
 // leaves.
-func TestTableAgreesWithScan(t *testing.T) {
+func TestTableVerdictsMatchLinearScanOfLeaves(t *testing.T) {
 	const capacity, subjects = 40, 100
 	random := rand.New(rand.NewPCG(1, 2))
 	var leaves []merkle.Leaf
@@ -63,7 +63,7 @@ func TestTableAgreesWithScan(t *testing.T) {
 			barred := slices.ContainsFunc(since, func(l merkle.Leaf) bool { return l.Type() != merkle.TypeUpdate })
 			covered := span.From <= provedAt && provedAt <= span.To
 
-			if keys, kept := table.Changed(provedAt, max(provedAt, span.To)); kept != covered ||
+			if keys, kept := table.ChangedSubjects(provedAt, max(provedAt, span.To)); kept != covered ||
 				kept && slices.Contains(keys, Shorten(subject(i))) != changed {
 				t.Fatalf("subject %d at %d in %+v: got the keys %x, %t; changed: %t", i, provedAt, span, keys, kept, changed)
 			}

@@ -19,8 +19,8 @@ const (
 type Trust int
 
 const (
-	KeysWithdrawn Trust = iota
-	KeysKept            // the root zone has changed, but still lists all the keys
+	KeysWithdrawn    Trust = iota
+	KeysStillTrusted       // the root zone has changed, but still lists all the keys
 	SameTrust
 )
 
@@ -37,9 +37,9 @@ const (
 type Zone int
 
 const (
-	SplitZone Zone = iota // the two versions contradict each other
+	ConflictingZone Zone = iota // the two versions contradict each other
 	NewerZone
-	KnownZone // the registry's is the same or older, or there is no root zone
+	SameOrOlderZone // the registry's is the same or older, or there is no root zone
 )
 
 // Facts describe one cached response, and what the resolver has learnt since fetching it. The zero Facts yield Fetch.
@@ -50,17 +50,17 @@ type Facts struct {
 
 	Outage bool // the registry cannot supply a current proof
 
-	Absent     bool // the response proves that the record does not exist
-	Sanctioned bool // the record is a suspended or revoked organisation
-	Incomplete bool // an earlier release stored the response without fields that this release needs
+	Absent             bool // the response proves that the record does not exist
+	SuspendedOrRevoked bool // the record is a suspended or revoked organisation
+	Incomplete         bool // an earlier release stored the response without fields that this release needs
 
 	Trust Trust
 	Log   Log
 	Zone  Zone
 
-	RecordChanged   bool // a later change to the record or one of its strands is known
-	ProviderChanged bool // a later change to the provider of a strand is known
-	CanRejoin       bool // the response has the data to recompute that provider's endpoints
+	RecordChanged         bool // a later change to the record or one of its strands is known
+	ProviderChanged       bool // a later change to the provider of a strand is known
+	CanRecomputeEndpoints bool // the response has the data to recompute that provider's endpoints
 }
 
 // Limits are the maximum ages of a cached response.
@@ -77,9 +77,9 @@ type Limits struct {
 // During an outage, a response may still be served as stale after routine events: a new root zone that keeps its keys, one
 // restore, or a change to a provider. In the last case, the caller must withhold that provider's endpoints.
 func Decide(f Facts, l Limits) (_ Verdict, until time.Time) {
-	refuted := f.RecordChanged || f.Trust == KeysWithdrawn || f.Log == OlderLog || f.Zone == SplitZone
-	superseded := f.Trust != SameTrust || f.Log != CurrentLog || f.Zone != KnownZone
-	lacksData := f.Incomplete || f.ProviderChanged && !f.CanRejoin
+	refuted := f.RecordChanged || f.Trust == KeysWithdrawn || f.Log == OlderLog || f.Zone == ConflictingZone
+	superseded := f.Trust != SameTrust || f.Log != CurrentLog || f.Zone != SameOrOlderZone
+	lacksData := f.Incomplete || f.ProviderChanged && !f.CanRecomputeEndpoints
 
 	var verdict Verdict
 	switch {
@@ -87,7 +87,7 @@ func Decide(f Facts, l Limits) (_ Verdict, until time.Time) {
 		return Fetch, time.Time{}
 	case f.Outage && f.Absent: // an absence is returned as an error, which cannot be marked as stale
 		return Fetch, time.Time{}
-	case f.Outage && f.Sanctioned:
+	case f.Outage && f.SuspendedOrRevoked:
 		verdict, until = Stale, f.expiry(l.MaxAge, l.MaxAge)
 	case f.Outage:
 		verdict, until = Stale, f.expiry(l.MaxStale, l.MaxStale)

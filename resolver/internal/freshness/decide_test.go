@@ -27,21 +27,21 @@ func TestDecide(t *testing.T) {
 		"a seal beyond MaxStale":  {sealAged(limits.MaxStale + time.Millisecond), Fetch, Fetch},
 		"a new absence":           {func(f *Facts) { f.Absent = true }, Fresh, Fetch},
 		"an absence at its TTL":   {func(f *Facts) { f.Absent, f.Now = true, fetched.Add(limits.AbsenceTTL) }, Fetch, Fetch},
-		"a recent sanction":       {func(f *Facts) { f.Sanctioned, f.Now = true, fetched.Add(limits.MaxAge-1) }, Fetch, Stale},
-		"a sanction at MaxAge":    {func(f *Facts) { f.Sanctioned, f.Now = true, fetched.Add(limits.MaxAge) }, Fetch, Fetch},
+		"a recent sanction":       {func(f *Facts) { f.SuspendedOrRevoked, f.Now = true, fetched.Add(limits.MaxAge-1) }, Fetch, Stale},
+		"a sanction at MaxAge":    {func(f *Facts) { f.SuspendedOrRevoked, f.Now = true, fetched.Add(limits.MaxAge) }, Fetch, Fetch},
 		"an earlier release's":    {func(f *Facts) { f.Incomplete = true }, Fetch, Stale},
-		"a zone that keeps keys":  {func(f *Facts) { f.Trust = KeysKept }, Fetch, Stale},
+		"a zone that keeps keys":  {func(f *Facts) { f.Trust = KeysStillTrusted }, Fetch, Stale},
 		"a withdrawn key":         {func(f *Facts) { f.Trust = KeysWithdrawn }, Fetch, Fetch},
 		"one restore":             {func(f *Facts) { f.Log = PreviousLog }, Fetch, Stale},
 		"two restores":            {func(f *Facts) { f.Log = OlderLog }, Fetch, Fetch},
 		"a newer zone":            {func(f *Facts) { f.Zone = NewerZone }, Fetch, Stale},
-		"a split zone":            {func(f *Facts) { f.Zone = SplitZone }, Fetch, Fetch},
+		"a split zone":            {func(f *Facts) { f.Zone = ConflictingZone }, Fetch, Fetch},
 		"a changed record":        {func(f *Facts) { f.RecordChanged = true }, Fetch, Fetch},
 		"a changed provider":      {func(f *Facts) { f.ProviderChanged = true }, Fetch, Stale},
-		"a provider that rejoins": {func(f *Facts) { f.ProviderChanged, f.CanRejoin = true, true }, Fresh, Stale},
+		"a provider that rejoins": {func(f *Facts) { f.ProviderChanged, f.CanRecomputeEndpoints = true, true }, Fresh, Stale},
 		"no facts":                {func(f *Facts) { *f = Facts{} }, Fetch, Fetch},
 	} {
-		f := Facts{Now: fetched, Fetched: fetched, Sealed: fetched, Trust: SameTrust, Log: CurrentLog, Zone: KnownZone}
+		f := Facts{Now: fetched, Fetched: fetched, Sealed: fetched, Trust: SameTrust, Log: CurrentLog, Zone: SameOrOlderZone}
 		c.change(&f)
 		for outage, want := range map[bool]Verdict{false: c.normal, true: c.outage} {
 			f.Outage = outage

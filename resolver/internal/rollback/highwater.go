@@ -14,7 +14,7 @@ import (
 //	chain (32 bytes) ‖ status (1 byte) ‖ count (varint) ‖ timeline number (varint) ‖ iat (varint)
 type HighWater struct {
 	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's Status
-	Epoch          uint64 // timeline of the log that proved this state
+	TimelineNumber uint64 // timeline of the log that proved this state
 	Iat            uint64 // for a strand: issue time of the provider's last acceptance or withdrawal
 }
 
@@ -22,7 +22,7 @@ type HighWater struct {
 func (c HighWater) Bytes() []byte {
 	raw := append(c.Chain[:], byte(c.Status))
 	raw = binary.AppendUvarint(raw, c.Count)
-	raw = binary.AppendUvarint(raw, c.Epoch)
+	raw = binary.AppendUvarint(raw, c.TimelineNumber)
 	return binary.AppendUvarint(raw, c.Iat)
 }
 
@@ -33,21 +33,21 @@ func ParseHighWater(raw []byte) (c HighWater, ok bool) {
 	status, _ := r.ReadByte()
 	c.Status = merkle.Status(status)
 	c.Count, _ = binary.ReadUvarint(r)
-	c.Epoch, _ = binary.ReadUvarint(r)
+	c.TimelineNumber, _ = binary.ReadUvarint(r)
 	var err error
 	c.Iat, err = binary.ReadUvarint(r)
 	return c, raw == nil || err == nil && r.Len() == 0
 }
 
 // ErrFewerEntries means that a proof has fewer entries than an earlier proof of the same subject.
-var ErrBehind = errors.New("the proof has fewer entries than an earlier one")
+var ErrFewerEntries = errors.New("the proof has fewer entries than an earlier one")
 
 // Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge accepts a
 // lower count from a later timeline, so call Decide first.
 func (c HighWater) Merge(proved HighWater) (HighWater, error) {
 	switch {
-	case proved.Count < c.Count && proved.Epoch <= c.Epoch:
-		return c, ErrBehind
+	case proved.Count < c.Count && proved.TimelineNumber <= c.TimelineNumber:
+		return c, ErrFewerEntries
 	case proved.Iat != 0 && proved.Iat < c.Iat: // a replayed statement; auditors cannot detect it from the log's leaves
 		return c, fmt.Errorf("the registry has logged an outdated statement again: "+
 			"the provider's statement about a strand is %d s older than one that was proved before", c.Iat-proved.Iat)

@@ -15,18 +15,18 @@ type ZoneOrder int
 
 // The results of CompareZones.
 const (
-	ZoneKnown ZoneOrder = iota
-	ZoneNewer           // the resolver's copy is out of date
-	ZoneSplit           // the board has signed conflicting versions
+	ZoneSameOrOlder ZoneOrder = iota
+	ZoneNewer                 // the resolver's copy is out of date
+	ZoneConflicting           // the board has signed conflicting versions
 )
 
 // CompareZones compares the version of the root zone that a registry has logged with the resolver's.
 func CompareZones(logged, ours registry.ZoneVersion) ZoneOrder {
 	switch {
 	case logged == ours || ours.After(logged):
-		return ZoneKnown
+		return ZoneSameOrOlder
 	case logged.Contradicts(ours):
-		return ZoneSplit
+		return ZoneConflicting
 	}
 	return ZoneNewer
 }
@@ -55,7 +55,7 @@ func WitnessesSuffice(seen []proof.Checkpoint, errs []error, needsCosignatures b
 
 // WitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least this size. Only then can witness
 // responses that predate the node's response rule out a fork: a witness that was behind may have seen another branch since.
-func WitnessesReach(size int64, seen []proof.Checkpoint, errs []error) bool {
+func WitnessesCaughtUp(size int64, seen []proof.Checkpoint, errs []error) bool {
 	for i, c := range seen {
 		if errs[i] == nil && c.Size < size {
 			return false
@@ -66,9 +66,9 @@ func WitnessesReach(size int64, seen []proof.Checkpoint, errs []error) bool {
 
 // CurrentLog identifies the newest known log of a country. The resolver stores it.
 type CurrentLog struct {
-	Origin    string `json:"origin"`
-	Epoch     uint64 `json:"epoch"`
-	Restarted string `json:"restarted,omitzero"` // origin of the previous log
+	Origin         string `json:"origin"`
+	TimelineNumber uint64 `json:"epoch"`
+	Restarted      string `json:"restarted,omitzero"` // origin of the previous log
 }
 
 // Next returns the current log after a proof against the checkpoint c. ok is false if a restore has replaced c's log. Such a
@@ -77,9 +77,9 @@ func (l CurrentLog) Next(c proof.Checkpoint, stillTrusted bool) (next CurrentLog
 	next = CurrentLog{c.Origin, c.Epoch, l.Restarted}
 	switch {
 	case l.Origin == c.Origin: // a different stored timeline number came from a key that is no longer trusted
-	case l.Epoch > c.Epoch && stillTrusted:
+	case l.TimelineNumber > c.Epoch && stillTrusted:
 		return l, false
-	case l.Epoch != c.Epoch:
+	case l.TimelineNumber != c.Epoch:
 		next.Restarted = l.Origin
 	}
 	return next, true

@@ -12,9 +12,9 @@ import (
 
 // History summarises a moved passport's history, as proved by one country.
 type History struct {
-	Country registry.Country
-	Epoch   uint64        // timeline of the log that proved it; 0 for a country's first log
-	Head    registry.OpID // empty after a purge
+	Country        registry.Country
+	TimelineNumber uint64        // timeline of the log that proved it; 0 for a country's first log
+	Head           registry.OpID // empty after a purge
 
 	Openings  map[registry.Country]merkle.Opening  // the passport's entries in each country, including this one
 	ClosedIn  map[registry.Country]uint64          // the timeline in which each source registry last closed the history
@@ -25,17 +25,17 @@ type History struct {
 func (a History) purged() bool { return a.Head == "" }
 
 // Continuity describes whether a passport's history continues the history that a source registry closed.
-type Fit int
+type Continuity int
 
 // The results of History.ContinuityWith.
 const (
-	Continues  Fit = iota
-	OtherStage     // the histories show different stages of the move: one country may be lagging
+	Continues          Continuity = iota
+	DifferentMoveStage            // the histories show different stages of the move: one country may be lagging
 	Contradicts
 )
 
 // ContinuityWith compares a with the history that a source registry had when the passport left it.
-func (a History) Fit(source History) Fit {
+func (a History) ContinuityWith(source History) Continuity {
 	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
 	closed := source.Openings[source.Country] // the same part, as the source registry has it
 
@@ -43,7 +43,7 @@ func (a History) Fit(source History) Fit {
 	case carried == closed, a.continuesRepeated(source), a.continuesReclosed(source):
 		return Continues
 	case carried.Count != closed.Count && carried.Count > 0:
-		return OtherStage
+		return DifferentMoveStage
 	}
 	return Contradicts
 }
@@ -54,9 +54,9 @@ func (a History) Fit(source History) Fit {
 func (a History) continuesRepeated(source History) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
 	if !known { // the response was cached by an earlier release
-		closedAgainIn = source.Epoch
+		closedAgainIn = source.TimelineNumber
 	}
-	return a.Openings[source.Country].Count > 0 && a.ClosedIn[source.Country] < closedAgainIn && !source.knowsLaterStay(a)
+	return a.Openings[source.Country].Count > 0 && a.ClosedIn[source.Country] < closedAgainIn && !source.includesLaterStay(a)
 }
 
 // continuesReclosed reports whether a restored source registry has closed one of a.Transfers for a second time. That happens if
@@ -67,7 +67,7 @@ func (a History) continuesRepeated(source History) bool {
 // source's history.
 func (a History) continuesReclosed(source History) bool {
 	closedIn, livedThere := a.ClosedIn[source.Country]
-	if !livedThere || closedIn >= source.Epoch {
+	if !livedThere || closedIn >= source.TimelineNumber {
 		return false
 	}
 
@@ -80,7 +80,7 @@ func (a History) continuesReclosed(source History) bool {
 // includesLaterStay reports whether a, a source registry's history, includes a stay in another country that the destination's
 // history lacks. If so, the passport has returned to the source, and the destination's history predates that return. The result
 // is false after a purge.
-func (a History) knowsLaterStay(destination History) bool {
+func (a History) includesLaterStay(destination History) bool {
 	for country, opening := range a.Openings {
 		if country != a.Country && opening.Count > destination.Openings[country].Count {
 			return true
@@ -93,7 +93,7 @@ func (a History) knowsLaterStay(destination History) bool {
 // source registry's history. If the source has purged its history, it reports whether a's registry was ever restored.
 func (a History) restoredSince(source History) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
-	return (livedThere || source.purged()) && closedIn < a.Epoch
+	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
 }
 
 // ShowsEarlierStay reports whether a, a history that ends with a move abroad, predates the passport's move out of the source

@@ -9,7 +9,7 @@ import (
 
 // Country xb serves a passport that left xa with 3 entries, before xa was restored. Since then, xa has closed the passport with 6
 // entries.
-func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
+func TestHistoryMismatchIsAcceptedOnlyIfLostMoveWasRepeated(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 	shown.ClosedAt = map[registry.Country]registry.Millis{"xa": 2}
@@ -28,16 +28,16 @@ func TestRestoreOfSourceExcusesOnlyTheSameStay(t *testing.T) {
 		"there was no restore":                   {0, 0, openings{"xa": {Count: 6}}, false},
 	} {
 		source := History{Country: "xa", Head: "transfer", Openings: test.openings, ClosedAt: shown.ClosedAt}
-		source.Epoch = test.timeline
+		source.TimelineNumber = test.timeline
 		source.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn}
-		if got := shown.Fit(source); (got == Continues) != test.accepted {
+		if got := shown.ContinuityWith(source); (got == Continues) != test.accepted {
 			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
 		}
 	}
 }
 
 // Country xa was restored, and serves a passport. The source registry xb says that the passport moved to xa after 6 entries.
-func TestRestoreOfDestinationLosesStays(t *testing.T) {
+func TestMovesLostInDestinationRestoreAreCounted(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	for name, test := range map[string]struct {
 		carried  uint64 // number of xb's entries in the history that xa serves
@@ -53,7 +53,7 @@ func TestRestoreOfDestinationLosesStays(t *testing.T) {
 		"nothing is missing":                       {carried: 6},
 	} {
 		shown := History{Country: "xa", Openings: openings{"xb": {Count: test.carried}}}
-		shown.Epoch = 5
+		shown.TimelineNumber = 5
 		source := History{Country: "xb", Openings: openings{"xb": {Count: 6}}}
 		if !test.purged {
 			source.Head = "transfer"
@@ -67,7 +67,7 @@ func TestRestoreOfDestinationLosesStays(t *testing.T) {
 }
 
 // The source registry xa has a different closing than the history that xb serves. Both closings belong to xa's first timeline.
-func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
+func TestRestoredSourceRegistryMayCloseSameTransferAgain(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
 		ClosedAt: map[registry.Country]registry.Millis{"xa": 2}, Transfers: []registry.OpID{"undone", "final"}}
@@ -89,9 +89,9 @@ func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 		source := History{Country: "xa", Openings: openings{"xa": {Count: test.count, Chain: merkle.Hash{1}}}}
 		source.Head = test.head
 		source.ClosedAt = map[registry.Country]registry.Millis{"xa": test.closedAt}
-		source.Epoch = test.timeline
+		source.TimelineNumber = test.timeline
 		source.ClosedIn = map[registry.Country]uint64{"xa": 0}
-		if got := shown.Fit(source); (got == Continues) != test.accepted {
+		if got := shown.ContinuityWith(source); (got == Continues) != test.accepted {
 			t.Errorf("%s: got %v, want it accepted: %t", name, got, test.accepted)
 		}
 	}
@@ -99,7 +99,7 @@ func TestRestoredSourceMayCloseTheSameTransferAgain(t *testing.T) {
 
 // The passport had 3 entries in xa before it moved to xb, and xb says that it has returned to xa. But xa says that the passport
 // has moved away.
-func TestPointerFromEarlierStayIsRecognised(t *testing.T) {
+func TestOutdatedMovePointerOfReturnedPassportIsDetected(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	source := History{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 
@@ -112,7 +112,7 @@ func TestPointerFromEarlierStayIsRecognised(t *testing.T) {
 		"a restore has lost the return":     {3, 5, true},
 		"a shorter history after a restore": {2, 5, false},
 	} {
-		shown := History{Country: "xa", Epoch: test.timeline, Openings: openings{"xa": {Count: test.count}}}
+		shown := History{Country: "xa", TimelineNumber: test.timeline, Openings: openings{"xa": {Count: test.count}}}
 		if got := shown.ShowsEarlierStay(source); got != test.earlier {
 			t.Errorf("%s: got %t, want %t", name, got, test.earlier)
 		}

@@ -12,7 +12,7 @@ import (
 type Kind int
 
 const (
-	Unnamed     Kind = iota // proved by its hash only, without a history
+	HashOnly    Kind = iota // proved by its hash only, without a history
 	Countrywide             // the policy, or the version of the root zone
 	Strand
 	Record
@@ -29,7 +29,9 @@ type Facts struct {
 }
 
 // Restored reports whether the registry was restored since the subject was last proved.
-func (f Facts) Restored() bool { return f.Known.Count > 0 && f.Known.Epoch < f.Proved.Epoch }
+func (f Facts) Restored() bool {
+	return f.Known.Count > 0 && f.Known.TimelineNumber < f.Proved.TimelineNumber
+}
 
 // Verdict says what the resolver must do with a subject's newly proved state.
 type Verdict int
@@ -38,7 +40,7 @@ type Verdict int
 const (
 	Accept       Verdict = iota // merge it into the high-water mark
 	Ignore                      // keep the known high-water mark
-	Lost                        // a restore has lost a change
+	ChangeLost                  // a restore has lost a change
 	NeedsHistory                // fetch the record's history to decide
 	NeedsRepair                 // the history differs: call Unrepaired to decide
 )
@@ -54,7 +56,7 @@ func Decide(f Facts) Verdict {
 	switch f.Kind {
 	case Strand:
 		if _, replayed := f.Known.Merge(f.Proved); replayed != nil || f.Proved.Count < f.Known.Count {
-			return Lost
+			return ChangeLost
 		}
 		return Accept
 	case Record:
@@ -73,7 +75,7 @@ func Decide(f Facts) Verdict {
 // stored. known can be newer than the stored mark if an earlier release wrote it, or if a provider was proved without its
 // history. Both then apply.
 func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
-	counted := repair.Mark{Opening: known.Opening, Epoch: known.Epoch}
+	counted := repair.Mark{Opening: known.Opening, TimelineNumber: known.TimelineNumber}
 	switch {
 	case stored == nil:
 		return []repair.Mark{counted}
@@ -85,12 +87,12 @@ func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
 
 // Unrepaired returns the changes that must be signed again before a record satisfies its marks. abroad is the record's mark from
 // the last other country that hosted it, or zero.
-func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.Outstanding) {
+func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.NeededRepairs) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
 		// A passport that has returned cannot repeat the lost move out of this country. Check it against the later mark from the
 		// other country instead.
-		if !needs.None() && mark.LeftBefore(abroad) {
+		if !needs.IsEmpty() && mark.MoveSupersededBy(abroad) {
 			needs = abroad.Check(record)
 		}
 		all = cmp.Or(all, needs)
@@ -101,8 +103,8 @@ func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) 
 // MarkApplies reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
 // country also applies to a log that was never restored, because a thief may have moved the passport there from the restored
 // country.
-func Binds(mark repair.Mark, timeline uint64) bool {
-	return mark.Epoch < timeline || mark.IsFromAbroad()
+func MarkApplies(mark repair.Mark, timeline uint64) bool {
+	return mark.TimelineNumber < timeline || mark.IsForDestination()
 }
 
 // NeedsMark reports whether the resolver must store a repair.Mark for a proved record.

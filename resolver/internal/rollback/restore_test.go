@@ -12,7 +12,7 @@ func count(entries, timeline, iat uint64) HighWater {
 	return HighWater{merkle.Opening{Count: entries}, timeline, iat}
 }
 
-func TestMerge(t *testing.T) {
+func TestHighWaterMergeRejectsRollback(t *testing.T) {
 	known := count(3, 1, 100)
 	for name, test := range map[string]struct {
 		proved, want HighWater
@@ -43,10 +43,10 @@ func TestDecide(t *testing.T) {
 		"a new subject":              {Facts{Kind: Record, Proved: shorter}, Accept},
 		"the same log":               {Facts{Kind: Record, Known: known, Proved: count(4, 1, 0)}, Accept},
 		"a shorter policy":           {Facts{Kind: Countrywide, Known: known, Proved: shorter}, Accept},
-		"a proof by hash":            {Facts{Kind: Unnamed, Known: known, Proved: longer}, Ignore},
+		"a proof by hash":            {Facts{Kind: HashOnly, Known: known, Proved: longer}, Ignore},
 		"an unchanged strand":        {Facts{Kind: Strand, Known: known, Proved: count(3, 2, 100)}, Accept},
-		"a shorter strand":           {Facts{Kind: Strand, Known: known, Proved: shorter}, Lost},
-		"a strand with a replay":     {Facts{Kind: Strand, Known: known, Proved: count(4, 2, 99)}, Lost},
+		"a shorter strand":           {Facts{Kind: Strand, Known: known, Proved: shorter}, ChangeLost},
+		"a strand with a replay":     {Facts{Kind: Strand, Known: known, Proved: count(4, 2, 99)}, ChangeLost},
 		"a continued record":         {Facts{Kind: Record, Known: known, Proved: longer, Extends: true}, Accept},
 		"a longer, different record": {Facts{Kind: Record, Known: known, Proved: longer}, NeedsRepair},
 		"a provider without history": {Facts{Kind: Record, Known: known, Proved: longer, LacksHistory: true}, NeedsHistory},
@@ -58,10 +58,10 @@ func TestDecide(t *testing.T) {
 }
 
 func mark(entries, timeline uint64) repair.Mark {
-	return repair.Mark{Opening: merkle.Opening{Count: entries}, Epoch: timeline}
+	return repair.Mark{Opening: merkle.Opening{Count: entries}, TimelineNumber: timeline}
 }
 
-func TestMarks(t *testing.T) {
+func TestMarksCombineStoredMarkWithHighWater(t *testing.T) {
 	stored := mark(3, 1)
 	for name, test := range map[string]struct {
 		stored *repair.Mark
@@ -79,8 +79,8 @@ func TestMarks(t *testing.T) {
 	}
 }
 
-func TestBinds(t *testing.T) {
-	abroad, _ := mark(3, 1).Abroad()
+func TestMarkAppliesAfterRestoreOrFromAnotherCountry(t *testing.T) {
+	abroad, _ := mark(3, 1).ForDestination()
 	for name, test := range map[string]struct {
 		mark     repair.Mark
 		timeline uint64
@@ -90,7 +90,7 @@ func TestBinds(t *testing.T) {
 		"a later log":              {mark(3, 1), 2, true},
 		"a first log, from abroad": {abroad, 0, true},
 	} {
-		if got := Binds(test.mark, test.timeline); got != test.want {
+		if got := MarkApplies(test.mark, test.timeline); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

@@ -11,11 +11,11 @@ import (
 const (
 	// BreakerThreshold is the number of distinct records whose fetches must fail in a row, without reaching a node, to open the
 	// breaker.
-	BreakAfter = 3
+	BreakerThreshold = 3
 
 	// The bounds of the backoff. After a fault has ended, callers may still get its error for up to MaxBackoff.
-	ShortestPause = time.Second
-	LongestPause  = 20 * time.Second
+	MinBackoff = time.Second
+	MaxBackoff = 20 * time.Second
 
 	// Traffic is considered steady if a probe starts within steadyGap after a rejected fetch. See expectsFailure.
 	steadyGap = 2 * time.Second
@@ -72,7 +72,7 @@ func (o outage) pausedAt(now time.Time) bool { return !now.Before(o.from) && now
 // continuesAt reports whether the outage is assumed to continue at t. It is assumed to be over MaxBackoff after the last pause
 // has ended.
 func (o outage) continuesAt(t time.Time) bool {
-	return o.cause != nil && t.Sub(o.until) <= LongestPause
+	return o.cause != nil && t.Sub(o.until) <= MaxBackoff
 }
 
 // prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, between
@@ -82,15 +82,15 @@ func (o outage) prolonged(cause error, began, now time.Time) outage {
 	if !o.continuesAt(began) {
 		o.since = now
 	}
-	pause := min(now.Sub(o.since)/4, LongestPause-now.Sub(began))
-	return outage{cause: cause, since: o.since, from: now, until: now.Add(max(pause, ShortestPause))}
+	pause := min(now.Sub(o.since)/4, MaxBackoff-now.Sub(began))
+	return outage{cause: cause, since: o.since, from: now, until: now.Add(max(pause, MinBackoff))}
 }
 
 // IsClosed reports whether the breaker admits fetches freely.
 func (b *Breaker) IsClosed() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.unreached) < BreakAfter
+	return len(b.unreached) < BreakerThreshold
 }
 
 // IsOpen reports whether the breaker rejects all fetches now.
@@ -174,7 +174,7 @@ func (b *Breaker) tryAdmit(record string) (_ *probe, isOwn bool, _ error) {
 		}
 	}
 
-	if len(b.unreached) >= BreakAfter && b.probe == nil {
+	if len(b.unreached) >= BreakerThreshold && b.probe == nil {
 		b.probe = &probe{began: now, done: make(chan struct{})}
 		return b.probe, true, nil
 	}
@@ -208,10 +208,10 @@ func (b *Breaker) Report(scope any, record string, failure Failure) (retryAfter 
 	now := b.now()
 	if failure.Country == nil {
 		b.close()
-	} else if len(b.unreached) < BreakAfter && !b.hasCounted(record, failure.Began) {
+	} else if len(b.unreached) < BreakerThreshold && !b.hasCounted(record, failure.Began) {
 		b.unreached = append(b.unreached, strings.Clone(record))
 	}
-	if len(b.unreached) >= BreakAfter {
+	if len(b.unreached) >= BreakerThreshold {
 		b.country = b.country.prolonged(failure.Country, failure.Began, now)
 	}
 
@@ -228,7 +228,7 @@ func (b *Breaker) Report(scope any, record string, failure Failure) (retryAfter 
 }
 
 // ReportSuccess closes the breaker. Call it when the country has returned a valid response.
-func (b *Breaker) Reached(scope any) {
+func (b *Breaker) ReportSuccess(scope any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.scope == scope {

@@ -15,15 +15,15 @@ func unreached() Failure { return Failure{Record: io.EOF, Country: io.EOF, Began
 // halfOpen returns a breaker whose backoff has just ended, so that the next fetch is the probe.
 func halfOpen(t *testing.T) *Breaker {
 	b := NewCountry(time.Now).Breaker
-	for i := range BreakAfter {
+	for i := range BreakerThreshold {
 		b.Admit(t.Context(), "keys", strconv.Itoa(i))
 		b.Report("keys", strconv.Itoa(i), unreached())
 	}
-	time.Sleep(ShortestPause)
+	time.Sleep(MinBackoff)
 	return b
 }
 
-func TestCallersWaitForProbe(t *testing.T) {
+func TestHalfOpenBreakerBlocksCallersUntilProbeEnds(t *testing.T) {
 	for name, c := range map[string]struct {
 		ends               func(*Breaker)
 		admitted, rejected int64
@@ -76,11 +76,11 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 			pause = b.Report("keys", "bad", unreached())
 			time.Sleep(pause)
 		}
-		if pause != LongestPause {
-			t.Errorf("got a pause of %s, want %s", pause, LongestPause)
+		if pause != MaxBackoff {
+			t.Errorf("got a pause of %s, want %s", pause, MaxBackoff)
 		}
 
-		for range BreakAfter {
+		for range BreakerThreshold {
 			time.Sleep(time.Hour)
 			b.Report("keys", "bad", unreached())
 		}
@@ -90,21 +90,21 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 	})
 }
 
-func TestCallerLeavesSilentProbeOnlyUnderSteadyTraffic(t *testing.T) {
+func TestWaitForHungProbeEndsEarlyOnlyUnderSteadyTraffic(t *testing.T) {
 	const deadline = 5 * time.Second
 	for name, c := range map[string]struct {
 		quiet     time.Duration // between the last rejection and the probe
 		meanwhile func(*Country)
 		waits     time.Duration
 	}{
-		"steady traffic":     {ShortestPause, func(*Country) {}, ProbeWait},
+		"steady traffic":     {MinBackoff, func(*Country) {}, ProbeWait},
 		"after a quiet time": {5 * time.Second, func(*Country) {}, deadline},
-		"the node responds":  {ShortestPause, func(c *Country) { c.Node("a").received(Ordinary) }, deadline},
-		"the breaker closes": {ShortestPause, func(c *Country) { c.Breaker.Reached("keys") }, deadline},
+		"the node responds":  {MinBackoff, func(c *Country) { c.Node("a").received(Ordinary) }, deadline},
+		"the breaker closes": {MinBackoff, func(c *Country) { c.Breaker.ReportSuccess("keys") }, deadline},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			country := NewCountry(time.Now)
-			for i := range BreakAfter {
+			for i := range BreakerThreshold {
 				country.Breaker.Admit(t.Context(), "keys", strconv.Itoa(i))
 				country.Breaker.Report("keys", strconv.Itoa(i), unreached())
 			}
@@ -115,7 +115,7 @@ func TestCallerLeavesSilentProbeOnlyUnderSteadyTraffic(t *testing.T) {
 			began := time.Now()
 			ctx, cancel := context.WithTimeout(t.Context(), deadline)
 			defer cancel()
-			ctx, stop := country.UntilSilentProbe(ctx, "keys", []string{"a"})
+			ctx, stop := country.WithProbeTimeout(ctx, "keys", []string{"a"})
 			defer stop()
 
 			time.Sleep(time.Second)
@@ -128,15 +128,15 @@ func TestCallerLeavesSilentProbeOnlyUnderSteadyTraffic(t *testing.T) {
 	}
 }
 
-func TestProbeWithoutReportKeepsTrafficSteady(t *testing.T) {
+func TestBreakerStillExpectsFailureAfterUnreportedProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		breaker := NewCountry(time.Now).Breaker
-		for i := range BreakAfter {
+		for i := range BreakerThreshold {
 			breaker.Admit(t.Context(), "keys", strconv.Itoa(i))
 			breaker.Report("keys", strconv.Itoa(i), unreached())
 		}
 		breaker.Admit(t.Context(), "keys", "rejected")
-		time.Sleep(ShortestPause)
+		time.Sleep(MinBackoff)
 
 		done, _ := breaker.Admit(t.Context(), "keys", "first probe")
 		time.Sleep(2 * steadyGap)

@@ -45,12 +45,14 @@ func (c *Country) Node(url string) *Node {
 	return node
 }
 
-// Hedges returns the number of duplicates sent for stalled requests, and the number of parallel attempts started
+// HedgeCounts returns the number of duplicates sent for stalled requests, and the number of parallel attempts started
 // because a node was slow.
-func (c *Country) Hedges() (hedges, attempts uint64) { return c.hedges.hedges(), c.attempts.hedges() }
+func (c *Country) HedgeCounts() (hedges, attempts uint64) {
+	return c.hedges.hedges(), c.attempts.hedges()
+}
 
 // WithIdleTimeout returns a context that is cancelled once none of these nodes has sent any data for the duration limit.
-func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
+func (c *Country) WithIdleTimeout(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
 	all := make([]*stall.Activity, len(urls))
 	for i, url := range urls {
 		all[i] = &c.Node(url).activity
@@ -60,14 +62,14 @@ func (c *Country) UntilSilence(ctx context.Context, limit time.Duration, urls ..
 
 // ProbeIdleTime reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
 // during the probe.
-func (c *Country) ProbeSilence(scope any, urls []string) (silent time.Duration, running bool) {
+func (c *Country) ProbeIdleTime(scope any, urls []string) (silent time.Duration, running bool) {
 	silent, running = c.Breaker.probeAge(scope)
 	if !running {
 		return 0, false
 	}
 
 	for _, url := range urls {
-		silent = min(silent, c.Node(url).activity.SilentFor())
+		silent = min(silent, c.Node(url).activity.IdleFor())
 	}
 	return silent, true
 }
@@ -79,14 +81,14 @@ const ProbeWait = shortestStall + 250*time.Millisecond
 
 // WithProbeTimeout returns a context that is cancelled after ProbeWait, if the breaker expects its probe to fail and these nodes
 // have sent nothing meanwhile.
-func (c *Country) UntilSilentProbe(ctx context.Context, scope any, urls []string) (_ context.Context, stop func()) {
+func (c *Country) WithProbeTimeout(ctx context.Context, scope any, urls []string) (_ context.Context, stop func()) {
 	if !c.Breaker.expectsFailure(scope) {
 		return ctx, func() {}
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	timer := time.AfterFunc(ProbeWait, func() {
-		responds := func(url string) bool { return c.Node(url).activity.SilentFor() < ProbeWait }
+		responds := func(url string) bool { return c.Node(url).activity.IdleFor() < ProbeWait }
 		if c.Breaker.expectsFailure(scope) && !slices.ContainsFunc(urls, responds) {
 			cancel()
 		}

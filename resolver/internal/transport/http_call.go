@@ -87,7 +87,7 @@ func (t *httpCall) roundTrip(ctx context.Context, r *http.Request) (_ *http.Resp
 	latency := time.Since(t.status().at)
 
 	fromNode := response.StatusCode < http.StatusInternalServerError // a 5xx response may come from a proxy
-	served := outbound.Succeeded(response) || isFinalRefusal(response)
+	served := outbound.IsAPISuccess(response) || isFinalRefusal(response)
 	if !served {
 		t.fail()
 	}
@@ -125,7 +125,7 @@ func (t *httpCall) trace() *httptrace.ClientTrace {
 	connecting := func() {
 		t.advance(0)
 		if !t.isHedge {
-			t.activity.Note()
+			t.activity.Touch()
 		}
 	}
 
@@ -135,7 +135,7 @@ func (t *httpCall) trace() *httptrace.ClientTrace {
 		TLSHandshakeDone: func(_ tls.ConnectionState, err error) {
 			if err == nil {
 				t.advance(0)
-				t.activity.Note()
+				t.activity.Touch()
 			}
 		},
 	}

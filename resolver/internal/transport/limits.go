@@ -60,7 +60,7 @@ func (l *Limits) TakeSlot(ctx context.Context, timeout time.Duration) (release f
 
 // TakeLargeResponseSlot waits for the only slot that allows buffering a response of many pages. It returns ErrBusy if ctx ends
 // first.
-func (l *Limits) TakeLong(ctx context.Context) (release func(), _ error) {
+func (l *Limits) TakeLargeResponseSlot(ctx context.Context) (release func(), _ error) {
 	select {
 	case l.long <- struct{}{}:
 		return func() { <-l.long }, nil
@@ -70,10 +70,10 @@ func (l *Limits) TakeLong(ctx context.Context) (release func(), _ error) {
 }
 
 // ReserveBulkResponse reserves memory for one bulk response. It returns false if the country's reservations have reached limit.
-func (l *Limits) TakeGroup(limit int) bool { return addWithin(&l.groups, int64(limit)) }
+func (l *Limits) ReserveBulkResponse(limit int) bool { return addWithin(&l.groups, int64(limit)) }
 
 // ReleaseBulkResponses releases n reservations made by ReserveBulkResponse.
-func (l *Limits) ReleaseGroups(n int) { l.groups.Add(-int64(n)) }
+func (l *Limits) ReleaseBulkResponses(n int) { l.groups.Add(-int64(n)) }
 
 // Idle reports whether all slots and reservations have been released.
 func (l *Limits) Idle() bool {

@@ -25,7 +25,7 @@ type Kind int
 const (
 	Ordinary Kind = iota
 	Bulk          // the response is large, so ordinary responses overtake it on a slow link
-	Waiting       // the request asks the node to wait, so any response may overtake it
+	LongPoll      // the request asks the node to wait, so any response may overtake it
 )
 
 // Node is the transport state of one node URL, which may be a load balancer in front of several machines.
@@ -78,7 +78,7 @@ func (n *Node) flowsOf(kind Kind) []*flow {
 
 // received records that a part of a response has arrived.
 func (n *Node) received(kind Kind) {
-	n.activity.Note()
+	n.activity.Touch()
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -103,7 +103,7 @@ func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 		}
 	}
 
-	if f := flows[0]; kind != Waiting {
+	if f := flows[0]; kind != LongPoll {
 		wasSlow := f.latency >= shortestStall
 		f.variation += ((f.latency - latency).Abs() - f.variation) / 4
 		f.latency += (latency - f.latency) / 8
@@ -147,9 +147,9 @@ func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 	flows := n.flowsOf(kind)
 	stall := min(max(flows[0].latency+4*flows[0].variation, shortestStall), longestStall)
 	switch {
-	case kind == Waiting && hedges == 0:
+	case kind == LongPoll && hedges == 0:
 		stall = max(stall, waitingStall)
-	case kind == Waiting: // two unanswered requests suggest that the node is waiting, as requested
+	case kind == LongPoll: // two unanswered requests suggest that the node is waiting, as requested
 		stall = longestStall
 	}
 	if time.Since(progress) < stall+time.Duration(hedges)*stall/2 {
@@ -165,14 +165,14 @@ func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 
 	// At a slow node, most requests are overtaken by later ones. Duplicating them all would keep its queues from
 	// draining.
-	if kind != Waiting && !flows[0].isSlow() && n.all.newestDone.After(progress) {
+	if kind != LongPoll && !flows[0].isSlow() && n.all.newestDone.After(progress) {
 		return overtaken
 	}
 	return unclear
 }
 
 // DNSOrProxyError returns the last request's error if it is recent and was caused by DNS or the proxy. Otherwise it returns nil.
-func (n *Node) Obstacle() error {
+func (n *Node) DNSOrProxyError() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
@@ -189,7 +189,7 @@ func (n *Node) noteResult(err error) {
 
 	n.lastResult = time.Now()
 	n.obstacle = nil
-	if outbound.Blame(err) != nil {
+	if outbound.DNSOrProxyFailure(err) != nil {
 		n.obstacle = err
 	}
 }

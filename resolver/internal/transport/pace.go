@@ -10,8 +10,8 @@ import "time"
 // compression, which helps in both cases.
 
 const (
-	GroupTime  = 2 * time.Second // how long one bulk request should take at most
-	SlowGroups = 4               // the number of concurrent bulk requests on a slow link
+	TargetGroupDuration = 2 * time.Second // how long one bulk request should take at most
+	MaxGroupsOnSlowLink = 4               // the number of concurrent bulk requests on a slow link
 
 	smallestGroup = 4 // the minimum group size
 )
@@ -37,10 +37,10 @@ func NewPace(largest int) Pace { return Pace{Size: largest, largest: largest} }
 func (p *Pace) Observe(records, deliveredBefore int, took time.Duration) {
 	p.Delivered += records
 	meanwhile := p.Delivered - deliveredBefore
-	window := int(time.Duration(meanwhile) * GroupTime / max(took, time.Millisecond))
-	fitting := min(max(window/SlowGroups, smallestGroup), p.largest)
+	window := int(time.Duration(meanwhile) * TargetGroupDuration / max(took, time.Millisecond))
+	fitting := min(max(window/MaxGroupsOnSlowLink, smallestGroup), p.largest)
 
-	if took <= GroupTime {
+	if took <= TargetGroupDuration {
 		p.Size = max(p.Size, fitting)
 		return
 	}

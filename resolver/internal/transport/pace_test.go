@@ -7,7 +7,7 @@ import (
 
 const roundTrip = 300 * time.Millisecond
 
-func TestGroupsShareWhatSlowLineDelivers(t *testing.T) {
+func TestBulkRequestSizeAdaptsToLinkSpeed(t *testing.T) {
 	p := NewPace(64)
 	for _, step := range []struct {
 		what            string

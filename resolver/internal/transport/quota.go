@@ -20,12 +20,12 @@ const limitMemory = 3 * time.Second
 // RateLimitRetrier is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time and
 // for the country's retry budget, and then retries. It returns the 429 if all callers have given up, or if the wait would exceed
 // the request's deadline.
-type WithinQuota struct {
+type RateLimitRetrier struct {
 	Node *Node
 	Next http.RoundTripper // sends to Node
 }
 
-func (w WithinQuota) RoundTrip(r *http.Request) (*http.Response, error) {
+func (w RateLimitRetrier) RoundTrip(r *http.Request) (*http.Response, error) {
 	node := w.Node
 	response, err := w.Next.RoundTrip(r)
 
@@ -80,7 +80,7 @@ func (n *Node) IsRateLimited() bool {
 	if n.waiting > 0 || time.Since(n.lastGivenUp) < limitMemory {
 		return true
 	}
-	return time.Since(n.refusal.at) < min(n.refusal.retryAfter, LongestPause)+limitMemory
+	return time.Since(n.refusal.at) < min(n.refusal.retryAfter, MaxBackoff)+limitMemory
 }
 
 // IsThrottled reports whether any of these nodes is serving some requests while its rate limit rejects others.
@@ -119,7 +119,7 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 // AwaitFailover reports whether a fetch that started at the node first may make another attempt at n. If both nodes are
 // rate-limited, the attempt is treated as a retry, so AwaitFailover first waits for n's Retry-After and a retry token. Only ctx's
 // deadline bounds that wait.
-func (n *Node) MayFollow(ctx context.Context, first *Node) bool {
+func (n *Node) AwaitFailover(ctx context.Context, first *Node) bool {
 	if !hasRetryBudget(ctx) || !first.IsRateLimited() || !n.IsRateLimited() {
 		return true
 	}
@@ -136,7 +136,7 @@ func (n *Node) awaitRetry(ctx context.Context, after refusal) bool {
 
 	// Sleep in short steps, so that the fetch releases its slot soon after its callers give up.
 	for ; wait > 0; wait -= checkEvery {
-		if flight.Abandoned(ctx) || !timeutil.Sleep(ctx, min(wait, checkEvery)) {
+		if flight.IsAbandoned(ctx) || !timeutil.Sleep(ctx, min(wait, checkEvery)) {
 			return false
 		}
 	}

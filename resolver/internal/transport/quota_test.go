@@ -25,7 +25,7 @@ func sendWithinQuota(ctx context.Context, node *Node, s http.RoundTripper, timeo
 	defer cancel()
 
 	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://node", nil)
-	response, err := WithinQuota{Node: node, Next: Sender{Node: node, Next: s, MaxBytes: 100}}.RoundTrip(r)
+	response, err := RateLimitRetrier{Node: node, Next: Sender{Node: node, Next: s, MaxBytes: 100}}.RoundTrip(r)
 	if err != nil {
 		return 0
 	}
@@ -33,7 +33,7 @@ func sendWithinQuota(ctx context.Context, node *Node, s http.RoundTripper, timeo
 	return response.StatusCode
 }
 
-func TestRefusedRequestIsRepeatedAfterRetryAfter(t *testing.T) {
+func TestRateLimitedRequestIsRetriedAfterRetryAfter(t *testing.T) {
 	for name, c := range map[string]struct {
 		replies []reply
 		timeout time.Duration
@@ -54,7 +54,7 @@ func TestRefusedRequestIsRepeatedAfterRetryAfter(t *testing.T) {
 	}
 }
 
-func TestRefusedRequestIsNotRepeatedAfterItsCallerHasLeft(t *testing.T) {
+func TestRateLimitedRequestIsNotRetriedAfterCallerGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		runner := flight.NewRunner()
 		defer runner.Close()
@@ -88,7 +88,7 @@ func (l *endingLimit) RoundTrip(r *http.Request) (*http.Response, error) {
 	return l.before.RoundTrip(r)
 }
 
-func TestWaitingRequestsShareFewRetriesAndAllSucceedWhenLimitEnds(t *testing.T) {
+func TestRetriesAreBoundedUnderRateLimitAndSucceedAfterIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const (
 			requests = 100

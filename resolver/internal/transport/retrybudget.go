@@ -49,7 +49,7 @@ func (b *retryBudget) await(ctx context.Context) bool {
 	wake := b.join()
 	defer b.leave(wake)
 
-	for !flight.Abandoned(ctx) {
+	for !flight.IsAbandoned(ctx) {
 		if b.take(wake) {
 			return true
 		}

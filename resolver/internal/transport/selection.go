@@ -20,10 +20,10 @@ const (
 // Attempt does the caller's work at urls[node]. It must return soon after ctx ends. Attempts at different nodes can overlap.
 type Attempt func(ctx context.Context, node int) Outcome
 
-// Try tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the
+// TryNodes tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the
 // next attempt runs in parallel. Try returns the index of the node whose attempt succeeded or failed fatally, or -1. It
 // waits for all attempts to end.
-func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Attempt) (winner int) {
+func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attempt Attempt) (winner int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}
 	mayHedge := func(slow int) bool { return hedges.take(c.hangs(urls, slow, began)) }
@@ -38,7 +38,7 @@ func (c *Country) Try(ctx context.Context, urls []string, first int, attempt Att
 
 		outcomes[i] = attempt(ctx, i)
 		if outcomes[i] != Succeeded && ctx.Err() == nil {
-			c.Skip(urls, i)
+			c.SkipNode(urls, i)
 		}
 		return outcomes[i] != Failed
 	}
@@ -58,7 +58,7 @@ const hangsAfter = 10 * time.Second
 // hangs reports whether urls[i] has probably failed, so that trying another node is a failover and needs no hedging
 // budget. began is when the caller started waiting for the node.
 func (c *Country) hangs(urls []string, i int, began time.Time) bool {
-	silent := min(c.Node(urls[i]).activity.SilentFor(), time.Since(began))
+	silent := min(c.Node(urls[i]).activity.IdleFor(), time.Since(began))
 	if silent >= hangsAfter || c.Node(urls[i]).hasTimedOut() {
 		return true
 	}
@@ -68,8 +68,8 @@ func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 	return silent >= stall.HedgeDelay && slices.ContainsFunc(urls, overtakes)
 }
 
-// Preferred returns the index of the node to try first.
-func (c *Country) Preferred(urls []string) int {
+// PreferredNode returns the index of the node to try first.
+func (c *Country) PreferredNode(urls []string) int {
 	c.mu.Lock()
 	preferred := max(0, slices.Index(urls, c.preferred))
 	c.mu.Unlock()
@@ -80,8 +80,8 @@ func (c *Country) Preferred(urls []string) int {
 	return c.leastLimited(urls, preferred)
 }
 
-// Skip makes later calls start at the node after urls[i].
-func (c *Country) Skip(urls []string, i int) { c.prefer(urls[(i+1)%len(urls)]) }
+// SkipNode makes later calls start at the node after urls[i].
+func (c *Country) SkipNode(urls []string, i int) { c.prefer(urls[(i+1)%len(urls)]) }
 
 func (c *Country) prefer(url string) {
 	c.mu.Lock()

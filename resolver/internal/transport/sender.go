@@ -22,7 +22,7 @@ type Sender struct {
 
 	// IdleTimeout fails the request when the node has sent no data, for any request, for this long. The timeout is extended if
 	// the node may be slow: see idle.go. 0 means no limit.
-	Silence time.Duration
+	IdleTimeout time.Duration
 
 	// MaxBytes is the size at which a response body is truncated. Bodies are buffered, because they can stall too.
 	MaxBytes int64
@@ -32,9 +32,9 @@ type Sender struct {
 func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 	x := &exchange{sender: s, request: r, ended: make(chan *httpCall), claim: claim{budget: &s.Node.country.hedges}}
 	ctx := outbound.WithHedging(r.Context())
-	if s.Silence > 0 {
+	if s.IdleTimeout > 0 {
 		var stop func()
-		ctx, stop = s.Node.withIdleTimeout(ctx, s.Silence, &x.activity)
+		ctx, stop = s.Node.withIdleTimeout(ctx, s.IdleTimeout, &x.activity)
 		defer stop()
 	}
 
@@ -45,7 +45,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 		panic(result.panicked)
 	}
 
-	if cause := context.Cause(ctx); result.err != nil && stall.Is(cause) && outbound.Blame(result.err) == nil {
+	if cause := context.Cause(ctx); result.err != nil && stall.Is(cause) && outbound.DNSOrProxyFailure(result.err) == nil {
 		return nil, cause
 	}
 	return result.response, result.err

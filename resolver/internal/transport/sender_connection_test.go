@@ -18,7 +18,7 @@ type connectionKey struct{}
 
 // With HTTP/2, a hedge would by default share the original request's dead connection.
 func TestHedgeUsesAnotherConnection(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
+	testkit.InVirtualTime(t, func(t *testing.T) {
 		var once sync.Once
 		var dead any
 		server := &httptest.Server{Listener: memnet.Listen(), EnableHTTP2: true, Config: new(http.Server)}

@@ -64,7 +64,7 @@ func send(node *Node, s *script) string {
 	return string(body)
 }
 
-func TestFirstGoodResponseWins(t *testing.T) {
+func TestHedgedRequestReturnsFirstFinalResponse(t *testing.T) {
 	quick := reply{roundTrip, http.StatusOK}
 	slow := reply{2 * time.Second, http.StatusOK}
 	for name, c := range map[string]struct {
@@ -141,7 +141,7 @@ func timeToHedge(node *Node) time.Duration {
 	return time.Since(began)
 }
 
-func TestStallTimeFollowsUsualResponseTime(t *testing.T) {
+func TestHedgeDelayAdaptsToNodeLatency(t *testing.T) {
 	for latency, want := range map[time.Duration]time.Duration{
 		roundTrip:               shortestStall,
 		1950 * time.Millisecond: 2 * time.Second,
@@ -155,7 +155,7 @@ func TestStallTimeFollowsUsualResponseTime(t *testing.T) {
 	}
 }
 
-func TestOvertakenRequestNeedsNoTokenUnlessNodeIsSlow(t *testing.T) {
+func TestLostRequestIsHedgedWithoutBudgetUnlessNodeIsSlow(t *testing.T) {
 	for latency, want := range map[time.Duration]string{roundTrip: "2?", 2 * time.Second: context.DeadlineExceeded.Error()} {
 		synctest.Test(t, func(t *testing.T) {
 			node := usually(latency)
@@ -173,12 +173,12 @@ func TestWinningHedgeAtSlowNodeUsesBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const requests = 40
 		node := usually(2 * time.Second)
-		before, _ := node.country.Hedges()
+		before, _ := node.country.HedgeCounts()
 
 		for range requests {
 			send(node, &script{replies: []reply{{8 * time.Second, http.StatusOK}, {2 * time.Second, http.StatusOK}}})
 		}
-		after, _ := node.country.Hedges()
+		after, _ := node.country.HedgeCounts()
 		if hedges, most := after-before, uint64(hedgeBurst+requests/responsesPerHedge); hedges < hedgeBurst || hedges > most {
 			t.Errorf("got %d hedges, want %d to %d", hedges, hedgeBurst, most)
 		}
@@ -186,7 +186,7 @@ func TestWinningHedgeAtSlowNodeUsesBudget(t *testing.T) {
 }
 
 // On a slow link, a request waits behind the responses to earlier ones.
-func TestRequestBehindEarlierResponsesIsNotCopied(t *testing.T) {
+func TestRequestQueuedBehindEarlierResponsesIsNotHedged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := NewCountry(time.Now).Node("a")
 		var earlier sync.WaitGroup
@@ -209,23 +209,23 @@ func TestRequestBehindEarlierResponsesIsNotCopied(t *testing.T) {
 func TestLaterFetchesStartAtNodeThatSucceeded(t *testing.T) {
 	c := NewCountry(time.Now)
 	urls := []string{"a", "b", "c"}
-	c.Try(t.Context(), urls, 0, func(_ context.Context, node int) Outcome {
+	c.TryNodes(t.Context(), urls, 0, func(_ context.Context, node int) Outcome {
 		if node == 2 {
 			return Succeeded
 		}
 		return Failed
 	})
-	if got := c.Preferred(urls); got != 2 {
+	if got := c.PreferredNode(urls); got != 2 {
 		t.Errorf("after a failover to node 2: got the preferred node %d", got)
 	}
 
-	c.Try(t.Context(), urls, 1, func(context.Context, int) Outcome { return Succeeded })
-	if got := c.Preferred(urls); got != 1 {
+	c.TryNodes(t.Context(), urls, 1, func(context.Context, int) Outcome { return Succeeded })
+	if got := c.PreferredNode(urls); got != 1 {
 		t.Errorf("after a success at node 1: got the preferred node %d", got)
 	}
 }
 
-func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
+func TestFailoverFromHungNodeNeedsNoHedgeBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := NewCountry(time.Now)
 		for range hedgeBurst {
@@ -233,7 +233,7 @@ func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
 		}
 
 		began := time.Now()
-		winner := c.Try(t.Context(), []string{"a", "b"}, 0, func(ctx context.Context, node int) Outcome {
+		winner := c.TryNodes(t.Context(), []string{"a", "b"}, 0, func(ctx context.Context, node int) Outcome {
 			if node == 1 {
 				return Succeeded
 			}
@@ -248,14 +248,14 @@ func TestHungNodeIsLeftWithoutBudget(t *testing.T) {
 
 // If a long-poll request is lost, it is hedged within a server's deadline. If the node is really waiting, the request is hedged
 // at most once in that time, and only while the budget lasts.
-func TestWaitingRequestIsHedgedOnceFromBudget(t *testing.T) {
+func TestLongPollIsHedgedAtMostOnceWithinBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := usually(roundTrip)
 		succeeds := func(s *script) bool {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			defer cancel()
 			r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://node", nil)
-			_, err := Sender{Node: node, Next: s, Kind: Waiting, MaxBytes: 100}.RoundTrip(r)
+			_, err := Sender{Node: node, Next: s, Kind: LongPoll, MaxBytes: 100}.RoundTrip(r)
 			return err == nil
 		}
 

@@ -45,7 +45,7 @@ func (f Facts) Status() string { return f["status"] }
 const unknown = "?"
 
 // FactsOfError returns the facts that a lookup error implies, or nil if the error says nothing about the record.
-func Refused(refusal *registry.Error) Facts {
+func FactsOfError(refusal *registry.Error) Facts {
 	switch refusal.Kind {
 	case registry.NotFound, registry.Gone:
 		return Facts{"status": string(refusal.Kind)}
@@ -63,7 +63,7 @@ func Refused(refusal *registry.Error) Facts {
 const untrusted = "country-untrusted"
 
 // FactsOfRecord returns the facts of a record, or nil if it is a stale result served during an outage.
-func Of(r *wire.Record) Facts {
+func FactsOfRecord(r *wire.Record) Facts {
 	f := Facts{"status": string(r.Status), "moving-to": string(r.To)}
 	if r.Proof != nil && r.Proof.Stale {
 		return nil

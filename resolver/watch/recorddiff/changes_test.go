@@ -21,7 +21,7 @@ func passport(edits ...func(*wire.Record)) Facts {
 	for _, edit := range edits {
 		edit(r)
 	}
-	return Of(r)
+	return FactsOfRecord(r)
 }
 
 func withheld(why registry.Withheld) func(*wire.Record) {
@@ -34,7 +34,7 @@ func withheld(why registry.Withheld) func(*wire.Record) {
 // Compare reports the differences between successive lookup results for a passport. An unreachable provider is not a change, and
 // a new operation is reported only if it has changed nothing visible.
 func TestCompareReportsChanges(t *testing.T) {
-	refused := func(kind registry.Kind) Facts { return Refused(&registry.Error{Kind: kind, Country: "xb"}) }
+	refused := func(kind registry.Kind) Facts { return FactsOfError(&registry.Error{Kind: kind, Country: "xb"}) }
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
 	moved := func(r *wire.Record) { r.Strands[0].Endpoint[0] = "https://b/" }
 	noStrand := func(r *wire.Record) { r.Strands = nil }
@@ -105,7 +105,7 @@ func TestCompareReportsChanges(t *testing.T) {
 			want:    "[status: active -> country-untrusted]",
 		},
 		"deactivated, then erased": {
-			answers: []Facts{usual, Of(&wire.Record{Status: registry.Deactivated}), Of(&wire.Record{Status: registry.Erased})},
+			answers: []Facts{usual, FactsOfRecord(&wire.Record{Status: registry.Deactivated}), FactsOfRecord(&wire.Record{Status: registry.Erased})},
 			want:    "[status: active -> deactivated][status: deactivated -> erased]",
 		},
 	} {
@@ -128,7 +128,7 @@ func TestCompareReportsChanges(t *testing.T) {
 // A failed or stale lookup says nothing about a passport, so dcann watch must not report it as a change.
 func TestOutageYieldsNoFacts(t *testing.T) {
 	for _, kind := range []registry.Kind{registry.Unavailable, registry.Stale, registry.Unverifiable, registry.Internal, registry.Quota} {
-		if facts := Refused(&registry.Error{Kind: kind}); facts != nil {
+		if facts := FactsOfError(&registry.Error{Kind: kind}); facts != nil {
 			t.Errorf("%s: %v: expected no facts", kind, facts)
 		}
 	}
@@ -148,7 +148,7 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		err = s.Update([]Seen{{ID: "id", Facts: Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
+		err = s.Update([]Observation{{ID: "id", Facts: Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
 			reported = fmt.Sprint(first, changes)
 			return failure
 		})

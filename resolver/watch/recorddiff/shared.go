@@ -31,7 +31,7 @@ func (path Shared) use(do func(*Store) error) error {
 
 // LoadLast returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, or another job may
 // have stored a newer result.
-func (path Shared) Last(ids []registry.ID) (map[registry.ID]Facts, error) {
+func (path Shared) LoadLast(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {
 		for _, id := range ids {
@@ -49,7 +49,7 @@ func (path Shared) Last(ids []registry.ID) (map[registry.ID]Facts, error) {
 }
 
 // Save stores lookup results in the shared file. Call it after their changes were reported.
-func (path Shared) Keep(answers []Seen) error {
+func (path Shared) Save(answers []Observation) error {
 	return path.use(func(s *Store) error {
 		return s.Update(answers, func(int, bool, []Change) error { return nil })
 	})
@@ -57,7 +57,7 @@ func (path Shared) Keep(answers []Seen) error {
 
 // since is like Compare, but against two earlier results: own and s.Shared. The user may have seen either one last, so a
 // difference from either is a change.
-func (s Seen) since(own Facts) (changes []Change, keep Facts) {
+func (s Observation) since(own Facts) (changes []Change, keep Facts) {
 	changes, keep = Compare(s.Shared, s.Facts)
 	if own == nil {
 		return changes, keep

@@ -90,7 +90,7 @@ func read(tx *bolt.Tx, id registry.ID) (facts Facts, _ error) {
 func (s *Store) Close() error { return s.db.Close() }
 
 // Observation is the latest lookup result for one identifier.
-type Seen struct {
+type Observation struct {
 	ID    registry.ID
 	Facts Facts
 
@@ -101,7 +101,7 @@ type Seen struct {
 // Update compares new results with the stored ones. For each, it calls tell with its index, whether it is the identifier's first
 // result, and its changes. The results are stored only after all calls to tell have succeeded. After a crash, a change may
 // therefore be reported twice, but is never lost.
-func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Change) error) error {
+func (s *Store) Update(answers []Observation, tell func(i int, first bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {
 		return err

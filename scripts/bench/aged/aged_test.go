@@ -58,14 +58,14 @@ type site struct {
 
 func newSite(b *testing.B) *site {
 	s := &site{Site: sitetest.NewPlain(b, sitetest.Program(b))}
-	node := s.AddressOn("127.0.0.1")
-	resolver := s.AddressOn("127.0.0.1")
+	node := s.FreeAddressOn("127.0.0.1")
+	resolver := s.FreeAddressOn("127.0.0.1")
 	s.node = "http://" + node
 	s.resolver = "http://" + resolver
 
 	// Raise the quotas, so that several years' worth of changes can be submitted at once.
 	s.Run("cluster init --dir cluster --country %s --node n1=%s,%s --per-hour 1000 --per-day 1000 --set min-free=32MiB",
-		country, s.AddressOn("127.0.0.1"), node)
+		country, s.FreeAddressOn("127.0.0.1"), node)
 	s.Start("node", "serve --config cluster/n1/node.yaml --admin off")
 	s.AwaitText(s.node+"/readyz", "")
 	s.Start("resolver", "resolver --data resolver --min-free 32MiB --listen %s --trust cluster/trust.txt --registry %s",

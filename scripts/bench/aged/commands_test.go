@@ -33,8 +33,8 @@ func (s *site) commandJobs() []job {
 func (s *site) commandJob(name string, lines ...string) job {
 	return job{"dcann " + name, func(ctx context.Context, p *passport) (total time.Duration, err error) {
 		for _, line := range lines {
-			cmd := s.With("DCANN_WALLET=" + p.name).Command(p.expand(line))
-			if _, err := proc.Check(ctx, cmd); err != nil {
+			cmd := s.WithEnv("DCANN_WALLET=" + p.name).Command(p.expand(line))
+			if _, err := proc.ExecOutput(ctx, cmd); err != nil {
 				return 0, err
 			}
 			total += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()

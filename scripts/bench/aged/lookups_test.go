@@ -111,7 +111,7 @@ func send(ctx context.Context, c *http.Client, method, url, body string) error {
 		request.Header.Set("Content-Type", "application/json")
 	}
 
-	response, text, err := probe.Read(c.Do(request))
+	response, text, err := probe.ReadResponse(c.Do(request))
 	switch {
 	case err != nil:
 		return err

@@ -90,7 +90,7 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 	}
 	// The load generator sends the same header. Without it, Go would request gzip.
 	request.Header.Set("Accept-Encoding", "identity")
-	answer, body, err := probe.Read(http.DefaultClient.Do(request))
+	answer, body, err := probe.ReadResponse(http.DefaultClient.Do(request))
 	if err != nil {
 		return nil, err
 	}

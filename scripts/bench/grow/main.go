@@ -150,8 +150,8 @@ func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Siz
 // apply applies the commands as one Raft entry. It fails if any command is rejected.
 func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
 	batch := state.Batch{Time: w.time, Commands: commands}
-	_, _ = rand.Read(batch.Seed[:])     // never fails
-	data, err := w.state.Encode(&batch) // the store skips signature checks for entries that it encoded
+	_, _ = rand.Read(batch.Seed[:])             // never fails
+	data, err := w.state.EncodeAndCache(&batch) // the store skips signature checks for entries that it encoded
 	if err != nil {
 		return nil, err
 	}
@@ -175,5 +175,5 @@ func fitLog(data string, s *state.Store) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(entries.FitTo(s.Applied()), entries.Close())
+	return errors.Join(entries.AlignWithSnapshot(s.Applied()), entries.Close())
 }

@@ -83,7 +83,7 @@ type auditedCountry struct {
 // startAuditedCountry starts a node whose witness quorum is a single auditor. It does not start the auditor.
 func startAuditedCountry(b *testing.B) *auditedCountry {
 	c := &auditedCountry{Site: sitetest.NewPlain(b, sitetest.Program(b))}
-	limited, err := c.Limited(auditorMiB << 20)
+	limited, err := c.WithMemoryLimit(auditorMiB << 20)
 	if err != nil {
 		b.Skipf("cannot limit the auditor's memory: %v", err)
 	}
@@ -98,7 +98,7 @@ func startAuditedCountry(b *testing.B) *auditedCountry {
 		c.ids = append(c.ids, registry.NewID(people.Country, registry.OpIDOf(people.Passport(i).Hash())))
 	}
 
-	address := c.Address()
+	address := c.FreeAddress()
 	c.writeTrust(address)
 	c.node.Process.Shutdown()
 	c.node.Process.Args = append(c.node.Process.Args, "--witnesses", "trust.txt")

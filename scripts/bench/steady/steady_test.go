@@ -83,10 +83,10 @@ func (r *run) report(title string, figure float64) {
 
 func (r *run) reportWrites(kind string, c measure.Cost) {
 	r.report(kind+"s a second", float64(c.Writes)/c.Elapsed.Seconds())
-	r.report(kind+", µs", c.Each(c.Processor.Microseconds()))
+	r.report(kind+", µs", c.PerWrite(c.CPUTime.Microseconds()))
 	r.report("Ed25519 verification beside the "+kind+"s, µs", c.Reference.Micros())
-	r.report(kind+", bytes to the Raft log", c.Each(c.LogBytes))
-	r.report(kind+", bytes to tables", c.Each(c.TableBytes))
+	r.report(kind+", bytes to the Raft log", c.PerWrite(c.RaftLogBytes))
+	r.report(kind+", bytes to tables", c.PerWrite(c.TableBytes))
 }
 
 // roundSize returns the number of writes in a round: few enough that a small registry stays small.
@@ -118,7 +118,7 @@ func (r *run) createSeries() (total measure.Cost, err error) {
 		if err != nil {
 			return measure.Cost{}, err
 		}
-		c, err := r.node.Write(people.Size, people.Create)
+		c, err := r.node.MeasureBatchWrites(people.Size, people.Create)
 		if err != nil {
 			return measure.Cost{}, err
 		}
@@ -134,7 +134,7 @@ func (r *run) createSeries() (total measure.Cost, err error) {
 func (r *run) changes() error {
 	count := min(r.roundSize(), r.grown.Size)
 	distance := r.grown.Size / count
-	c, err := r.node.Write(count, func(i int) []byte { return r.grown.Passport(i * distance).Change() })
+	c, err := r.node.MeasureBatchWrites(count, func(i int) []byte { return r.grown.Passport(i * distance).ReplaceGrantKey() })
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (r *run) changes() error {
 func (r *run) lookups() error {
 	var rates, micros, allocated []float64
 	for range r.rounds {
-		cost, err := r.node.Lookups(r.duration)
+		cost, err := r.node.MeasureLookups(r.duration)
 		if err != nil {
 			return err
 		}
@@ -164,7 +164,7 @@ func (r *run) lookups() error {
 // lookupsBesideWrites measures lookup latency under a fixed load of lookups and writes. It runs one long round, so that the round
 // includes compactions.
 func (r *run) lookupsBesideWrites() error {
-	mixed, err := r.node.LookupsBesideWrites(r.grown, 3*time.Duration(r.rounds)*r.duration)
+	mixed, err := r.node.MeasureMixedLoad(r.grown, 3*time.Duration(r.rounds)*r.duration)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (r *run) restarts() error {
 		if err != nil {
 			return err
 		}
-		took, err := r.node.Restart(people)
+		took, err := r.node.MeasureRestart(people)
 		if err != nil {
 			return err
 		}

@@ -33,11 +33,11 @@ func (r *run) compare() (err error) {
 	}
 
 	for _, n := range nodes {
-		if _, err := n.Lookups(r.roundTime()); err != nil { // warms the caches
+		if _, err := n.MeasureLookups(r.roundTime()); err != nil { // warms the caches
 			return err
 		}
 	}
-	mixed := fmt.Sprintf("%d lookups beside %d writes a second", measure.MixedLookups, measure.MixedWrites)
+	mixed := fmt.Sprintf("%d lookups beside %d writes a second", measure.MixedLookupsPerSecond, measure.MixedWritesPerSecond)
 
 	for _, w := range []work{
 		{"a lookup", []string{"µs", "µs of processor time", "bytes allocated"}, r.lookupRound},
@@ -88,14 +88,14 @@ func (r *run) grownAt(n *measure.Node) *population.Population {
 func (r *run) roundTime() time.Duration { return max(time.Second, *duration/100) }
 
 func (r *run) lookupRound(n *measure.Node) ([]float64, error) {
-	cost, err := n.Lookups(r.roundTime())
+	cost, err := n.MeasureLookups(r.roundTime())
 	return []float64{1e6 / cost.PerSecond, cost.Micros, cost.Allocated}, err
 }
 
 // mixedRound is longer than the other rounds, so that it includes several garbage collections and a flush. It waits for the
 // resulting compactions, which would otherwise disturb the other node's round.
 func (r *run) mixedRound(n *measure.Node) ([]float64, error) {
-	mixed, err := n.LookupsBesideWrites(r.grownAt(n), 3*r.roundTime())
+	mixed, err := n.MeasureMixedLoad(r.grownAt(n), 3*r.roundTime())
 	if err != nil {
 		return nil, err
 	}
@@ -111,8 +111,8 @@ func (r *run) createRound(n *measure.Node) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := n.Write(people.Size, people.Create)
-	return []float64{c.Each(c.Elapsed.Microseconds()), c.Each(c.Processor.Microseconds()), c.Each(c.TableBytes)}, err
+	c, err := n.MeasureBatchWrites(people.Size, people.Create)
+	return []float64{c.PerWrite(c.Elapsed.Microseconds()), c.PerWrite(c.CPUTime.Microseconds()), c.PerWrite(c.TableBytes)}, err
 }
 
 func (r *run) restartRound(n *measure.Node) ([]float64, error) {
@@ -121,11 +121,11 @@ func (r *run) restartRound(n *measure.Node) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	took, err := n.Restart(people)
+	took, err := n.MeasureRestart(people)
 	if err != nil {
 		return nil, err
 	}
 
 	used, err := n.Usage()
-	return []float64{float64(took.Milliseconds()), float64(used.Processor.Milliseconds())}, err
+	return []float64{float64(took.Milliseconds()), float64(used.CPUTime.Milliseconds())}, err
 }

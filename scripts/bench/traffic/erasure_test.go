@@ -66,7 +66,7 @@ func (r *run) erasure() error {
 	report("what erasure writes on average", fmt.Sprintf("≤ %.1f MB/s", target),
 		fmt.Sprintf("%.2f MB/s", pass/interval.Seconds()+logRate),
 		fmt.Sprintf("a pass over %.0f MB writes %.0f MB in %.0f s of processor time, every %.0f h; at most %.2f MB/s for the Raft log",
-			state, pass, (after.Processor-before.Processor).Seconds(), interval.Hours(), logRate))
+			state, pass, (after.CPUTime-before.CPUTime).Seconds(), interval.Hours(), logRate))
 	report("its largest compaction", "≤ 512 MB", fmt.Sprintf("%.0f MB", largest/megabyte), "bytes read")
 	return nil
 }
@@ -74,7 +74,7 @@ func (r *run) erasure() error {
 // removeStrands removes strands from passports that are spread over the whole state.
 func (r *run) removeStrands() error {
 	count := min(removals, r.grown.Size/2)
-	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(i).Removal() })
+	return r.node.SubmitAll(count, func(i int) []byte { return r.grown.Passport(i).RemoveStrand() })
 }
 
 // scrubNow runs an erasure scrub, and checks that no erasure is pending afterwards.

@@ -15,14 +15,14 @@ func (r *run) singleWrites() error {
 	}
 
 	c, err := r.node.CostOf(count, func() error {
-		return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(i).Change() })
+		return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(i).ReplaceGrantKey() })
 	})
 	if err != nil {
 		return err
 	}
 
-	toLog := c.Each(c.LogBytes) / kilobyte
-	toTables := c.Each(c.TableBytes) / kilobyte
+	toLog := c.PerWrite(c.RaftLogBytes) / kilobyte
+	toTables := c.PerWrite(c.TableBytes) / kilobyte
 	report(fmt.Sprintf("written for a single change, at %d a second", writeRate), "≤ 60 KB",
 		fmt.Sprintf("%.0f KB", toLog+toTables),
 		fmt.Sprintf("%.0f KB to the Raft log and %.0f to tables; %d changes", toLog, toTables, count))
@@ -38,7 +38,7 @@ func (r *run) growth() error {
 	r.node.Start()
 
 	count := r.grown.Size/9 + 1
-	if _, err := r.node.Write(count, func(i int) []byte { return r.grown.Passport(i).Change() }); err != nil {
+	if _, err := r.node.MeasureBatchWrites(count, func(i int) []byte { return r.grown.Passport(i).ReplaceGrantKey() }); err != nil {
 		return err
 	}
 	after, err := r.compactedBytes()

@@ -24,7 +24,7 @@ const shortJourneys = "a first yes, a sign-in|she says no, then yes|a passkey al
 // TestJourneys runs all.mjs with Node. It also checks how many journeys passed, so that a mistyped filter fails.
 func TestJourneys(t *testing.T) {
 	_, err := os.Stat("node_modules/playwright-core")
-	testkit.Need(t, "the npm packages of scripts/e2e/browser", err)
+	testkit.NeedTool(t, "the npm packages of scripts/e2e/browser", err)
 
 	if testing.Short() && *only == "" {
 		*only = shortJourneys

@@ -19,7 +19,7 @@ import (
 // per core compete for the CPU.
 const busyScene = "busy"
 
-const needlessHandover history.Fault = "handover without a health fault"
+const needlessHandover history.ViolationKind = "handover without a health fault"
 
 // playBusy runs busyScene. It records a violation if a leader hands over leadership because it considers itself unhealthy.
 func (t *trial) playBusy(ctx context.Context) error {
@@ -43,7 +43,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 		}
 	})
 
-	if err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("dcann bench fill makes passports", func() bool {
+	if err := testkit.Poll(ctx, unhealthyTimeout, testkit.Condition("dcann bench fill makes passports", func() bool {
 		ids, err := os.Stat(t.filled())
 		return err == nil && ids.Size() > 0
 	})); err != nil {
@@ -58,7 +58,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 		}
 		for name := range now {
 			if now[name] > before[name] {
-				t.court.add(history.Violation{Kind: needlessHandover, Detail: name + " was only busy: see its log"})
+				t.checker.add(history.Violation{Kind: needlessHandover, Detail: name + " was only busy: see its log"})
 			}
 		}
 		before = now
@@ -72,7 +72,7 @@ func (t *trial) filled() string { return t.site.Path("filled.txt") }
 // handovers returns how often each voter has handed over leadership because it was unhealthy.
 func (t *trial) handovers(ctx context.Context) (map[string]float64, error) {
 	counts := map[string]float64{}
-	return counts, testkit.Poll(ctx, unhealthyPatience, func() (err error) {
+	return counts, testkit.Poll(ctx, unhealthyTimeout, func() (err error) {
 		for _, n := range t.fleet.VoterNodes() {
 			if counts[n.Name], err = n.Metric(ctx, "dcann_fitness_handovers_total"); err != nil {
 				return err

@@ -46,13 +46,13 @@ var (
 	faults    = flag.String("faults", "", "the faults of TestChaos, by commas; all if empty. There are: "+kindNames())
 	minFaults = flag.Int("min-faults", 1, "faults of each kind below which TestChaos proves nothing")
 
-	sick = flag.String("sick", "", "the faults of TestUnhealthyNode, by commas: all, "+busyScene+
+	unhealthyFaults = flag.String("sick", "", "the faults of TestUnhealthyNode, by commas: all, "+busyScene+
 		", or some of these, alone or with /leader or /follower: "+healthFaultNames())
 	hold = flag.Duration("hold", 20*time.Second, "how long each fault of -sick lasts at least")
 )
 
 func TestMain(m *testing.M) {
-	proc.Isolate()
+	proc.ReexecInNamespaces()
 	defer proc.RemoveBinaries()
 	m.Run()
 }
@@ -76,7 +76,7 @@ func TestChaos(t *testing.T) {
 // leader.
 func TestUnhealthyNode(t *testing.T) {
 	sitetest.SkipIfShort(t)
-	list := *sick
+	list := *unhealthyFaults
 	o := options{netns: true, rate: *rate, hold: *hold, kinds: []nemesis.Kind{}}
 	if list == "" {
 		list = "low-disk/leader,wrong-key/leader,frozen/leader"
@@ -117,7 +117,7 @@ func kindNames() string {
 }
 
 // A mistyped fault name must be an error. Otherwise the run would pass without that fault.
-func TestUnknownFaultIsRefused(t *testing.T) {
+func TestUnknownFaultNameIsRejected(t *testing.T) {
 	if _, err := parseKinds("lightning"); err == nil || !strings.Contains(err.Error(), "expected some of kill-leader") {
 		t.Errorf("-faults lightning: got %v, want a list of the faults", err)
 	}
@@ -143,8 +143,8 @@ func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
 	}
 
 	for _, tc := range tests {
-		run := &trial{options: options{duration: time.Minute, kinds: []nemesis.Kind{nemesis.Transfer}, minFaults: tc.minFaults}}
-		done := map[nemesis.Kind]int{nemesis.Transfer: tc.transfers}
+		run := &trial{options: options{duration: time.Minute, kinds: []nemesis.Kind{nemesis.TransferLeadership}, minFaults: tc.minFaults}}
+		done := map[nemesis.Kind]int{nemesis.TransferLeadership: tc.transfers}
 		err := run.verdict(tc.violations, tc.acknowledged, tc.subjects, tc.undecided, done)
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("verdict for %+v: got %v, want the error %q", tc, err, tc.want)

@@ -23,7 +23,7 @@ import (
 // on the machine, so they are printed but not checked.
 
 // unhealthyTimeout is generous, because it serves only to end a hang.
-const unhealthyPatience = 2 * time.Minute
+const unhealthyTimeout = 2 * time.Minute
 
 // scene is one scenario of -sick: a health fault of the leader or of a follower, or busyScene.
 type scene struct {
@@ -71,17 +71,17 @@ func (t *trial) playScenes(ctx context.Context) error {
 		}
 		fmt.Fprintf(t.out, row, s.name, p.writes.longest.Round(100*time.Millisecond), p.proofs.longest.Round(100*time.Millisecond))
 
-		well, cancel := context.WithTimeout(ctx, unhealthyPatience)
-		t.blame(ctx, "after "+s.name, t.fleet.Well(well))
+		well, cancel := context.WithTimeout(ctx, unhealthyTimeout)
+		t.recordNoRecovery(ctx, "after "+s.name, t.fleet.WaitHealthy(well))
 		cancel()
 	}
 	return nil
 }
 
 // recordNoRecovery records err as a NoRecovery violation, unless err is nil or the run is over.
-func (t *trial) blame(ctx context.Context, when string, err error) {
+func (t *trial) recordNoRecovery(ctx context.Context, when string, err error) {
 	if err != nil && ctx.Err() == nil {
-		t.court.add(history.Violation{Kind: history.NoRecovery, Detail: when + ": " + err.Error()})
+		t.checker.add(history.Violation{Kind: history.NoRecovery, Detail: when + ": " + err.Error()})
 	}
 }
 
@@ -109,7 +109,7 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.blame(ctx, s.name+" at "+patient.Name, t.goesOn(ctx, s, patient.Node, p))
+	t.recordNoRecovery(ctx, s.name+" at "+patient.Name, t.awaitService(ctx, s, patient.Node, p))
 	stop()
 	t.log.Info("healed", "node", patient.Name)
 	return p, heal()
@@ -117,9 +117,9 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 
 // awaitService waits for -hold, and then until another node leads and the registry accepts and proves writes despite the fault.
 // It returns an error if that does not happen in time.
-func (t *trial) goesOn(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
+func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
-	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a fit node leads", func() bool {
+	err := testkit.Poll(ctx, unhealthyTimeout, testkit.Condition("a fit node leads", func() bool {
 		leader, _ := t.fleet.Leader(ctx)
 		return s.MayLead || leader != nil && leader != unhealthy
 	}))
@@ -127,12 +127,12 @@ func (t *trial) goesOn(ctx context.Context, s scene, unhealthy *fleet.Node, p *p
 		return err
 	}
 	since := time.Now()
-	return testkit.Poll(ctx, unhealthyPatience, func() error { return p.servedSince(since) })
+	return testkit.Poll(ctx, unhealthyTimeout, func() error { return p.servedSince(since) })
 }
 
-func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Patient, error) {
-	p := nemesis.Patient{Fleet: t.fleet, Leads: leads}
-	err := testkit.Poll(ctx, unhealthyPatience, testkit.Condition("a leader", func() bool {
+func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Target, error) {
+	p := nemesis.Target{Fleet: t.fleet, Leads: leads}
+	err := testkit.Poll(ctx, unhealthyTimeout, testkit.Condition("a leader", func() bool {
 		p.Node, _ = t.fleet.Leader(ctx)
 		return p.Node != nil
 	}))
@@ -157,7 +157,7 @@ func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err
 	if p.client, err = client.New(urls, client.Options{Transport: direct.Transport}); err != nil {
 		return nil, err
 	}
-	return p, testkit.Poll(ctx, unhealthyPatience, func() (err error) {
+	return p, testkit.Poll(ctx, unhealthyTimeout, func() (err error) {
 		p.trust, err = trustOf(ctx, p.client)
 		return err
 	})

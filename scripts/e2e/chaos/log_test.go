@@ -50,13 +50,13 @@ var direct = &http.Client{Transport: new(http.Transport), Timeout: 15 * time.Sec
 // inspectLog checks that every acknowledged operation can be proved, that all nodes serve the same checkpoint, and that each
 // checkpoint seen during the run is a prefix of that log.
 func (t *trial) inspectLog(ctx context.Context) error {
-	if found, _, _ := t.court.found(); len(found) > 0 { // the run has already failed, and nodes may not respond
+	if found, _, _ := t.checker.found(); len(found) > 0 { // the run has already failed, and nodes may not respond
 		return nil
 	}
 
 	var clients []*client.Client
 	for _, n := range t.fleet.Nodes() {
-		c, err := client.New(n.URL(), client.Options{Transport: direct.Transport, Retry: endPatience, Consistency: wire.Linearizable})
+		c, err := client.New(n.URL(), client.Options{Transport: direct.Transport, Retry: endTimeout, Consistency: wire.Linearizable})
 		if err != nil {
 			return err
 		}
@@ -67,7 +67,7 @@ func (t *trial) inspectLog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for i, s := range t.court.subjects {
+	for i, s := range t.checker.subjects {
 		if err := prove(ctx, clients[i%len(clients)], trust, s); err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func (t *trial) inspectLog(ctx context.Context) error {
 	}
 
 	fmt.Fprintf(t.out, "log: all nodes have one root at size %d, %d checkpoints agree with it, and %d passports are proved\n",
-		last.Size, len(t.checkpoints.seen), len(t.court.subjects))
+		last.Size, len(t.checkpoints.seen), len(t.checker.subjects))
 	return nil
 }
 
@@ -129,7 +129,7 @@ func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history
 
 // oneCheckpoint waits until all nodes serve the same checkpoint, and returns it.
 func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
-	return retry.Do(ctx, retry.Policy{For: endPatience, First: 100 * time.Millisecond}, func() (proof.Checkpoint, error) {
+	return retry.Do(ctx, retry.Policy{For: endTimeout, First: 100 * time.Millisecond}, func() (proof.Checkpoint, error) {
 		var shown []string
 		var failed error
 		for _, n := range t.fleet.Nodes() {

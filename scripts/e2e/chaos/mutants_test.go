@@ -17,16 +17,16 @@ import (
 //     run, or acknowledged writes are lost.
 func TestSeededBug(t *testing.T) {
 	// A stale response may be reported as either of two violations.
-	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
+	oldAnswer := []history.ViolationKind{history.StaleRead, history.StalerThanStated}
 
 	tests := map[string]struct {
 		fault string
 		netns bool
-		found []history.Fault // the run must report at least one of these
+		found []history.ViolationKind // the run must report at least one of these
 	}{
-		"confirm": {"freeze-leader", false, append([]history.Fault{history.FalseRefusal}, oldAnswer...)},
+		"confirm": {"freeze-leader", false, append([]history.ViolationKind{history.FalseRefusal}, oldAnswer...)},
 		"fsync": {"power-cut", true,
-			append([]history.Fault{history.NoRecovery, history.Lost, history.Differ, history.NotLinearizable}, oldAnswer...)},
+			append([]history.ViolationKind{history.NoRecovery, history.AckedWriteLost, history.StatesDiffer, history.NotLinearizable}, oldAnswer...)},
 	}
 
 	for guard, tc := range tests {
@@ -40,7 +40,7 @@ func TestSeededBug(t *testing.T) {
 			// The run ends at its first violation.
 			run := play(t, options{duration: 4 * time.Minute, netns: tc.netns, rate: *rate, kinds: kinds,
 				env: []string{"DCANN_CHAOS_GUARDS_OFF=" + guard}})
-			violations, _, _ := run.court.found()
+			violations, _, _ := run.checker.found()
 			if !slices.ContainsFunc(violations, func(v history.Violation) bool { return slices.Contains(tc.found, v.Kind) }) {
 				t.Errorf("got %d other violations, want one of %q", len(violations), tc.found)
 			}

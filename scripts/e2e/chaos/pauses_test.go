@@ -62,7 +62,7 @@ func (p *pauses) repeat(ctx context.Context, s *series, try func(context.Context
 }
 
 func (p *pauses) write(ctx context.Context) (passport, error) {
-	op, err := load.NewCreate(fleet.Country)
+	op, err := load.NewCreateOperation(fleet.Country)
 	if err != nil {
 		return passport{}, err
 	}

@@ -19,10 +19,10 @@ import (
 
 // report prints the summary.
 func (t *trial) report() error {
-	violations, subjects, undecided := t.court.found()
+	violations, subjects, undecided := t.checker.found()
 	counts := t.load.Counts()
-	acknowledged := t.court.acknowledged()
-	done := t.nemesis.Done()
+	acknowledged := t.checker.acknowledged()
+	done := t.nemesis.Injected()
 
 	w := tabwriter.NewWriter(t.out, 0, 0, 2, ' ', 0)
 	row := func(what string, format string, args ...any) {
@@ -46,7 +46,7 @@ func (t *trial) report() error {
 	}
 
 	row("changes of leader", "at least %d", t.watched.seen())
-	for _, what := range load.Kinds() {
+	for _, what := range load.CallKinds() {
 		row("calls: "+what, "%s", outcomes(counts.Calls[what]))
 	}
 	row("calls: nobody there", "%d", counts.NotSent)
@@ -55,7 +55,7 @@ func (t *trial) report() error {
 	row("passports checked", "%d", subjects-undecided)
 	row("passports NOT checked", "%d", undecided)
 
-	kinds := map[history.Fault]int{}
+	kinds := map[history.ViolationKind]int{}
 	for _, v := range violations {
 		kinds[v.Kind]++
 	}
@@ -76,8 +76,8 @@ func (t *trial) report() error {
 // judge fails the test if the run found a violation, or did too little work to be conclusive.
 func (t *trial) judge() {
 	t.site.T.Helper()
-	violations, subjects, undecided := t.court.found()
-	t.site.Must(t.verdict(len(violations), t.court.acknowledged(), subjects, undecided, t.nemesis.Done()))
+	violations, subjects, undecided := t.checker.found()
+	t.site.Must(t.verdict(len(violations), t.checker.acknowledged(), subjects, undecided, t.nemesis.Injected()))
 }
 
 // wanted returns the kinds of faults that this run must inject.
@@ -85,7 +85,7 @@ func (t *trial) wanted() []nemesis.Kind {
 	if t.kinds != nil {
 		return t.kinds
 	}
-	return nemesis.Possible(t.fleet)
+	return nemesis.PossibleKinds(t.fleet)
 }
 
 // verdict returns an error if the run found a violation, or did too little work to be conclusive.
@@ -119,10 +119,10 @@ func outcomes(by map[string]int) string {
 }
 
 // maxSavedHistories limits the number of histories that keep writes to files.
-const drawn = 10
+const maxSavedHistories = 10
 
 // keep writes the violations to files in dir, along with the histories of the affected passports.
-func (c *court) keep(dir string) error {
+func (c *checker) keep(dir string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.violations) == 0 {
@@ -140,7 +140,7 @@ func (c *court) keep(dir string) error {
 
 	n := 0
 	for _, s := range c.subjects {
-		if !c.guilty[s] || n == drawn {
+		if !c.hasViolation[s] || n == maxSavedHistories {
 			continue
 		}
 		n++
@@ -168,5 +168,5 @@ func keepHistory(dir string, n int, s *history.Subject) error {
 	for _, e := range s.Events {
 		fmt.Fprintln(list, e)
 	}
-	return history.Draw(s, judgePatience, page)
+	return history.WriteHTML(s, checkTimeout, page)
 }

@@ -27,8 +27,8 @@ import (
 
 // How long the registry may take to become healthy, at the start of a run and after all faults are repaired.
 const (
-	startPatience = time.Minute
-	endPatience   = time.Minute
+	startTimeout = time.Minute
+	endTimeout   = time.Minute
 )
 
 // options describe a run.
@@ -52,7 +52,7 @@ type trial struct {
 	out     io.Writer    // the test's output
 	log     *slog.Logger // the run's event log, chaos.log
 	fleet   *fleet.Fleet
-	court   *court
+	checker *checker
 	load    *load.Load
 	nemesis *nemesis.Nemesis
 
@@ -72,22 +72,22 @@ func play(test *testing.T, o options) *trial {
 	test.Logf("seed %d, in %s", *seed, s.Dir)
 
 	t := &trial{options: o, site: s, out: test.Output(), log: slog.New(slog.NewTextHandler(log, nil))}
-	t.fleet = fleet.New(s, fleet.Config{Wires: o.netns, Disks: o.netns, Env: o.env, Log: t.log,
+	t.fleet = fleet.New(s, fleet.Config{Namespaces: o.netns, Disks: o.netns, Env: o.env, Log: t.log,
 		Init: []string{"--set", "log-format=json"}})
 
 	ctx := test.Context()
-	s.Must(t.found(ctx))
-	err = t.torment(ctx)
+	s.Must(t.bootstrap(ctx))
+	err = t.runLoadAndFaults(ctx)
 	if err == nil {
 		err = t.inspect(ctx)
 	}
-	s.Must(errors.Join(err, t.report(), t.court.keep(s.Dir)))
+	s.Must(errors.Join(err, t.report(), t.checker.keep(s.Dir)))
 	return t
 }
 
 // bootstrap starts all nodes, and adds the replica to the cluster with the operator's join command.
-func (t *trial) found(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startPatience)
+func (t *trial) bootstrap(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, n := range t.fleet.Nodes() {
 		if err := n.Start(); err != nil {
@@ -108,15 +108,15 @@ func (t *trial) found(ctx context.Context) error {
 	if _, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "join", "--replica", r.Name+"="+r.Address); err != nil {
 		return err
 	}
-	return t.fleet.Well(ctx)
+	return t.fleet.WaitHealthy(ctx)
 }
 
 // runLoadAndFaults runs the clients and injects faults for the duration. Then it repairs all faults, and keeps the clients
 // running until the registry is healthy.
-func (t *trial) torment(ctx context.Context) error {
+func (t *trial) runLoadAndFaults(ctx context.Context) error {
 	stop, enough := context.WithCancel(ctx)
 	defer enough()
-	t.court = newCourt(t.log, func() {
+	t.checker = newChecker(t.log, func() {
 		if !*goOn {
 			enough()
 		}
@@ -127,8 +127,8 @@ func (t *trial) torment(ctx context.Context) error {
 	}
 	t.began = time.Now()
 	t.load = load.New(load.Config{Country: fleet.Country, Nodes: nodes, Desks: *desks, Rate: t.rate, Seed: *seed, Start: t.began,
-		Done: t.court.take, Violation: t.court.add})
-	t.nemesis = nemesis.New(nemesis.Config{Fleet: t.fleet, Seed: *seed, Kinds: t.kinds, Log: t.log, Violation: t.court.add,
+		Done: t.checker.take, Violation: t.checker.add})
+	t.nemesis = nemesis.New(nemesis.Config{Fleet: t.fleet, Seed: *seed, Kinds: t.kinds, Log: t.log, Violation: t.checker.add,
 		Acknowledged: func() int { return t.load.Counts().Acknowledged }})
 
 	working, rest := context.WithCancel(context.WithoutCancel(ctx))
@@ -140,26 +140,26 @@ func (t *trial) torment(ctx context.Context) error {
 	for _, n := range t.fleet.Nodes() {
 		all.Go(func() { t.checkpoints.collect(working, n.URL()) })
 	}
-	err := t.strike(stop)
+	err := t.injectFaults(stop)
 	t.lasted = time.Since(t.began)
 	if err == nil {
 		err = t.fleet.Heal(context.WithoutCancel(ctx))
 	}
-	found, _, _ := t.court.found()
+	found, _, _ := t.checker.found()
 	waited := !*goOn && slices.ContainsFunc(found, func(v history.Violation) bool { return v.Kind == history.NoRecovery })
 	if err == nil && ctx.Err() == nil && !waited { // do not wait again for a registry that has already failed to recover
-		well, cancel := context.WithTimeout(ctx, endPatience)
-		t.blame(ctx, fmt.Sprintf("%v after everything was repaired", endPatience), t.fleet.Well(well))
+		well, cancel := context.WithTimeout(ctx, endTimeout)
+		t.recordNoRecovery(ctx, fmt.Sprintf("%v after everything was repaired", endTimeout), t.fleet.WaitHealthy(well))
 		cancel()
 	}
 	rest()
 	all.Wait()
-	t.court.adjourn()
+	t.checker.drain()
 	return errors.Join(err, loadErr, ctx.Err())
 }
 
 // injectFaults runs the scenarios of -sick, or else injects random faults for the duration.
-func (t *trial) strike(ctx context.Context) error {
+func (t *trial) injectFaults(ctx context.Context) error {
 	if t.scenes != nil {
 		return t.playScenes(ctx)
 	}
@@ -180,8 +180,8 @@ func (t *trial) awaitEnoughFaults(ctx context.Context) {
 		if !timeutil.Sleep(ctx, wait) {
 			return
 		}
-		t.nemesis.Finish(t.minFaults)
-		done := t.nemesis.Done()
+		t.nemesis.LimitPerKind(t.minFaults)
+		done := t.nemesis.Injected()
 		if !slices.ContainsFunc(t.wanted(), func(k nemesis.Kind) bool { return done[k] < t.minFaults }) {
 			return
 		}
@@ -194,25 +194,25 @@ func (t *trial) inspect(ctx context.Context) error {
 	out, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "check", "--full")
 	t.log.Info("check", "output", out)
 	if err != nil {
-		t.court.add(history.Violation{Kind: history.Differ, Detail: err.Error()})
+		t.checker.add(history.Violation{Kind: history.StatesDiffer, Detail: err.Error()})
 	} else if !strings.Contains(out, fmt.Sprintf("of %d nodes", len(t.fleet.Nodes()))) {
-		t.court.add(history.Violation{Kind: history.Differ, Detail: "not all nodes were compared: " + out})
+		t.checker.add(history.Violation{Kind: history.StatesDiffer, Detail: "not all nodes were compared: " + out})
 	}
 
-	if err := t.load.Audit(ctx, t.court.subjects); err != nil {
+	if err := t.load.Audit(ctx, t.checker.subjects); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		t.court.add(history.Violation{Kind: history.NoRecovery, Detail: err.Error()})
+		t.checker.add(history.Violation{Kind: history.NoRecovery, Detail: err.Error()})
 	}
 	if err := t.inspectLog(ctx); err != nil && ctx.Err() == nil {
-		t.court.add(history.Violation{Kind: history.WrongLog, Detail: err.Error()})
+		t.checker.add(history.Violation{Kind: history.WrongLog, Detail: err.Error()})
 	}
 
-	t.court.judgeAgain()
+	t.checker.judgeAgain()
 	for _, n := range t.fleet.Nodes() {
 		if line := crash(n.LogFile()); line != "" {
-			t.court.add(history.Violation{Kind: history.Crashed, Detail: n.Name + ": " + line})
+			t.checker.add(history.Violation{Kind: history.Crashed, Detail: n.Name + ": " + line})
 		}
 	}
 	return t.inspectLogFormat()
@@ -231,7 +231,7 @@ func (t *trial) inspectLogFormat() error {
 	}
 
 	if err := jsonlog.Check(logs.String()); err != nil {
-		t.court.add(history.Violation{Kind: history.UnreadableLog, Detail: err.Error()})
+		t.checker.add(history.Violation{Kind: history.UnreadableLog, Detail: err.Error()})
 	}
 	return nil
 }

@@ -20,14 +20,14 @@ import (
 
 // Three leaders in turn append a passport change with a bad signature to the Raft log. The cluster has five voters, so that it
 // keeps a majority after the two leaders that forge a change have exited.
-func TestLeaderCannotLogBadSignature(t *testing.T) {
+func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	s := sitetest.New(t)
 	s.Program = proc.Binary(t, "chaos")
 	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
 	urls := s.InitCluster("xa", 5)
 	for i := range urls {
-		s.Serve(fmt.Sprintf("xa/n%d", i+1))
+		s.StartNode(fmt.Sprintf("xa/n%d", i+1))
 	}
 	s.AwaitHealthy(urls)
 

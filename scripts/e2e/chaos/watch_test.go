@@ -46,9 +46,9 @@ func (t *trial) watch(ctx context.Context) {
 
 func (t *trial) progress() string {
 	counts := t.load.Counts()
-	violations, subjects, _ := t.court.found()
+	violations, subjects, _ := t.checker.found()
 	faults := 0
-	for _, n := range t.nemesis.Done() {
+	for _, n := range t.nemesis.Injected() {
 		faults += n
 	}
 	return fmt.Sprintf("%8v  %d writes acknowledged, %d passports judged, %d faults, %d leaders, %d violations",

@@ -65,7 +65,7 @@ func TestUpgradeStepNamesRemoval(t *testing.T) {
 	}
 }
 
-func TestOnlyNewestUpgradeStepsCount(t *testing.T) {
+func TestRemovalMustBeNamedInNewestUpgradeSteps(t *testing.T) {
 	t.Parallel()
 	const entry = "- Remove `dcann gate upgrade`.\n"
 	for name, changelog := range map[string]string{
@@ -78,7 +78,7 @@ func TestOnlyNewestUpgradeStepsCount(t *testing.T) {
 	}
 }
 
-func TestMessageSaysWhatToWrite(t *testing.T) {
+func TestUnannouncedRemovalErrorSuggestsChangelogText(t *testing.T) {
 	t.Parallel()
 	for _, removal := range []item{gateUpgrade, replayFlag, goField, goFunction, jsonMember, metric} {
 		messages := unannounced(changelogWith(""), []item{removal})

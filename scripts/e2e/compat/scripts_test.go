@@ -143,7 +143,7 @@ func (u *scriptRunner) step(ctx context.Context, verb, rest string) (any, error)
 	args := strings.Fields(os.Expand(rest, u.variable))
 	switch verb {
 	case "dcann":
-		text, err := proc.Check(ctx, u.command(u.program, append(args, "-o", "json")...))
+		text, err := proc.ExecOutput(ctx, u.command(u.program, append(args, "-o", "json")...))
 		if err != nil {
 			return nil, err
 		}
@@ -152,7 +152,7 @@ func (u *scriptRunner) step(ctx context.Context, verb, rest string) (any, error)
 		text, err := u.withLogin(ctx, args[0], args[1:])
 		return u.seen.addJSON("dcann "+strings.Join(args[1:3], " "), text), err
 	case "sh":
-		_, err := proc.Check(ctx, u.command("sh", "-ec", os.Expand(rest, u.variable)))
+		_, err := proc.ExecOutput(ctx, u.command("sh", "-ec", os.Expand(rest, u.variable)))
 		return nil, err
 	case "start":
 		proc.Start(u.t, u.command(u.program, args...))
@@ -184,7 +184,7 @@ func (u *scriptRunner) variable(name string) string {
 		return strings.TrimPrefix(u.variable("ADDR_"+of), "127.0.0.1:")
 	}
 	if u.variables[name] == "" && strings.HasPrefix(name, "ADDR_") {
-		u.variables[name] = testkit.AddressOn(u.t, "127.0.0.1")
+		u.variables[name] = testkit.FreeAddressOn(u.t, "127.0.0.1")
 	}
 	if u.variables[name] == "" {
 		u.t.Fatalf("$%s is not set", name)

@@ -85,7 +85,7 @@ func testPage(t *testing.T, e engine) {
 	runJobs(t, e, []job{
 		{name: "check the sandbox", run: checkSandbox},
 		{name: "found", run: found},
-		{name: "back up and rehearse", run: backUpAndRehearse},
+		{name: "back up and rehearse", run: backUpAndTestRestore},
 		{name: "take the nodes down", run: takeDown},
 		{name: "lose all volumes and restore", run: loseAllAndRestore},
 		{name: "lose a volume", run: loseVolume, onRequest: true},

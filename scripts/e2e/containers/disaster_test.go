@@ -42,7 +42,7 @@ func (o *operator) awaitFoundersVotes() {
 	o.shell("until " + allVote + "; do sleep 1; done")
 }
 
-func backUpAndRehearse(o *operator) {
+func backUpAndTestRestore(o *operator) {
 	o.wantOutput("the list of backups", o.follow("Backups"), "s3://"+bucketName+"/country/")
 
 	output := o.follow("Rehearse")

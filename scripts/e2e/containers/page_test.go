@@ -33,7 +33,7 @@ var (
 )
 
 func newOperator(t *testing.T, e engine) *operator {
-	return &operator{t: t, engine: e, sections: parsePage(e2e.ReadFile(t, e2e.Containers), e), typed: map[string]bool{}}
+	return &operator{t: t, engine: e, sections: parsePage(e2e.ReadFile(t, e2e.ContainersPage), e), typed: map[string]bool{}}
 }
 
 // parsePage returns the commands for an engine, by their heading.
@@ -62,7 +62,7 @@ func (o *operator) commandsOf(title string) string {
 	o.t.Helper()
 	commands, found := o.sections[title]
 	if !found {
-		o.t.Fatalf("%s has no commands for %s under the heading %q", e2e.Containers, o.engine.name, title)
+		o.t.Fatalf("%s has no commands for %s under the heading %q", e2e.ContainersPage, o.engine.name, title)
 	}
 
 	o.typed[title] = true

@@ -36,7 +36,7 @@ var buildRelease = sync.OnceValues(func() (string, error) {
 	}
 
 	dir := filepath.Join(e2e.SharedDir(), "release")
-	_, err := proc.Check(context.Background(), exec.Command("scripts/release.sh", "--out", dir, "linux/"+runtime.GOARCH))
+	_, err := proc.ExecOutput(context.Background(), exec.Command("scripts/release.sh", "--out", dir, "linux/"+runtime.GOARCH))
 	return dir, err
 })
 

@@ -48,7 +48,7 @@ func (o *operator) createPassport(c *client.Client) error {
 
 func (o *operator) createPassports(count int) {
 	o.t.Helper()
-	c := o.newClient(client.Options{Retry: testkit.Patience})
+	c := o.newClient(client.Options{Retry: testkit.WaitTimeout})
 	for range count {
 		if err := o.createPassport(c); err != nil {
 			o.t.Fatalf("creating a passport: %v", err)
@@ -59,7 +59,7 @@ func (o *operator) createPassports(count int) {
 // wantAllPassports checks that the registry has each passport that it has acknowledged.
 func (o *operator) wantAllPassports() {
 	o.t.Helper()
-	c := o.newClient(client.Options{Retry: testkit.Patience, Consistency: wire.Linearizable})
+	c := o.newClient(client.Options{Retry: testkit.WaitTimeout, Consistency: wire.Linearizable})
 
 	found := 0
 	err := c.Resolve(context.Background(), o.passports, func(line wire.ResolveLine) error {

@@ -124,14 +124,14 @@ func (n *network) fill(count int) []registry.ID {
 // timed resolves one DID, which may have a query string, and returns the latency in milliseconds.
 func (n *network) timed(at *process, did registry.ID) float64 {
 	began := time.Now()
-	_, err := probe.Body(direct.Get(at.url() + wire.PathIdentifiers + string(did)))
+	_, err := probe.ReadOKBody(direct.Get(at.url() + wire.PathIdentifiers + string(did)))
 	n.Must(err)
 	return time.Since(began).Seconds() * 1000
 }
 
 func (n *network) batch(at *process, ids []registry.ID) time.Duration {
 	began := time.Now()
-	_, body, err := probe.Read(direct.Post(at.url()+wire.PathResolve, wire.TypeJSON,
+	_, body, err := probe.ReadResponse(direct.Post(at.url()+wire.PathResolve, wire.TypeJSON,
 		bytes.NewReader(rogue.Must(wire.Encode(ids)))))
 	n.Must(err)
 	if failed := len(ids) - bytes.Count(body, []byte(`"status":200`)); failed != 0 {
@@ -147,7 +147,7 @@ func (n *network) rate(at *process, ids []registry.ID, d time.Duration) float64 
 	n.Must(os.WriteFile(n.Path("wrk.lua"), fmt.Appendf(nil, `local all, i = {%s}, 0
 function init() for k, id in ipairs(all) do all[k] = wrk.format("GET", %q .. id) end end
 function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], wire.PathIdentifiers), 0o600))
-	out, err := proc.Check(n.Ctx, exec.Command("wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
+	out, err := proc.ExecOutput(n.Ctx, exec.Command("wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
 		n.Path("wrk.lua"), at.url()))
 	found := regexp.MustCompile(`Requests/sec:\s*([0-9.]+)`).FindStringSubmatch(out)
 	n.Must(err)

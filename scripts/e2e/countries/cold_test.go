@@ -49,12 +49,12 @@ func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 	n.Must(os.RemoveAll(n.Path("resolver")))
 	n.resolver.Start()
 	n.shows(n.countries[0].vault.id, n.countries[0].vault.url)
-	before := n.processorTime()
-	return n.batch(n.resolver, ids).Seconds(), (n.processorTime() - before).Seconds()
+	before := n.cpuTime()
+	return n.batch(n.resolver, ids).Seconds(), (n.cpuTime() - before).Seconds()
 }
 
 // cpuTime returns the total CPU time that all servers have used since they started.
-func (n *network) processorTime() (sum time.Duration) {
+func (n *network) cpuTime() (sum time.Duration) {
 	for _, p := range n.processes {
 		used, err := p.CPUTime()
 		n.Must(err)

@@ -31,7 +31,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	proc.Isolate()
+	proc.ReexecInNamespaces()
 	defer proc.RemoveBinaries()
 	m.Run()
 }

@@ -96,7 +96,7 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 		for _, one := range victims {
 			for _, other := range others {
 				if other != one {
-					a.Must(errors.Join(do(one.place, other.place), do(other.place, one.place)))
+					a.Must(errors.Join(do(one.host, other.host), do(other.host, one.host)))
 				}
 			}
 		}
@@ -134,7 +134,7 @@ func (a *attack) restartResolvers(meanwhile func()) {
 	meanwhile()
 	for _, resolver := range a.resolvers() {
 		resolver.Start()
-		a.answers(resolver.url() + "/livez")
+		a.awaitOK(resolver.url() + "/livez")
 	}
 }
 
@@ -158,9 +158,9 @@ func (a *attack) checkEvidence() {
 }
 
 // awaitOK waits until url responds with status 200.
-func (n *network) answers(url string) {
+func (n *network) awaitOK(url string) {
 	n.until(url, func() error {
-		_, err := probe.Body(direct.Get(url))
+		_, err := probe.ReadOKBody(direct.Get(url))
 		return err
 	})
 }

@@ -77,7 +77,7 @@ func (a *attack) bundleRequests(c *country) (sum int) {
 		_, metrics, err := get(node.url() + wire.PathMetrics)
 		a.Must(err)
 
-		count, _ := probe.Metric(metrics, "dcann_http_requests_total", wire.PathRecords, wire.SuffixBundle)
+		count, _ := probe.SumMetric(metrics, "dcann_http_requests_total", wire.PathRecords, wire.SuffixBundle)
 		sum += int(count)
 	}
 	return sum

@@ -15,7 +15,7 @@ import (
 
 // The passport lives in xa. Its history has a create, and a second operation that was acknowledged just now. The correct response
 // shows only the create, with a proof that is no newer than the second operation.
-func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
+func TestHarnessDetectsEachKindOfWrongResolverResponse(t *testing.T) {
 	t.Parallel()
 	p := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()})
 	now := time.Now()

@@ -178,7 +178,7 @@ func (f *lifetime) expectRefused(entry, reason string) {
 
 // published returns the first country's entry in the published zone.
 func (f *lifetime) published() *federation.Country {
-	return rogue.Must(board.Published(federation.Dir(f.Path("zone")), nil)).Find(f.first.code)
+	return rogue.Must(board.OpenPublished(federation.Dir(f.Path("zone")), nil)).Find(f.first.code)
 }
 
 // currentLogs returns the keys of the first country's logs that have not ended.

@@ -52,7 +52,7 @@ func (a *attack) openMarket() {
 	m.shop.ID = a.register(a.countries[1], "shop", "--sign-key sign=%s --name Shop --role recipient --domain shop.example "+
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit", m.shop.Key.Public().Multikey())
 
-	port := testkit.Port(a.T)
+	port := testkit.FreePort(a.T)
 	url := "http://localhost:" + port + "/"
 	key := a.newKey()
 	id := a.register(a.countries[0], "gate", "--sign-key %s --name Gate --role provider --endpoint %s", key, url)
@@ -76,7 +76,7 @@ func (a *attack) restartGate(meanwhile func()) {
 	a.market.process.Kill()
 	meanwhile()
 	a.market.process.Start()
-	a.answers(a.market.process.url() + "/dcann/readyz")
+	a.awaitOK(a.market.process.url() + "/dcann/readyz")
 }
 
 // rotateGate adds a new signing key to the gate's record, restarts the gate with it, and then retires the old key.
@@ -219,7 +219,7 @@ func fetchFile(ctx context.Context, access *company.Access) (string, error) {
 	if err == nil && res.StatusCode != http.StatusOK {
 		return "", gates.Refusal(res)
 	}
-	_, body, err := probe.Read(res, err)
+	_, body, err := probe.ReadResponse(res, err)
 	if _, reasoned := errors.AsType[*grant.Error](err); err != nil && !reasoned {
 		err = grant.Errorf(gates.Unreachable, "%v", err)
 	}

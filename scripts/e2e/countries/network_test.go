@@ -25,10 +25,10 @@ import (
 
 // network holds the directory, the network links and the processes of a run. Each process runs on its own host in wires.
 type network struct {
-	*sitetest.Drill
+	*sitetest.Scenario
 
 	servers   *sitetest.Site // a copy of the site without the environment variables meant for commands
-	wires     fleet.Wires
+	wires     fleet.Network
 	processes []*process
 	countries []*country
 	resolver  *process
@@ -45,20 +45,20 @@ type country struct {
 
 type process struct {
 	*sitetest.Process
-	place         int // host number in network.wires; unset for the gate
+	host          int // host number in network.wires; unset for the gate
 	peer, address string
 }
 
 func (p *process) url() string { return "http://" + p.address }
 
 // maxHosts is enough for ten nodes, four cosigners and two resolvers.
-const places = 16
+const maxHosts = 16
 
 // withNetwork calls play with a new network: in network namespaces if netns is set, otherwise on loopback.
 func withNetwork(t testing.TB, netns bool, play func(*network)) {
 	t.Helper()
-	sitetest.Play(t, sitetest.Program(t), func(d *sitetest.Drill) {
-		n := &network{Drill: d, wires: fleet.NewWires(d.Site, places, netns), servers: d.With()}
+	sitetest.RunScenario(t, sitetest.Program(t), func(d *sitetest.Scenario) {
+		n := &network{Scenario: d, wires: fleet.NewNetwork(d.Site, maxHosts, netns), servers: d.WithEnv()}
 		n.servers.Env = nil
 		d.Env = []string{"DCANN_WALLET=wallet"}
 		play(n)
@@ -77,9 +77,9 @@ const follow = " --zone zone --zone-root zone/1.root.json"
 // add defines a server on the next free host, without starting it. The command must end in the flag that takes the listen
 // address.
 func (n *network) add(name, format string, args ...any) *process {
-	p := &process{place: len(n.processes)}
-	p.peer, p.address = n.wires.Addresses(p.place)
-	p.Process = n.servers.Under(n.wires.Prefix(p.place)...).NewServer(name, "%s %s"+follow, fmt.Sprintf(format, args...), p.address)
+	p := &process{host: len(n.processes)}
+	p.peer, p.address = n.wires.Addresses(p.host)
+	p.Process = n.servers.WithPrefix(n.wires.Prefix(p.host)...).NewServer(name, "%s %s"+follow, fmt.Sprintf(format, args...), p.address)
 	n.processes = append(n.processes, p)
 	return p
 }
@@ -161,7 +161,7 @@ var direct = &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{M
 var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable}
 
 // get sends a GET request, and returns the response and its body.
-func get(url string) (*http.Response, []byte, error) { return probe.Read(direct.Get(url)) }
+func get(url string) (*http.Response, []byte, error) { return probe.ReadResponse(direct.Get(url)) }
 
 // shows waits until every resolver's response for the record contains all of texts.
 func (n *network) shows(id registry.ID, texts ...string) {

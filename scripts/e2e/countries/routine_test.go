@@ -115,7 +115,7 @@ func (a *attack) rotateLog(c *country) {
 		a.Must(os.WriteFile(a.Path(fmt.Sprintf("%s/n%d/%s", c.code, i, node.CheckpointKeyFile)),
 			rogue.Must(os.ReadFile(a.Path(file))), 0o600))
 		p.Start()
-		a.answers(p.url() + "/readyz")
+		a.awaitOK(p.url() + "/readyz")
 	}
 }
 
@@ -135,7 +135,7 @@ func (a *attack) restore(c *country) {
 	a.operate(loser, registry.Update, "")
 	lost := loser.signed[len(loser.signed)-1]
 	a.shows(loser.id, string(lost.Name))
-	oldTimeline := a.epochAfter(c, 0) // restored nodes report this one until they apply the leader's first entries
+	oldTimeline := a.timelineAfter(c, 0) // restored nodes report this one until they apply the leader's first entries
 
 	defer a.excuses.begin(excuse{cause: lostChange, passport: loser.id})()
 	for _, p := range c.nodes {
@@ -146,8 +146,8 @@ func (a *attack) restore(c *country) {
 		a.Run("restore --config %s/n%d/node.yaml %s", c.code, i, file)
 		c.nodes[i].Start()
 	})
-	a.answers(c.nodes[0].url() + "/readyz")
-	timeline := a.epochAfter(c, oldTimeline)
+	a.awaitOK(c.nodes[0].url() + "/readyz")
+	timeline := a.timelineAfter(c, oldTimeline)
 	a.addLog(c, fmt.Sprintf("%s/n0/%s", c.code, node.CheckpointKeyFile), timeline)
 	a.shows(unchanged.id, fmt.Sprintf(`/%s/%d"`, c.code, timeline))
 	a.shows(loser.id, wire.ProblemBase+string(registry.Unverifiable))
@@ -157,7 +157,7 @@ func (a *attack) restore(c *country) {
 }
 
 // timelineAfter waits until a country reports a timeline number above earlier, and returns it.
-func (a *attack) epochAfter(c *country, earlier uint64) (timeline uint64) {
+func (a *attack) timelineAfter(c *country, earlier uint64) (timeline uint64) {
 	a.until("the next timeline of "+string(c.code), func() error {
 		who, err := c.client.Registry(a.Ctx)
 		if err != nil {

@@ -112,8 +112,8 @@ func build(t *testing.T, flags ...string) (program string) {
 	return program
 }
 
-// TestMutationsApply fails as soon as a function that a mutant disables is renamed or removed.
-func TestMutationsApply(t *testing.T) {
+// TestMutantPatchesStillMatchSource fails as soon as a function that a mutant disables is renamed or removed.
+func TestMutantPatchesStillMatchSource(t *testing.T) {
 	for _, m := range mutants {
 		overlay(t, m.patch())
 	}

@@ -16,7 +16,7 @@ import (
 // This file issues, uses and revokes grants, and checks that a revoked grant never allows another read.
 
 // grantChain is a grant and the successors that replace it, which all share its nonce.
-type permission struct {
+type grantChain struct {
 	company     company
 	strand      *strand
 	file, nonce string // the company's grant file, and the nonce of its request
@@ -34,8 +34,8 @@ type token struct {
 }
 
 // liveGrant returns a grant for the strand that the holder has not tried to revoke, or nil.
-func (r *run) liveGrant(s *strand) *permission {
-	live := slices.DeleteFunc(slices.Clone(r.grants), func(p *permission) bool { return p.strand != s || p.revokeTried })
+func (r *run) liveGrant(s *strand) *grantChain {
+	live := slices.DeleteFunc(slices.Clone(r.grants), func(p *grantChain) bool { return p.strand != s || p.revokeTried })
 	if len(live) == 0 {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (r *run) liveGrant(s *strand) *permission {
 }
 
 // grant has a company request a grant, and the holder approve it. It returns nil if the approval fails.
-func (r *run) grant(s *strand) *permission {
+func (r *run) grant(s *strand) *grantChain {
 	c := r.companies[len(r.grants)%len(r.companies)]
 	link := r.do(c.name, "request --key %s-sign.pem --purpose ServicePersonalisation --class %s --action read,append --life P30D "+
 		"--redirect-uri https://%[1]s.example/back %[3]s", c.name, class, c.id)
@@ -55,7 +55,7 @@ func (r *run) grant(s *strand) *permission {
 	text := r.do(c.name, "fetch grant --key %s-sign.pem %s %s", c.name, link, res.out)
 	g, err := grant.Parse(text)
 	r.must(err)
-	p := &permission{company: c, strand: s, file: fmt.Sprintf("%s-%d.grant", s.name, len(r.grants)), nonce: g.Nonce}
+	p := &grantChain{company: c, strand: s, file: fmt.Sprintf("%s-%d.grant", s.name, len(r.grants)), nonce: g.Nonce}
 	r.must(os.WriteFile(r.path(p.file), []byte(text+"\n"), 0o600))
 	r.logf("%s is grant %s", p.file, g.Name)
 	r.grants = append(r.grants, p)
@@ -66,7 +66,7 @@ func (r *run) grant(s *strand) *permission {
 type listed struct{ Name, Status, Grant string }
 
 // has reports whether the listed grant belongs to the chain.
-func (p *permission) has(l listed) bool {
+func (p *grantChain) has(l listed) bool {
 	g, err := grant.Parse(l.Grant)
 	return err == nil && g.Nonce == p.nonce
 }
@@ -77,7 +77,7 @@ func (r *run) list(device, flags string) (all []listed) {
 }
 
 // revoke revokes a grant. Unless a move is in progress, it first checks that the company can read.
-func (r *run) revoke(p *permission) {
+func (r *run) revoke(p *grantChain) {
 	who := r.device()
 	s := p.strand
 	if !p.revokeTried && s.moving == nil {
@@ -109,12 +109,12 @@ func (r *run) revoke(p *permission) {
 }
 
 // readsWithToken reports whether the company can list the strand with the token that it holds.
-func (r *run) readsWithToken(p *permission) (reads bool) {
+func (r *run) readsWithToken(p *grantChain) (reads bool) {
 	if p.token.Token == "" {
 		return false
 	}
 	r.await(func() error {
-		status, body, err := ask(p.token.Locations[0], p.token.Token)
+		status, body, err := getWithToken(p.token.Locations[0], p.token.Token)
 		reads = status == http.StatusOK
 		if err == nil && status >= 500 {
 			err = fmt.Errorf("a read under %s gets %d: %s", p.file, status, body)
@@ -125,7 +125,7 @@ func (r *run) readsWithToken(p *permission) (reads bool) {
 }
 
 // expectRefused checks that the company reads nothing: neither with its old token, nor with a new one.
-func (r *run) expectRefused(p *permission, why reason) {
+func (r *run) expectRefused(p *grantChain, why reason) {
 	if r.readsWithToken(p) {
 		r.fail(why, "%s has read with its token for %s", p.company.name, p.file)
 	}
@@ -143,7 +143,7 @@ func (r *run) expectRefused(p *permission, why reason) {
 }
 
 // read has a company read a file under a live grant, and checks the content.
-func (r *run) read(p *permission) {
+func (r *run) read(p *grantChain) {
 	s := p.strand
 	names := slices.DeleteFunc(s.names(), func(name string) bool { return s.files[name].last().damaged })
 	if len(names) == 0 || s.moving != nil {
@@ -161,7 +161,7 @@ func (r *run) read(p *permission) {
 func (r *run) confirm() {
 	for _, device := range []string{"laptop", "phone"} {
 		for _, l := range r.list(device, "") {
-			if l.Status == "missing" && slices.ContainsFunc(r.grants, func(p *permission) bool { return !p.revokeTried && p.has(l) }) {
+			if l.Status == "missing" && slices.ContainsFunc(r.grants, func(p *grantChain) bool { return !p.revokeTried && p.has(l) }) {
 				r.do(device, "grant confirm --yes %s", l.Name)
 			}
 		}

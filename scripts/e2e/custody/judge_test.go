@@ -123,7 +123,7 @@ func (f *file) last() *write {
 
 // Each case gives the last write, the content then found in the file, and the expected failure, or "" for none. The wallet has
 // warned that writes in the span at(10) may be lost.
-func TestJudgeClassifiesFileContent(t *testing.T) {
+func TestHarnessClassifiesLostAndDamagedFiles(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
 	tests := map[string]struct {
 		last  write // follows an acknowledged "old"
@@ -156,7 +156,7 @@ func TestJudgeClassifiesFileContent(t *testing.T) {
 	}
 }
 
-func TestJudgeAllowsOnlyLastVersionOfFileDeletedInMove(t *testing.T) {
+func TestFileDeletedDuringMoveMayReturnOnlyAsLastVersion(t *testing.T) {
 	f := &file{[]*write{
 		{content: "old", acked: true},
 		{content: "new", acked: true, inMove: true},

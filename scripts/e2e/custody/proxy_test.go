@@ -61,7 +61,7 @@ func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	r.must(err)
 	defer p.Close()
 
-	hung := time.After(2 * testkit.Patience)
+	hung := time.After(2 * testkit.WaitTimeout)
 	for {
 		select {
 		case <-hung:

@@ -31,7 +31,7 @@ type run struct {
 	vaults                []*vault
 	companies             []company
 	strands               []*strand
-	grants                []*permission
+	grants                []*grantChain
 	breakpoint            *breakpoint // applies to the next call of act
 	onlyDevice            string      // the only device to use, while the holder's other device is busy
 }
@@ -47,7 +47,7 @@ func (r *run) must(err error) {
 }
 
 // await repeats try until it succeeds.
-func (r *run) await(try func() error) { r.must(testkit.Poll(r.t.Context(), testkit.Patience, try)) }
+func (r *run) await(try func() error) { r.must(testkit.Poll(r.t.Context(), testkit.WaitTimeout, try)) }
 
 func (r *run) path(parts ...string) string { return r.site.Path(filepath.Join(parts...)) }
 
@@ -105,7 +105,7 @@ func (r *run) try(who, format string, args ...any) result {
 // tryWithBreakpoint is try with a breakpoint, which may be nil.
 func (r *run) tryWithBreakpoint(a *breakpoint, who, format string, args ...any) result {
 	line := fmt.Sprintf(format, args...)
-	cmd := r.site.With("DCANN_WALLET=" + r.path(who)).Command(line)
+	cmd := r.site.WithEnv("DCANN_WALLET=" + r.path(who)).Command(line)
 	var out bytes.Buffer
 	cmd.Stdout = &out
 	r.logf("%s: dcann %s", who, line)

@@ -388,7 +388,7 @@ func (r *run) snapshot(v *vault) (lose func()) {
 	if v.pair != nil {
 		r.logf("LAG: the standby gets nothing more")
 		v.pair.Rejoin(r.t)
-		v.pair.Lag(r.t)
+		v.pair.StopReplication(r.t)
 		return func() {
 			r.logf("FAILOVER")
 			v.pair.Failover(r.t)

@@ -53,7 +53,7 @@ func newRun(t *testing.T, program, bucket string) *run {
 
 // open starts the registry and the vaults, and creates the companies and the holder.
 func (r *run) open() {
-	r.site.DevNode()
+	r.site.StartDevNode()
 	r.do("operator", "policy next --key registry/accreditation.pem --per-hour 1000 --per-day 1000 --out policy.jwt") // moves use quota
 	r.do("operator", "policy submit --admin unix:registry/admin.sock policy.jwt")
 
@@ -68,11 +68,11 @@ func (r *run) open() {
 	r.own = r.newVault("own", 1, "")
 	r.own.blobs = directory(r.path("own-1", "files"))
 	pair := storagetest.PostgresPair(r.t)
-	prefix := storagetest.Name()
+	prefix := storagetest.NewBlobName()
 	r.database = r.newVault("database", 2, "--store "+pair.URL+" --bucket s3://vault/"+prefix)
 	r.database.pair = pair
 	r.database.blobs = r.bucket(prefix)
-	server := pick(r, []func(testing.TB) string{storagetest.Nginx, storagetest.Apache, storagetest.Rclone})
+	server := pick(r, []func(testing.TB) string{storagetest.NginxWebDAV, storagetest.ApacheWebDAV, storagetest.RcloneWebDAV})
 	r.webdav = r.newVault("webdav", 1, "--upstream "+server(r.t))
 
 	r.do("laptop", "wallet init --sheet sheet.txt")
@@ -86,14 +86,14 @@ func (r *run) open() {
 
 // register creates an active organisation, whose signing key is in NAME-sign.pem.
 func (r *run) register(name, flags string) (id string) {
-	return r.site.With("DCANN_RETRY="+testkit.Patience.String()).Register(name, "--name %s --proof-wait 0 %s", name, flags)
+	return r.site.WithEnv("DCANN_RETRY="+testkit.WaitTimeout.String()).RegisterOrg(name, "--name %s --proof-wait 0 %s", name, flags)
 }
 
 func (r *run) newVault(name string, gates int, flags string) *vault {
 	v := &vault{name: name}
 	v.id = r.register(name, "--role provider --endpoint "+v.listen(r.t))
 	for i := range gates {
-		g := &gate{name: fmt.Sprint(name, "-", i+1), address: "127.0.0.1:" + testkit.Port(r.t)}
+		g := &gate{name: fmt.Sprint(name, "-", i+1), address: "127.0.0.1:" + testkit.FreePort(r.t)}
 		g.process = r.site.NewServer(g.name, "gate --provider %s --sign-key %s-sign.pem --data %s --revocations %[3]s.journal "+
 			"--http %s --refresh 1s --min-free 16MiB %s", v.id, name, g.name, g.address, flags)
 		v.gates = append(v.gates, g)
@@ -128,11 +128,11 @@ func (r *run) stopGate(g *gate, how os.Signal) {
 }
 
 // client does not reuse connections, because the run kills servers.
-var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.Patience}
+var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.WaitTimeout}
 
 // get returns an error unless the URL responds with status 200.
 func get(url string) error {
-	status, body, err := ask(url, "")
+	status, body, err := getWithToken(url, "")
 	if err == nil && status != http.StatusOK {
 		err = fmt.Errorf("%s: %d %s", url, status, body)
 	}
@@ -140,7 +140,7 @@ func get(url string) error {
 }
 
 // getWithToken sends a GET request, with a bearer token unless token is empty.
-func ask(url, token string) (status int, body []byte, _ error) {
+func getWithToken(url, token string) (status int, body []byte, _ error) {
 	request, err := http.NewRequest(http.MethodGet, url, nil)
 	if err != nil {
 		return 0, nil, err

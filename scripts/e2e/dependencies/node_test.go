@@ -89,9 +89,9 @@ func expiredCertificate(t *testing.T) fault {
 
 // startTwoNodes starts a registry of n1 and n2. It returns a fault whose works and health functions query n1, and n2's process.
 func (s *site) startTwoNodes() (fault, *sitetest.Process) {
-	s.registry = testkit.Address(s.T)
-	peer1 := testkit.Address(s.T)
-	peer2 := testkit.Address(s.T)
+	s.registry = testkit.FreeAddress(s.T)
+	peer1 := testkit.FreeAddress(s.T)
+	peer2 := testkit.FreeAddress(s.T)
 	s.Run("cluster init --dir D --country xa --set min-free=1MiB --node n1=%s,%s --node n2=%s,127.0.0.1:0", peer1, s.registry, peer2)
 
 	n2 := s.NewServer("n2", "serve --config D/n2/node.yaml")

@@ -25,7 +25,7 @@ func restoredRegistry(t *testing.T) fault {
 	s := newSite(t)
 	node := s.startRegistry()
 
-	address := testkit.Address(t)
+	address := testkit.FreeAddress(t)
 	s.Run("key new --out witness.pem")
 	s.serve(address, "witness --data witness --key witness.pem --name witness.example --http %s", address)
 
@@ -68,13 +68,13 @@ func wrongDNSAnswer(t *testing.T) fault {
 	provider := s.NewVault()
 
 	var backendDown atomic.Bool
-	port := testkit.Port(t)
+	port := testkit.FreePort(t)
 	s.startProxy("127.0.0.2:"+port, &backendDown)
 	s.startProxy("127.0.0.3:"+port, new(atomic.Bool))
 	s.Save("names", "127.0.0.2 registry.example")
 	dns := s.startDNS("names")
 
-	address := testkit.Address(t)
+	address := testkit.FreeAddress(t)
 	s.serve(address, "resolver --registry http://registry.example:%s --data resolver --min-free 1MiB --refresh 1s --listen %s",
 		port, address)
 	lookUp := func() string { return get("http://" + address + "/v1/records/" + provider) }

@@ -34,15 +34,15 @@ func (s *site) serve(address, format string, args ...any) {
 }
 
 func (s *site) startRegistry() (node *sitetest.Process) {
-	node, s.registry = s.DevNode()
+	node, s.registry = s.StartDevNode()
 	return node
 }
 
 // startGate starts a gate with one customer. The caller adds inject, cause and repair to the returned fault.
 func (s *site) startGate(flags string) fault {
-	port := testkit.Port(s.T)
-	monitor := testkit.Address(s.T)
-	s.provider = s.Register("vault", "--name Vault --role provider --endpoint http://localhost:%s/", port)
+	port := testkit.FreePort(s.T)
+	monitor := testkit.FreeAddress(s.T)
+	s.provider = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://localhost:%s/", port)
 	s.serve(monitor, "gate --provider %s --sign-key vault-sign.pem --data gate --http 127.0.0.1:%s --monitor %s --refresh 1s "+
 		"--min-free 1MiB %s", s.provider, port, monitor, flags)
 	noWarning := func() error { return expect("200 ok\n$", readyz(monitor)) }
@@ -72,11 +72,11 @@ func (s *site) startGate(flags string) fault {
 	}
 }
 
-var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.Patience}
+var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testkit.WaitTimeout}
 
 // get returns the response's status and body, or the error text.
 func get(url string) string {
-	answer, body, err := probe.Read(client.Get(url))
+	answer, body, err := probe.ReadResponse(client.Get(url))
 	if err != nil {
 		return err.Error()
 	}

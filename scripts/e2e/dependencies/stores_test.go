@@ -19,9 +19,9 @@ func readOnlyDatabase(t *testing.T) fault {
 	s.startRegistry()
 
 	f := s.startGate("--store " + database)
-	f.inject = func() { storagetest.Set(t, database, "default_transaction_read_only", "on") }
+	f.inject = func() { storagetest.SetParameter(t, database, "default_transaction_read_only", "on") }
 	f.cause = `(?s)^503 .*read-only.*disk is nearly full`
-	f.repair = func() { storagetest.Set(t, database, "default_transaction_read_only", "off") }
+	f.repair = func() { storagetest.SetParameter(t, database, "default_transaction_read_only", "off") }
 	return f
 }
 
@@ -36,7 +36,7 @@ func changedPassword(t *testing.T) fault {
 
 	f := s.startGate("--store " + strings.Replace(database, ":"+storagetest.Password, "", 1))
 	f.inject = func() {
-		storagetest.Must(t, storagetest.SQL(t.Context(), database, `begin; alter role gate password '`+next+`'; commit;
+		storagetest.Must(t, storagetest.ExecSQL(t.Context(), database, `begin; alter role gate password '`+next+`'; commit;
 			select pg_terminate_backend(pid) from pg_stat_activity where usename = 'gate' and pid <> pg_backend_pid()`))
 	}
 	f.cause = `(?s)^503 .*password authentication failed.*pgpass`

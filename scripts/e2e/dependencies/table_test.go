@@ -15,7 +15,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	proc.Isolate()
+	proc.ReexecInNamespaces()
 	e2e.Main(m)
 }
 

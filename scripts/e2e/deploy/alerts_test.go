@@ -63,7 +63,7 @@ func readCases(t *testing.T) (all map[string]cases) {
 }
 
 // Every alert in rules.yaml needs a runbook section, a summary, a severity, and both a firing and a quiet test case.
-func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
+func TestEachAlertHasRunbookSectionAndTestCases(t *testing.T) {
 	var sections []string
 	for _, heading := range regexp.MustCompile(`(?m)^##+ (.*)$`).FindAllStringSubmatch(read(t, top+"/docs/runbook.md"), -1) {
 		sections = append(sections, "runbook.md#"+strings.NewReplacer(" ", "-", "'", "").Replace(strings.ToLower(heading[1])))
@@ -86,8 +86,8 @@ func TestEachAlertHasItsSectionAndItsCases(t *testing.T) {
 }
 
 // The release has one example configuration for each kind of server. prometheus.yaml must have a job for each.
-func TestPrometheusWatchesEveryServer(t *testing.T) {
-	testkit.Long(t)
+func TestPrometheusConfigScrapesEveryServer(t *testing.T) {
+	testkit.SkipIfShort(t)
 	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // one for each systemd unit
 	check(t, err)
 	if len(examples) != len(ports) {

@@ -27,8 +27,8 @@ func (p prometheus) awaitSeries(t *testing.T, count int, expr string) {
 }
 
 // A real Prometheus evaluates the shipped rules for three real nodes. ALERTS includes alerts that are still pending.
-func TestClusterAlertsOnWarningAndSplit(t *testing.T) {
-	testkit.Long(t)
+func TestAlertsFireForNodeWarningAndSplitBrain(t *testing.T) {
+	testkit.SkipIfShort(t)
 	needTools(t, "prometheus")
 	check(t, build())
 	dir := shortTempDir(t)
@@ -37,10 +37,10 @@ func TestClusterAlertsOnWarningAndSplit(t *testing.T) {
 		return proc.Start(t, exec.Command("dcann", "serve", "--config", dir+"/D/"+name+"/node.yaml"))
 	}
 
-	targets := []string{testkit.Address(t), testkit.Address(t), testkit.Address(t)}
+	targets := []string{testkit.FreeAddress(t), testkit.FreeAddress(t), testkit.FreeAddress(t)}
 	setup := "cluster init --dir D --country xa --set min-free=1MiB"
 	for i, target := range targets {
-		setup += fmt.Sprintf(" --node n%d=%s,%s", i+1, testkit.Address(t), target)
+		setup += fmt.Sprintf(" --node n%d=%s,%s", i+1, testkit.FreeAddress(t), target)
 	}
 	dcann(setup)
 	dcann("cluster renew --dir D --days 7")

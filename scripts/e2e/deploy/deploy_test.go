@@ -56,7 +56,7 @@ func needTools(t *testing.T, names ...string) {
 func try(dir string, args ...string) (string, error) {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = dir
-	out, err := proc.Check(context.Background(), cmd)
+	out, err := proc.ExecOutput(context.Background(), cmd)
 	return strings.TrimSpace(out), err
 }
 

@@ -33,7 +33,7 @@ func watchPrograms(t *testing.T) prometheus {
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
 	t.Cleanup(oidc.Close)
-	programs := exec.Command("bash", script, host, oidc.URL, testkit.Port(t), testkit.Port(t), testkit.Port(t))
+	programs := exec.Command("bash", script, host, oidc.URL, testkit.FreePort(t), testkit.FreePort(t), testkit.FreePort(t))
 	programs.Dir = dir
 	start(t, programs)
 	var jobs []object
@@ -161,8 +161,8 @@ var variables = strings.NewReplacer("$job", "dcann.*", "$instance", ".*", "$__ra
 
 // A real Prometheus scrapes one server of each kind. The alert rules and the dashboard may use only metrics and labels that
 // those servers export, and every panel must show data.
-func TestQueriesFitThePrograms(t *testing.T) {
-	testkit.Long(t)
+func TestAlertsAndDashboardUseOnlyExportedMetrics(t *testing.T) {
+	testkit.SkipIfShort(t)
 	needTools(t, "prometheus", "prometheus-node-exporter", "curl")
 	var dashboard struct {
 		Panels []struct {
@@ -186,7 +186,7 @@ func TestQueriesFitThePrograms(t *testing.T) {
 	until(t, func() error { // some series appear with the first request, and a rate takes two scrapes
 		var errs []error
 		for _, r := range rules {
-			if strings.HasPrefix(r.Expr, "dcann_audit_lost_entries ") { // needs a restore: see TestAuditorExportsLostEntries
+			if strings.HasPrefix(r.Expr, "dcann_audit_lost_entries ") { // needs a restore: see TestAuditorExportsLostEntriesMetricAfterRestore
 				continue
 			}
 			errs = append(errs, p.fits(r.Expr, r.Annotations["summary"], gateAPI))

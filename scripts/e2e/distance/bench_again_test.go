@@ -50,7 +50,7 @@ func compareProvingAgain(ourWorld, theirWorld *bench) {
 
 func newReprover(b *bench) *reprover {
 	size := b.batchSize()
-	ids := b.country.Fill(size+size/2, size+size/2)
+	ids := b.country.CreatePassports(size+size/2, size+size/2)
 	r := &reprover{bench: b, listed: ids[:size], single: ids[size:]}
 	r.wide = b.country.NewPeopleWithStrands(size/32, b.country.Vault, registry.MaxStrands)
 
@@ -65,7 +65,7 @@ func (r *reprover) inBatch() int { return r.resolveInBatches(r.resolver, r.liste
 
 func (r *reprover) oneByOne() int {
 	for _, id := range r.single {
-		r.Must(r.resolver.LookUpWhole(id))
+		r.Must(r.resolver.CheckLookup(id))
 	}
 	return len(r.single)
 }

@@ -13,9 +13,9 @@ import (
 
 // firstAudits times dcann audit --once, starting from an empty directory. The baseline is the same audit at the node's own site.
 func (b *bench) firstAudits() {
-	b.country.Fill(b.passports, 0)
+	b.country.CreatePassports(b.passports, 0)
 	b.WriteFile("trust.txt", b.company.Run("zone trust %s"+distance.ZoneFlags, b.country.Code)+"\n")
-	stop := b.country.KeepBusy(distance.WriteRate)
+	stop := b.country.StartWriteLoad(distance.WriteRate)
 	defer stop()
 
 	audit := func(site *distance.Site, data string) float64 {

@@ -14,11 +14,11 @@ const dataClass = "PurchasesAndSpendingHabit"
 // commands times dcann resolve and dcann grant approve, alternating between two binaries. Each has a wallet directory that it has
 // used before.
 func (b *bench) commands() {
-	ids := b.country.Fill(b.batchSize(), 2)
+	ids := b.country.CreatePassports(b.batchSize(), 2)
 	holders := []*distance.Site{b.Site("holder"), b.Site("other-holder")}
 	holders[1].Program = b.otherProgram()
 
-	b.SetLines(distance.Line{}) // the set-up is not measured
+	b.SetLinks(distance.Link{}) // the set-up is not measured
 	provider := b.country.StartGate(b.Site("vault"))
 	shop := b.registerShop()
 	for _, holder := range holders {
@@ -27,15 +27,15 @@ func (b *bench) commands() {
 		b.asHolder(holder, "grant approve --yes --allow-private %s", b.request(shop))
 		holder.Run("resolve %s"+distance.ZoneFlags, ids[0])
 	}
-	b.SetLines(distance.Line{RoundTrip: distance.RoundTrip})
+	b.SetLinks(distance.Link{RoundTrip: distance.RoundTrip})
 
 	resolve := func(holder *distance.Site) float64 {
 		return seconds(func() { holder.Run("resolve %s"+distance.ZoneFlags, ids[1]) })
 	}
 	roundTrips := func(holder *distance.Site) float64 {
-		holder.SetLines(distance.Line{})
+		holder.SetLinks(distance.Link{})
 		near := resolve(holder)
-		holder.SetLines(distance.Line{RoundTrip: distance.RoundTrip})
+		holder.SetLinks(distance.Link{RoundTrip: distance.RoundTrip})
 		return (resolve(holder) - near) / distance.RoundTrip.Seconds()
 	}
 	approve := func(holder *distance.Site) float64 {
@@ -46,7 +46,7 @@ func (b *bench) commands() {
 	b.country.AwaitPublication()
 	idle, otherIdle := b.byTurns(holders, roundTrips)
 
-	stop := b.country.KeepBusy(distance.WriteRate)
+	stop := b.country.StartWriteLoad(distance.WriteRate)
 	defer stop()
 	busy, otherBusy := b.byTurns(holders, resolve)
 	ours, theirs := b.byTurns(holders, approve)

@@ -27,7 +27,7 @@ func (b *bench) startFollower(site *distance.Site) *distance.Server {
 // followedChanges measures how long a following resolver keeps serving a cached result after a change is published.
 func (b *bench) followedChanges() {
 	follower := b.startFollower(b.company)
-	stop := b.country.KeepBusy(changeRate)
+	stop := b.country.StartWriteLoad(changeRate)
 	defer stop()
 
 	delay := func(effective func() error) float64 {
@@ -39,13 +39,13 @@ func (b *bench) followedChanges() {
 	for i := range b.rounds {
 		provider := b.country.NewProvider(fmt.Sprint("provider-", i))
 		person := b.country.NewPeople(1, provider)[0]
-		b.Must(follower.Shows(person))
+		b.Must(follower.CheckPerson(person))
 
-		person.RemoveKey()
-		removals = append(removals, delay(func() error { return follower.Shows(person) }))
+		person.RemoveAuthKey()
+		removals = append(removals, delay(func() error { return follower.CheckPerson(person) }))
 
 		b.country.SetStatus(provider.ID, "suspended")
-		suspensions = append(suspensions, delay(func() error { return follower.ShowsSuspension(person) }))
+		suspensions = append(suspensions, delay(func() error { return follower.CheckProviderSuspended(person) }))
 	}
 
 	report("a removed key; a provider's suspension: longest time from the publication to its effect", "≤ 5 s",
@@ -69,7 +69,7 @@ func (c company) tryRound() (changes string, _ error) {
 func (b *bench) followedCache() {
 	changing := b.country.NewPeople(max(1, b.passports/1000), b.country.Vault)
 	unchanged := b.passports - len(changing)
-	ids := b.country.Fill(unchanged, unchanged)
+	ids := b.country.CreatePassports(unchanged, unchanged)
 	sample := ids[:min(unchanged, 1000)]
 	for _, p := range changing {
 		ids = append(ids, p.ID)
@@ -80,7 +80,7 @@ func (b *bench) followedCache() {
 	plain := company{b.Site("reference").StartResolver(""), sample, "plain.txt"}
 	b.fillCaches(large, small, plain)
 
-	stop := b.country.KeepBusy(changeRate)
+	stop := b.country.StartWriteLoad(changeRate)
 	defer stop()
 	b.idleCosts(small, large)
 	b.lookupsAfterIdling(large, sample)
@@ -90,8 +90,8 @@ func (b *bench) followedCache() {
 // fillCaches runs the first round of each company's dcann watch. It is not measured, so it runs without network delay.
 func (b *bench) fillCaches(companies ...company) {
 	log.Println("    filling the caches")
-	b.SetLines(distance.Line{})
-	defer b.SetLines(distance.Line{RoundTrip: distance.RoundTrip})
+	b.SetLinks(distance.Link{})
+	defer b.SetLinks(distance.Link{RoundTrip: distance.RoundTrip})
 
 	for _, c := range companies {
 		var list strings.Builder
@@ -116,7 +116,7 @@ func (b *bench) watch(c company) (changed int, megabytes float64) {
 
 // megabytes returns the traffic between a company and the registry so far.
 func (b *bench) megabytes(c company) float64 {
-	return float64(c.resolver.Site.Traffic(b.country.Site)) / megabyte
+	return float64(c.resolver.Site.TrafficBytes(b.country.Site)) / megabyte
 }
 
 // idleCosts measures the traffic and CPU time of the resolvers while they receive no requests.
@@ -125,22 +125,22 @@ func (b *bench) idleCosts(companies ...company) {
 	var traffic, processor []float64
 	for _, c := range companies {
 		traffic = append(traffic, b.megabytes(c))
-		processor = append(processor, b.processorSeconds(c.resolver))
+		processor = append(processor, b.cpuSeconds(c.resolver))
 	}
 
 	b.Sleep(b.idle)
 	for i, c := range companies {
 		perMinute := (b.megabytes(c) - traffic[i]) / b.idle.Minutes()
-		share := (b.processorSeconds(c.resolver) - processor[i]) / b.idle.Seconds()
+		share := (b.cpuSeconds(c.resolver) - processor[i]) / b.idle.Seconds()
 		report(fmt.Sprintf("following with %d cached answers: traffic a minute; share of a processor", len(c.customers)), "≤ 1 MB; ≤ 5%",
 			fmt.Sprintf("%.2f MB; %.1f%%", perMinute, 100*share), fmt.Sprintf("%.0f MiB at its peak", b.peakMiB(c.resolver)))
 	}
 }
 
 func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
-	before := b.country.BundleRequests()
-	times := b.timeEach(ids, func(id registry.ID) { b.Must(c.resolver.LookUpWhole(id)) })
-	requests := b.country.BundleRequests() - before
+	before := b.country.BundleRequestCount()
+	times := b.timeEach(ids, func(id registry.ID) { b.Must(c.resolver.CheckLookup(id)) })
+	requests := b.country.BundleRequestCount() - before
 
 	report(fmt.Sprintf("%d unchanged customers, last asked for %v ago: requests for bundles; p99", len(ids), b.idle), "no request",
 		fmt.Sprintf("%d; %.1f ms", requests, p99(times)), fmt.Sprintf("%.1f ms", median(times)))
@@ -151,12 +151,12 @@ func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 func (b *bench) watchRound(following, plain company, changing []*distance.Person) {
 	// Change a passport that is not a customer last. Once the resolver shows that change, it has read all earlier ones too.
 	last := b.country.NewPeople(1, b.country.Vault)[0]
-	b.Must(following.resolver.Shows(last))
+	b.Must(following.resolver.CheckPerson(last))
 	for _, p := range changing {
-		p.RemoveKey()
+		p.RemoveAuthKey()
 	}
-	last.RemoveKey()
-	b.Await("the last change", func() error { return following.resolver.Shows(last) })
+	last.RemoveAuthKey()
+	b.Await("the last change", func() error { return following.resolver.CheckPerson(last) })
 
 	var changed int
 	var megabytes float64

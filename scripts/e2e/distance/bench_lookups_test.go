@@ -16,10 +16,10 @@ import (
 // uncachedLookups compares lookups through a resolver with direct requests to the node, from the same site.
 func (b *bench) uncachedLookups() {
 	perRound := int(distance.LookupRate * b.duration.Seconds())
-	ids := b.country.Fill(b.rounds*perRound, b.rounds*perRound)
+	ids := b.country.CreatePassports(b.rounds*perRound, b.rounds*perRound)
 	resolver := b.company.StartResolver("")
 	resolver.Connect(b.country)
-	stop := b.country.KeepBusy(distance.WriteRate)
+	stop := b.country.StartWriteLoad(distance.WriteRate)
 	defer stop()
 
 	askNode := func(id registry.ID) {
@@ -61,8 +61,8 @@ func p99(values []float64) float64 { return slices.Sorted(slices.Values(values))
 // rounds overlap, so that their idle minutes run concurrently.
 func (b *bench) firstLookups() {
 	const stagger = 3 * time.Second
-	ids := b.country.Fill(b.batchSize()+2*b.rounds, 2*b.rounds)
-	stop := b.country.KeepBusy(distance.WriteRate)
+	ids := b.country.CreatePassports(b.batchSize()+2*b.rounds, 2*b.rounds)
+	stop := b.country.StartWriteLoad(distance.WriteRate)
 	defer stop()
 
 	start := make([]float64, b.rounds)
@@ -75,7 +75,7 @@ func (b *bench) firstLookups() {
 		start[i] = seconds(func() { resolver = b.company.StartResolver("") })
 		first[i] = b.untilAnswered(resolver, ids[2*i], &firstFailed)
 
-		b.Sleep(distance.QuietTime)
+		b.Sleep(distance.IdleTime)
 		quiet[i] = b.untilAnswered(resolver, ids[2*i+1], &quietFailed)
 	})
 
@@ -91,7 +91,7 @@ func (b *bench) firstLookups() {
 func (b *bench) untilAnswered(resolver *distance.Server, id registry.ID, failed *atomic.Int64) float64 {
 	return seconds(func() {
 		b.Await("an answer", func() error {
-			err := resolver.LookUpWhole(id)
+			err := resolver.CheckLookup(id)
 			if err != nil {
 				failed.Add(1)
 			}
@@ -104,7 +104,7 @@ func (s settings) batchSize() int { return min(s.passports, 1000) }
 
 // coldBatches compares a batch at a busy registry with the same batch at an idle one. Each batch has a new resolver.
 func (b *bench) coldBatches() {
-	ids := b.country.Fill(b.batchSize(), b.batchSize())
+	ids := b.country.CreatePassports(b.batchSize(), b.batchSize())
 	resolvers := make([]*distance.Server, 2*b.rounds)
 	b.Parallel(len(resolvers), func(i int) { resolvers[i] = b.company.StartResolver("") })
 
@@ -124,7 +124,7 @@ func (b *bench) coldBatches() {
 		b.country.AwaitPublication()
 		idle = append(idle, timeBatch(resolvers[2*i]))
 
-		stop := b.country.KeepBusy(distance.WriteRate)
+		stop := b.country.StartWriteLoad(distance.WriteRate)
 		busy = append(busy, timeBatch(resolvers[2*i+1]))
 		stop()
 		ratios = append(ratios, busy[i]/idle[i])

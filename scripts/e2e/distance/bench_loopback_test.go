@@ -27,7 +27,7 @@ type contender struct {
 }
 
 func newContender(b *bench) *contender {
-	return &contender{bench: b, ids: b.country.Fill(b.batchSize(), b.batchSize())}
+	return &contender{bench: b, ids: b.country.CreatePassports(b.batchSize(), b.batchSize())}
 }
 
 // compareLookups measures lookup costs, alternating between two binaries. Each runs its own idle registry, and a resolver at the
@@ -49,7 +49,7 @@ func (c *contender) round() {
 	c.addCosts(&c.batch, resolver, func() int { return c.resolveInBatches(resolver, c.ids) })
 
 	for _, id := range c.ids { // a second lookup loads the result from the disk cache into memory
-		c.Must(resolver.LookUpWhole(id))
+		c.Must(resolver.CheckLookup(id))
 	}
 	c.addCosts(&c.cached, resolver, func() int { return c.cachedLookups(resolver) })
 	resolver.Shutdown()
@@ -68,9 +68,9 @@ func (b *bench) resolveInBatches(resolver *distance.Server, ids []registry.ID) i
 // addCosts runs work, which returns how many passports it looked up, and appends its costs. The CPU time includes the node's.
 func (b *bench) addCosts(to *costs, resolver *distance.Server, work func() int) {
 	node := b.country.Nodes[0]
-	before := b.processorSeconds(resolver, node)
+	before := b.cpuSeconds(resolver, node)
 	count := work()
-	used := b.processorSeconds(resolver, node) - before
+	used := b.cpuSeconds(resolver, node) - before
 
 	to.micros = append(to.micros, 1e6*used/float64(count))
 	to.memory = append(to.memory, b.peakMiB(resolver))

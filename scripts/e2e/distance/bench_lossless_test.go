@@ -12,13 +12,13 @@ import (
 // losslessCosts compares the resolvers of two binaries, which alternately query one busy registry over a lossless link.
 func (b *bench) losslessCosts() {
 	lookups := 5 * int(distance.LookupRate*b.duration.Seconds()) // the first lookups include the connections' handshakes
-	ids := b.country.Fill(b.batchSize()+lookups, b.batchSize()+lookups)
+	ids := b.country.CreatePassports(b.batchSize()+lookups, b.batchSize()+lookups)
 	batch := ids[:b.batchSize()]
 	single := ids[len(batch):]
 
 	sites := []*distance.Site{b.company, b.Site("reference")}
 	sites[1].Program = b.otherProgram()
-	stop := b.country.KeepBusy(distance.WriteRate)
+	stop := b.country.StartWriteLoad(distance.WriteRate)
 	defer stop()
 
 	var singleCosts, batchCosts [2]costs

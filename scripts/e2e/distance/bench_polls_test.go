@@ -69,7 +69,7 @@ func (n *polledNode) pollCost(known []int64, wantProof bool) (micros float64) {
 	node := n.country.Nodes[0]
 	url := fmt.Sprintf("%s%s%x%s", node.URL, wire.PathSubjects, merkle.ZoneKey(), wire.SuffixBundle)
 
-	before := n.processorSeconds(node)
+	before := n.cpuSeconds(node)
 	for i := range followers {
 		request, err := http.NewRequest(http.MethodGet, url, nil)
 		n.Must(err)
@@ -84,5 +84,5 @@ func (n *polledNode) pollCost(known []int64, wantProof bool) (micros float64) {
 			n.Must(fmt.Errorf("a poll got %s, and the headers %v", response.Status, response.Header))
 		}
 	}
-	return 1e6 * (n.processorSeconds(node) - before) / followers
+	return 1e6 * (n.cpuSeconds(node) - before) / followers
 }

@@ -23,7 +23,7 @@ const (
 type tableKeeper struct {
 	customers []registry.ID
 	resolver  *distance.Server
-	table     *distance.Table
+	table     *distance.CustomerTable
 	resume    func()
 
 	used turnCost // the sum of all its turns
@@ -42,7 +42,7 @@ func (b *bench) freshTables() {
 		ids = append(ids, p.ID)
 	}
 	others := max(b.passports-len(ids), 1)
-	ids = append(ids, b.country.Fill(others, others)...)
+	ids = append(ids, b.country.CreatePassports(others, others)...)
 
 	small := b.newTableKeeper(ids[:max(len(ids)/10, len(changing))])
 	large := b.newTableKeeper(ids)
@@ -50,9 +50,9 @@ func (b *bench) freshTables() {
 	log.Println("    taking turns")
 	var alone float64 // the node's CPU time without a follower
 	for people := range slices.Chunk(changing, perTurn) {
-		before := b.processorSeconds(b.country.Nodes[0])
+		before := b.cpuSeconds(b.country.Nodes[0])
 		b.change(people)
-		alone += b.processorSeconds(b.country.Nodes[0]) - before
+		alone += b.cpuSeconds(b.country.Nodes[0]) - before
 
 		b.takeTurn(small, people)
 		b.takeTurn(large, people)
@@ -78,7 +78,7 @@ func (b *bench) followFlag() string { return "--follow " + string(b.country.Code
 func (b *bench) newTableKeeper(customers []registry.ID) *tableKeeper {
 	log.Println("    filling a table of", len(customers))
 	k := &tableKeeper{customers: customers, resolver: b.country.Site.StartResolver(b.followFlag())}
-	k.table = k.resolver.KeepTable("RATE=100000")
+	k.table = k.resolver.StartCustomerTable("RATE=100000")
 	k.table.Add(customers...)
 
 	// Wait in steps, so that Await's timeout applies to each bit of progress and not to the whole fill.
@@ -108,8 +108,8 @@ func (k *tableKeeper) pause() {
 
 // change updates each person's passport once, alongside as many creates, and waits until the changes are published.
 func (b *bench) change(people []*distance.Person) {
-	stop := b.country.KeepBusy(customerChanges)
-	b.AtRate(customerChanges, len(people), func(i int) { people[i].RemoveKey() })
+	stop := b.country.StartWriteLoad(customerChanges)
+	b.AtRate(customerChanges, len(people), func(i int) { people[i].RemoveAuthKey() })
 	stop()
 	b.country.AwaitPublication()
 }
@@ -119,19 +119,19 @@ func (b *bench) change(people []*distance.Person) {
 func (b *bench) takeTurn(k *tableKeeper, people []*distance.Person) {
 	awaitTable := func() {
 		for _, p := range people {
-			b.Await("a change in the table", func() error { return k.table.Shows(p) })
+			b.Await("a change in the table", func() error { return k.table.CheckPerson(p) })
 		}
 	}
 	k.resume()
 	defer k.pause()
 	awaitTable()
 
-	before := turnCost{b.processorSeconds(k.resolver), b.processorSeconds(b.country.Nodes[0]), b.processorSeconds(k.table.Worker)}
+	before := turnCost{b.cpuSeconds(k.resolver), b.cpuSeconds(b.country.Nodes[0]), b.cpuSeconds(k.table.Worker)}
 	b.change(people)
 	awaitTable()
-	k.used.resolver += b.processorSeconds(k.resolver) - before.resolver
-	k.used.node += b.processorSeconds(b.country.Nodes[0]) - before.node
-	k.used.recipe += b.processorSeconds(k.table.Worker) - before.recipe
+	k.used.resolver += b.cpuSeconds(k.resolver) - before.resolver
+	k.used.node += b.cpuSeconds(b.country.Nodes[0]) - before.node
+	k.used.recipe += b.cpuSeconds(k.table.Worker) - before.recipe
 }
 
 // sweepCost restarts a company's resolver without following, and returns the CPU time that resolver and node need to verify all
@@ -147,9 +147,9 @@ func (b *bench) sweepCost(k *tableKeeper) (used float64) {
 	for range 2 {
 		log.Println("    sweeping")
 		b.Sleep(refresh) // for the cached answers to expire
-		before := b.processorSeconds(k.resolver, b.country.Nodes[0])
+		before := b.cpuSeconds(k.resolver, b.country.Nodes[0])
 		b.resolveInBatches(k.resolver, k.customers)
-		used = b.processorSeconds(k.resolver, b.country.Nodes[0]) - before
+		used = b.cpuSeconds(k.resolver, b.country.Nodes[0]) - before
 		log.Printf("    the sweep took %.1f s of processor time", used)
 	}
 	return used

@@ -41,7 +41,7 @@ func BenchmarkDistance(b *testing.B) {
 	b.Run("lookups", fromAfar((*bench).uncachedLookups))
 	b.Run("contact", fromAfar((*bench).firstLookups))
 	b.Run("batch", fromAfar((*bench).coldBatches))
-	b.Run("loss", fromAfar((*bench).lossyLines))
+	b.Run("loss", fromAfar((*bench).lossyLinks))
 	b.Run("commands", fromAfar((*bench).commands))
 	b.Run("audit", fromAfar((*bench).firstAudits))
 	b.Run("lossless", fromAfar((*bench).losslessCosts))
@@ -96,7 +96,7 @@ func inWorld(t testing.TB, program string, roundTrip time.Duration, part func(*b
 	}
 	log.Println("  ", t.Name())
 
-	config := distance.Config{Line: distance.Line{RoundTrip: roundTrip}, Nodes: 1,
+	config := distance.Config{Link: distance.Link{RoundTrip: roundTrip}, Nodes: 1,
 		Users: []string{"company", "small-company", "reference", "holder", "other-holder", "vault"}}
 	distance.Run(t, program, config, func(w *distance.World) {
 		part(&bench{settings: flags, World: w, country: w.Countries[0], company: w.Site("company")})

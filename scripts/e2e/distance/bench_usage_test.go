@@ -11,7 +11,7 @@ import (
 )
 
 // cpuSeconds returns the CPU time that these servers have used since they started. The tick counts in /proc would be too coarse.
-func (b *bench) processorSeconds(servers ...*distance.Server) (sum float64) {
+func (b *bench) cpuSeconds(servers ...*distance.Server) (sum float64) {
 	for _, server := range servers {
 		clock := ^server.Pid()<<3 | 2 // the clock ID, as clock_getcpuclockid(3) computes it
 		var used unix.Timespec

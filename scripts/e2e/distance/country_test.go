@@ -98,7 +98,7 @@ func (c *Country) startNodes() {
 
 	var err error
 	c.client, err = client.New(strings.Join(urls, ","),
-		client.Options{Transport: c.Site.Client.Transport, Retry: testkit.Patience, Consistency: wire.Linearizable})
+		client.Options{Transport: c.Site.Client.Transport, Retry: testkit.WaitTimeout, Consistency: wire.Linearizable})
 	c.world.Must(err)
 }
 
@@ -142,7 +142,7 @@ func (c *Country) AwaitPublication() {
 }
 
 // BundleRequestCount returns the number of requests for record proofs that the country's nodes have served.
-func (c *Country) BundleRequests() (sum int) {
+func (c *Country) BundleRequestCount() (sum int) {
 	for _, node := range c.Nodes {
 		single, _ := node.metric("dcann_http_requests_total", wire.PathRecords, wire.SuffixBundle)
 		bulk, _ := node.metric("dcann_http_requests_total", wire.PathBundles)
@@ -152,7 +152,7 @@ func (c *Country) BundleRequests() (sum int) {
 }
 
 // StartWriteLoad creates perSecond passports a second in the background, until stop is called.
-func (c *Country) KeepBusy(perSecond int) (stop func()) {
+func (c *Country) StartWriteLoad(perSecond int) (stop func()) {
 	stopped := make(chan struct{})
 	c.world.Work.Go(func() {
 		ticks := time.Tick(time.Second / time.Duration(perSecond))

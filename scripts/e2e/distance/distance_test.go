@@ -18,11 +18,11 @@ func TestMain(m *testing.M) {
 	e2e.Main(m)
 }
 
-// TestDistance runs every user's jobs in each scenario, over links with 0.5% packet loss. With -short, TCP uses CUBIC instead of
+// TestUsersSucceedOverIntercontinentalLinks runs every user's jobs in each scenario, over links with 0.5% packet loss. With -short, TCP uses CUBIC instead of
 // BBR, each country has one node, the load is lighter, the holder signs in only once, there is no idle minute, and the board adds
 // no witness.
-func TestDistance(t *testing.T) {
-	config := Config{Line: Lossy, Nodes: 3}
+func TestUsersSucceedOverIntercontinentalLinks(t *testing.T) {
+	config := Config{Link: LossyLink, Nodes: 3}
 	load := wholeLoad
 	congestion := BBR
 	if testing.Short() {
@@ -43,12 +43,12 @@ func TestDistance(t *testing.T) {
 
 		// The next lookups must also open new connections, and are not retried. Two lost packets would use up their deadline, so
 		// turn packet loss off.
-		r.SetLines(Clean)
+		r.SetLinks(LosslessLink)
 		if !testing.Short() {
 			r.quietMinute()
 		}
 		r.restart()
-		r.SetLines(Lossy)
+		r.SetLinks(LossyLink)
 
 		r.cachedChanges()
 		if !testing.Short() {
@@ -65,7 +65,7 @@ func play(t *testing.T, config Config, load load, scenes func(*run)) {
 
 	Run(t, sitetest.Program(t), config, func(w *World) {
 		for _, c := range w.Countries {
-			stop := c.KeepBusy(WriteRate)
+			stop := c.StartWriteLoad(WriteRate)
 			defer stop()
 		}
 		scenes(newRun(t, w, load))

@@ -10,7 +10,7 @@ import (
 func (r *run) addFollower() {
 	r.follower = r.Site("company").StartResolver("--follow xa,xb,xc")
 	r.addServer(r.follower)
-	r.addForStrangers("the follower looks up", r.load.lookups, r.follower.Shows)
+	r.addForStrangers("the follower looks up", r.load.lookups, r.follower.CheckPerson)
 }
 
 // cachedChanges removes a key and suspends a provider. The follower must show both changes while the plain resolver still serves
@@ -22,15 +22,15 @@ func (r *run) cachedChanges() {
 	unchanged := *person
 
 	r.follower.AwaitFollowing(c)
-	r.Must(r.resolver.Shows(person))
-	r.Must(r.follower.Shows(person))
+	r.Must(r.resolver.CheckPerson(person))
+	r.Must(r.follower.CheckPerson(person))
 
-	person.RemoveKey()
-	r.Await("the removed key at the follower", func() error { return r.follower.Shows(person) })
+	person.RemoveAuthKey()
+	r.Await("the removed key at the follower", func() error { return r.follower.CheckPerson(person) })
 	c.SetStatus(provider.ID, "suspended")
-	r.Await("the suspension at the follower", func() error { return r.follower.ShowsSuspension(person) })
+	r.Await("the suspension at the follower", func() error { return r.follower.CheckProviderSuspended(person) })
 
-	if err := r.resolver.Shows(&unchanged); err != nil {
+	if err := r.resolver.CheckPerson(&unchanged); err != nil {
 		r.t.Errorf("the follower has shown the changes no earlier than the plain resolver: %v", err)
 	}
 }
@@ -42,14 +42,14 @@ func (r *run) unchangedAnswers(quietSince time.Time) {
 	person := r.people[2][0]
 
 	requestsOf := func(resolver *Server) int {
-		before := c.BundleRequests()
+		before := c.BundleRequestCount()
 		record, err := resolver.Lookup(person.ID)
 		r.Must(err)
-		r.Must(person.Check(record))
+		r.Must(person.CheckRecord(record))
 		if asOf := record.Proof.AsOf.Millis().Time(); asOf.Before(quietSince) {
 			r.t.Errorf("%s answers as of %v: expected a time after %v", resolver.Name, asOf, quietSince)
 		}
-		return c.BundleRequests() - before
+		return c.BundleRequestCount() - before
 	}
 
 	if got := requestsOf(r.follower); got != 0 {

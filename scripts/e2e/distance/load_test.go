@@ -14,56 +14,56 @@ const LookupRate = 70
 
 // These are intercontinental links, with different packet loss and bandwidth.
 var (
-	Clean     = Line{RoundTrip: RoundTrip, Mbit: 100}
-	Lossy     = Line{RoundTrip: RoundTrip, Mbit: 100, Loss: 0.5}
-	VeryLossy = Line{RoundTrip: RoundTrip, Mbit: 10, Loss: 2}
-	Thin      = Line{RoundTrip: RoundTrip, Mbit: 2}
+	LosslessLink  = Link{RoundTrip: RoundTrip, Mbit: 100}
+	LossyLink     = Link{RoundTrip: RoundTrip, Mbit: 100, Loss: 0.5}
+	VeryLossyLink = Link{RoundTrip: RoundTrip, Mbit: 10, Loss: 2}
+	SlowLink      = Link{RoundTrip: RoundTrip, Mbit: 2}
 )
 
 // LookupResults holds the latencies and errors of a series of lookups.
-type Lookups struct {
+type LookupResults struct {
 	Millis   []float64 // the latency of each lookup
 	Failures []error
 }
 
 // SuccessPercent returns the percentage of lookups that succeeded.
-func (l Lookups) Answered() float64 {
+func (l LookupResults) SuccessPercent() float64 {
 	return 100 - 100*float64(len(l.Failures))/float64(len(l.Millis))
 }
 
 // CheckLookup looks up id, and returns an error unless the result passes CheckComplete.
-func (s *Server) LookUpWhole(id registry.ID) error {
+func (s *Server) CheckLookup(id registry.ID) error {
 	record, err := s.Lookup(id)
 	if err != nil {
 		return err
 	}
-	return CheckWhole(record)
+	return CheckComplete(record)
 }
 
 // LookUpAtRate looks up each passport once, starting perSecond lookups a second.
-func (s *Server) LookUpAtRate(perSecond int, ids []registry.ID) Lookups {
+func (s *Server) LookUpAtRate(perSecond int, ids []registry.ID) LookupResults {
 	millis := make([]float64, len(ids))
 	errs := make([]error, len(ids))
 	s.Site.world.AtRate(perSecond, len(ids), func(i int) {
 		began := time.Now()
-		errs[i] = s.LookUpWhole(ids[i])
+		errs[i] = s.CheckLookup(ids[i])
 		millis[i] = 1000 * time.Since(began).Seconds()
 	})
-	return Lookups{millis, slices.DeleteFunc(errs, func(err error) bool { return err == nil })}
+	return LookupResults{millis, slices.DeleteFunc(errs, func(err error) bool { return err == nil })}
 }
 
 // LowRateLookups is how many passports LookUpAfterHeavyLoss looks up before it raises the rate.
-const QuietIDs = 10
+const LowRateLookups = 10
 
 // LookUpAfterHeavyLoss measures a load spike on connections whose congestion state reflects earlier loss. It looks up the first
 // LowRateLookups passports at one a second with 10% loss, and then the rest at LookupRate over a lossless link. It returns the
 // results of the second phase.
-func (s *Server) Jump(ids []registry.ID) Lookups {
-	s.Site.SetLines(Line{RoundTrip: RoundTrip, Mbit: Clean.Mbit, Loss: 10})
-	s.LookUpAtRate(1, ids[:QuietIDs])
+func (s *Server) LookUpAfterHeavyLoss(ids []registry.ID) LookupResults {
+	s.Site.SetLinks(Link{RoundTrip: RoundTrip, Mbit: LosslessLink.Mbit, Loss: 10})
+	s.LookUpAtRate(1, ids[:LowRateLookups])
 
-	s.Site.SetLines(Clean)
-	return s.LookUpAtRate(LookupRate, ids[QuietIDs:])
+	s.Site.SetLinks(LosslessLink)
+	return s.LookUpAtRate(LookupRate, ids[LowRateLookups:])
 }
 
 // Connect makes the resolver contact a country, by looking up its provider until that succeeds.

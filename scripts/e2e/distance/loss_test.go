@@ -17,23 +17,23 @@ const (
 )
 
 // A resolver with default settings queries a busy country over lossy and slow links, with each congestion control algorithm.
-func TestLossyLines(t *testing.T) {
+func TestLookupsSucceedOverLossyAndSlowLinks(t *testing.T) {
 	sitetest.SkipIfShort(t)
-	config := Config{Line: Clean, Nodes: 3}
+	config := Config{Link: LosslessLink, Nodes: 3}
 	play(t, config, noLoad, func(r *run) {
-		ids := r.Countries[0].Fill(2*lossyBatch, 2*lossyBatch)
+		ids := r.Countries[0].CreatePassports(2*lossyBatch, 2*lossyBatch)
 		for _, congestion := range []string{CUBIC, BBR} {
 			r.SetCongestionControl(congestion)
 
 			r.withResolver(func(resolver *Server) {
-				r.lookUpOver(congestion, Lossy, resolver, ids[:lossyLookups])
-				r.lookUpOver(congestion, VeryLossy, resolver, ids[lossyLookups:2*lossyLookups])
+				r.lookUpOver(congestion, LossyLink, resolver, ids[:lossyLookups])
+				r.lookUpOver(congestion, VeryLossyLink, resolver, ids[lossyLookups:2*lossyLookups])
 			})
 			r.withResolver(func(resolver *Server) {
-				r.wantAnswered(congestion+", a jump of the load", resolver.Jump(ids[:QuietIDs+lossyLookups]), 98)
+				r.wantAnswered(congestion+", a jump of the load", resolver.LookUpAfterHeavyLoss(ids[:LowRateLookups+lossyLookups]), 98)
 			})
-			r.withResolver(func(resolver *Server) { r.batchOver(congestion, VeryLossy, resolver, ids) })
-			r.withResolver(func(resolver *Server) { r.batchOver(congestion, Thin, resolver, ids) })
+			r.withResolver(func(resolver *Server) { r.batchOver(congestion, VeryLossyLink, resolver, ids) })
+			r.withResolver(func(resolver *Server) { r.batchOver(congestion, SlowLink, resolver, ids) })
 		}
 	})
 }
@@ -41,7 +41,7 @@ func TestLossyLines(t *testing.T) {
 // withResolver calls scene with a new resolver that has already contacted the first country.
 func (r *run) withResolver(scene func(*Server)) {
 	company := r.Site("company")
-	company.SetLines(Clean)
+	company.SetLinks(LosslessLink)
 	resolver := company.StartResolver("")
 	resolver.Connect(r.Countries[0])
 
@@ -51,14 +51,14 @@ func (r *run) withResolver(scene func(*Server)) {
 
 // lookUpOver requires nearly all lookups over the link to succeed. A few may fail, because repeated packet loss makes a lookup
 // miss its deadline. With a single connection, a third or more would fail.
-func (r *run) lookUpOver(what string, link Line, resolver *Server, ids []registry.ID) {
-	resolver.Site.SetLines(link)
+func (r *run) lookUpOver(what string, link Link, resolver *Server, ids []registry.ID) {
+	resolver.Site.SetLinks(link)
 	what = fmt.Sprintf("%s, %d lookups a second at %v%% loss", what, LookupRate, link.Loss)
 	r.wantAnswered(what, resolver.LookUpAtRate(LookupRate, ids), min(99, 100-link.Loss))
 }
 
-func (r *run) wantAnswered(what string, got Lookups, percent float64) {
-	if got.Answered() < percent {
+func (r *run) wantAnswered(what string, got LookupResults, percent float64) {
+	if got.SuccessPercent() < percent {
 		r.t.Errorf("%s: %d of %d lookups FAILED, want %v%% answered. The first: %v", what, len(got.Failures), len(got.Millis), percent,
 			got.Failures[0])
 		return
@@ -67,12 +67,12 @@ func (r *run) wantAnswered(what string, got Lookups, percent float64) {
 }
 
 // batchOver resolves the first passports in a batch, and meanwhile looks up some of the others singly.
-func (r *run) batchOver(what string, link Line, resolver *Server, ids []registry.ID) {
+func (r *run) batchOver(what string, link Link, resolver *Server, ids []registry.ID) {
 	const singleRate = 2
-	resolver.Site.SetLines(link)
+	resolver.Site.SetLinks(link)
 	what = fmt.Sprintf("%s, a batch at %v Mbit/s and %v%% loss", what, link.Mbit, link.Loss)
 
-	var singles Lookups
+	var singles LookupResults
 	r.setUp(func() { singles = resolver.LookUpAtRate(singleRate, ids[lossyBatch:][:20*singleRate]) }, func() {
 		began := time.Now()
 		if failures := resolver.Batch(ids[:lossyBatch]); len(failures) > 0 {

@@ -111,7 +111,7 @@ func (r *run) signIn() error {
 
 	query := url.Values{"client_id": {"app"}, "redirect_uri": {callbackURL}, "response_type": {"code"},
 		"scope": {"openid purchases"}, "state": {"1"}, "nonce": {"2"}}
-	page, err := probe.Body(browser.Get(connectorURL + "/authorize?" + query.Encode()))
+	page, err := probe.ReadOKBody(browser.Get(connectorURL + "/authorize?" + query.Encode()))
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func locationOf(res *http.Response, err error) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	page, err := probe.Body(res, nil)
+	page, err := probe.ReadOKBody(res, nil)
 	if location := res.Header.Get("Location"); location != "" {
 		return location, nil
 	}
@@ -161,7 +161,7 @@ func (r *run) readReceipt(customer registry.ID) error {
 	}
 	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(r.readFile("connector/app.secret")))
 
-	text, err := probe.Body(r.Site("shop").Client.Do(request))
+	text, err := probe.ReadOKBody(r.Site("shop").Client.Do(request))
 	if err == nil && string(text) != receipt {
 		return fmt.Errorf("the file has %q: expected %q", text, receipt)
 	}

@@ -15,10 +15,10 @@ import (
 
 // Three voters run at three sites. The leader's site then drops large packets, as a tunnel with a wrong MTU does, while
 // heartbeats still pass. Another voter must take over.
-func TestLeaderBehindSmallMTUGivesWay(t *testing.T) {
+func TestLeaderBehindSmallMTUIsReplaced(t *testing.T) {
 	sitetest.SkipIfShort(t)
-	near := Line{RoundTrip: 30 * time.Millisecond}
-	config := Config{Line: near, Nodes: 1}
+	near := Link{RoundTrip: 30 * time.Millisecond}
+	config := Config{Link: near, Nodes: 1}
 	play(t, config, noLoad, func(r *run) {
 		voters := r.startVoters(r.Site("company"), r.Site("laptop"), r.Site("wallet"))
 		leader := r.awaitLeader(voters)
@@ -32,7 +32,7 @@ func TestLeaderBehindSmallMTUGivesWay(t *testing.T) {
 		}
 		r.Await("a write", write)
 
-		leader.Site.SetLines(Line{RoundTrip: near.RoundTrip, MTU: 1400})
+		leader.Site.SetLinks(Link{RoundTrip: near.RoundTrip, MTU: 1400})
 		began := time.Now()
 		r.awaitLeader(others)
 		r.Await("a write under the new leader", write)

@@ -63,7 +63,7 @@ func (c *Country) SetStatus(id registry.ID, status string) {
 }
 
 func (c *Country) writeFlags() string {
-	return fmt.Sprintf("--registry %s --retry %s --proof-wait 0", c.Nodes[0].URL, testkit.Patience)
+	return fmt.Sprintf("--registry %s --retry %s --proof-wait 0", c.Nodes[0].URL, testkit.WaitTimeout)
 }
 
 // A Person has a passport with public strands, and an authentication key for logging in at gates.
@@ -148,7 +148,7 @@ func (p *Person) submitAcceptance(strand registry.Disclosure, providerProof []by
 }
 
 // RemoveAuthKey removes the passport's authentication key. It does not wait for the publication.
-func (p *Person) RemoveKey() {
+func (p *Person) RemoveAuthKey() {
 	w := p.home.world
 	record := *p.head.Record
 	record.Keys = []registry.Key{}
@@ -163,8 +163,8 @@ func (p *Person) RemoveKey() {
 }
 
 // CheckRecord returns an error unless r passes CheckComplete, and has the person's newest operation and endpoint.
-func (p *Person) Check(r wire.Record) error {
-	if err := CheckWhole(r); err != nil {
+func (p *Person) CheckRecord(r wire.Record) error {
+	if err := CheckComplete(r); err != nil {
 		return err
 	}
 	if r.ID != p.ID || r.Head != p.head.Name {
@@ -180,7 +180,7 @@ func (p *Person) Check(r wire.Record) error {
 
 // CreatePassports creates count passports in bulk, and waits for their publication. accepted is how many of them, from the start,
 // have their strand accepted by a provider.
-func (c *Country) Fill(count, accepted int) (ids []registry.ID) {
+func (c *Country) CreatePassports(count, accepted int) (ids []registry.ID) {
 	seed := rand.Text()
 	c.Site.Run("bench fill -n %d --accept %d --seed %s --ids %[3]s.ids --accreditation-key %s/accreditation.pem --registry %s",
 		count, accepted, seed, c.Code, c.Nodes[0].URL)

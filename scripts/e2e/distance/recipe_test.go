@@ -28,14 +28,14 @@ type tableRun struct {
 	*World
 	t        *testing.T
 	resolver *Server
-	table    *Table
+	table    *CustomerTable
 	people   []*Person
 	began    time.Time // a time just before the recipe started
 }
 
-// TestCustomersRecipe runs docs/recipes/customers.py against a resolver with default rate limits. It asserts the order and number
+// TestCustomersRecipeKeepsTableUpToDate runs docs/recipes/customers.py against a resolver with default rate limits. It asserts the order and number
 // of lookups, not their timing. With -v, it prints how long each key removal took to reach the table.
-func TestCustomersRecipe(t *testing.T) {
+func TestCustomersRecipeKeepsTableUpToDate(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	testkit.Tool(t, "python3")
 
@@ -67,7 +67,7 @@ func newTableRun(t *testing.T, w *World) *tableRun {
 
 	r.resolver = w.Site("company").StartResolver("--follow xa,xb --limit-loopback")
 	r.began = time.Now()
-	r.table = r.resolver.KeepTable("")
+	r.table = r.resolver.StartCustomerTable("")
 	r.table.Query("CREATE TABLE lookups (id TEXT)")
 	r.table.Query(`CREATE TRIGGER looked_up AFTER UPDATE OF due ON customers WHEN new.due > 0
 		BEGIN INSERT INTO lookups VALUES (new.id); END`)
@@ -81,12 +81,12 @@ func newTableRun(t *testing.T, w *World) *tableRun {
 
 func (r *tableRun) awaitAll(people []*Person) {
 	for _, p := range people {
-		r.Await("a row in the table", func() error { return r.table.Shows(p) })
+		r.Await("a row in the table", func() error { return r.table.CheckPerson(p) })
 	}
 }
 
 func (r *tableRun) removeKey(when string, p *Person) {
-	p.RemoveKey()
+	p.RemoveAuthKey()
 	acknowledged := time.Now()
 	r.awaitAll([]*Person{p})
 	r.t.Logf("a key that was removed %s reached the table after %.1f s", when, time.Since(acknowledged).Seconds())
@@ -99,8 +99,8 @@ func (r *tableRun) restartCausesNoRecheck(p *Person) {
 	before := r.table.Count(others, p.ID)
 
 	r.resolver.Shutdown()
-	p.RemoveKey()
-	p.home.Fill(300, 0)
+	p.RemoveAuthKey()
+	p.home.CreatePassports(300, 0)
 	r.resolver.Start()
 	r.resolver.awaitReady()
 	r.awaitAll(r.people)
@@ -134,7 +134,7 @@ func (r *tableRun) lookUpLive() (stop func()) {
 
 // addUnusableRows adds 5,000 rows that never get tokens, and waits until they have used up the recipe's burst.
 func (r *tableRun) addUnusableRows() {
-	ids := r.Countries[2].Fill(500, 0) // the resolver does not follow this country
+	ids := r.Countries[2].CreatePassports(500, 0) // the resolver does not follow this country
 	for i := range 4500 {
 		ids = append(ids, absentID("xa", fmt.Sprint("row ", i)))
 	}
@@ -183,9 +183,9 @@ func (r *tableRun) restoreCausesRecheck(loser *Person) {
 			return errors.New("an unchanged row was not looked up again")
 		}
 		if r.table.Count("customers WHERE id = ? AND problem LIKE '%lost it in a restore%'", loser.ID) == 0 {
-			return fmt.Errorf("the row whose change was lost does not say so: %v", r.table.Shows(loser))
+			return fmt.Errorf("the row whose change was lost does not say so: %v", r.table.CheckPerson(loser))
 		}
-		return r.table.Shows(unchanged)
+		return r.table.CheckPerson(unchanged)
 	})
 	if r.table.Count("usable WHERE id = ?", loser.ID) > 0 {
 		r.Must(errors.New("the row whose change was lost is usable"))

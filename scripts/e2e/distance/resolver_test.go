@@ -47,16 +47,16 @@ func (s *Server) Lookup(id registry.ID) (r wire.Record, err error) {
 }
 
 // CheckPerson looks up p's passport, and checks the result with CheckRecord.
-func (s *Server) Shows(p *Person) error {
+func (s *Server) CheckPerson(p *Person) error {
 	r, err := s.Lookup(p.ID)
 	if err != nil {
 		return err
 	}
-	return p.Check(r)
+	return p.CheckRecord(r)
 }
 
 // CheckProviderSuspended returns an error unless the server withholds p's endpoint because the provider is suspended.
-func (s *Server) ShowsSuspension(p *Person) error {
+func (s *Server) CheckProviderSuspended(p *Person) error {
 	r, err := s.Lookup(p.ID)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func (s *Server) Batch(ids []registry.ID) (failures []error) {
 	w.Must(err)
 	patient := *s.Site.Client
 	patient.Timeout = wire.BodyTimeout
-	body, err := probe.Body(patient.Post(s.URL+wire.PathResolve, wire.TypeJSON, bytes.NewReader(request)))
+	body, err := probe.ReadOKBody(patient.Post(s.URL+wire.PathResolve, wire.TypeJSON, bytes.NewReader(request)))
 	w.Must(err)
 
 	lines := bytes.Split(bytes.TrimSpace(body), []byte("\n"))
@@ -86,7 +86,7 @@ func (s *Server) Batch(ids []registry.ID) (failures []error) {
 		w.Must(wire.Decode(text, &line))
 		if line.Record == nil || line.Record.ID != ids[i] {
 			failures = append(failures, fmt.Errorf("line %d of a batch is %s", i+1, text))
-		} else if err := CheckWhole(*line.Record); err != nil {
+		} else if err := CheckComplete(*line.Record); err != nil {
 			failures = append(failures, err)
 		}
 	}
@@ -94,7 +94,7 @@ func (s *Server) Batch(ids []registry.ID) (failures []error) {
 }
 
 // CheckComplete returns an error unless r has a fresh proof under the zone's quorum, and exactly one strand, with its endpoint.
-func CheckWhole(r wire.Record) error {
+func CheckComplete(r wire.Record) error {
 	switch {
 	case r.Proof == nil || r.Proof.Stale || r.Proof.Quorum != "zone":
 		return fmt.Errorf("%s has the proof %+v: expected a fresh one under the zone's quorum", r.ID, r.Proof)

@@ -18,7 +18,7 @@ const (
 )
 
 // A Link describes the network path between two sites. The properties apply to each direction separately.
-type Line struct {
+type Link struct {
 	RoundTrip time.Duration
 	Loss      float64 // the percentage of packets dropped at random
 	Mbit      float64 // the bandwidth, in Mbit/s; 0: no limit
@@ -36,7 +36,7 @@ type route struct{ from, to netip.Addr }
 // direction is one direction of a link.
 type direction struct {
 	to    *Site
-	line  atomic.Pointer[Line]
+	link  atomic.Pointer[Link]
 	bytes atomic.Int64
 
 	// Only the goroutine that reads the sender's TUN device uses these fields.
@@ -51,12 +51,12 @@ type packet struct {
 }
 
 // start forwards packets until the sites are closed. The seed determines which packets each direction drops.
-func (r *router) start(sites []*Site, link Line, seed uint64) {
+func (r *router) start(sites []*Site, link Link, seed uint64) {
 	r.directions = map[route]*direction{}
 	for _, from := range sites {
 		for _, to := range sites {
 			d := &direction{to: to, random: rand.New(rand.NewPCG(seed, uint64(len(r.directions))))}
-			d.line.Store(&link)
+			d.link.Store(&link)
 			r.directions[route{from.address, to.address}] = d
 		}
 	}
@@ -95,7 +95,7 @@ func (r *router) receive(from *Site) {
 
 // schedule decides whether a packet of this size arrives, and when.
 func (d *direction) schedule(size int, now time.Time) (due time.Time, arrives bool) {
-	link := d.line.Load()
+	link := d.link.Load()
 	tooLarge := link.MTU > 0 && size > link.MTU
 	if tooLarge || 100*d.random.Float64() < link.Loss {
 		return due, false
@@ -129,23 +129,23 @@ func destination(packet []byte) netip.Addr {
 }
 
 // SetLinks changes the links between all sites.
-func (w *World) SetLines(link Line) {
+func (w *World) SetLinks(link Link) {
 	for _, site := range w.sites {
-		site.SetLines(link)
+		site.SetLinks(link)
 	}
 }
 
 // SetLinks changes the links between this site and all others.
-func (s *Site) SetLines(link Line) {
+func (s *Site) SetLinks(link Link) {
 	for route, d := range s.world.router.directions {
 		if route.from == s.address || route.to == s.address {
-			d.line.Store(&link)
+			d.link.Store(&link)
 		}
 	}
 }
 
 // TrafficBytes returns the total size of all packets between two sites so far, in both directions and including IP headers.
-func (s *Site) Traffic(other *Site) int64 {
+func (s *Site) TrafficBytes(other *Site) int64 {
 	directions := s.world.router.directions
 	sent := directions[route{s.address, other.address}].bytes.Load()
 	received := directions[route{other.address, s.address}].bytes.Load()

@@ -34,12 +34,12 @@ func (r *run) steadyLoad() {
 
 // heavyLoad sends the resolver more lookups than one connection can carry over a lossy link.
 func (r *run) heavyLoad() {
-	r.lookUpOver("heavy load", Lossy, r.resolver, r.Countries[0].Fill(lossyLookups, lossyLookups))
+	r.lookUpOver("heavy load", LossyLink, r.resolver, r.Countries[0].CreatePassports(lossyLookups, lossyLookups))
 }
 
 func (r *run) quietMinute() {
 	began := time.Now()
-	r.Sleep(QuietTime)
+	r.Sleep(IdleTime)
 	r.scene("after a quiet minute", noRetries, once)
 	r.unchangedAnswers(began)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Get sends a GET request from the site, and returns the response body. A status other than 200 is an error.
-func (s *Site) Get(url string) ([]byte, error) { return probe.Body(s.Client.Get(url)) }
+func (s *Site) Get(url string) ([]byte, error) { return probe.ReadOKBody(s.Client.Get(url)) }
 
 // A Server is a process at a site.
 type Server struct {
@@ -55,9 +55,9 @@ func (s *Server) Pause() (resume func()) {
 	return func() { s.Signal(syscall.SIGCONT) }
 }
 
-// metric applies probe.Metric to the server's metrics.
+// metric applies probe.SumMetric to the server's metrics.
 func (s *Server) metric(prefix string, texts ...string) (sum float64, found bool) {
 	page, err := s.Site.Get(s.URL + wire.PathMetrics)
 	s.Site.world.Must(err)
-	return probe.Metric(page, prefix, texts...)
+	return probe.SumMetric(page, prefix, texts...)
 }

@@ -65,7 +65,7 @@ func (s *Site) open(config *tls.Config) error {
 
 	s.enter()
 	s.Client = &http.Client{
-		Timeout:       testkit.Patience,
+		Timeout:       testkit.WaitTimeout,
 		Transport:     &http.Transport{DialContext: s.dial, TLSClientConfig: config.Clone(), MaxIdleConnsPerHost: 128},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -75,7 +75,7 @@ func (s *Site) open(config *tls.Config) error {
 
 	configure := s.CommandOf("ip", "-batch", "-")
 	configure.Stdin = strings.NewReader(steps)
-	_, err = proc.Check(s.world.Ctx, configure)
+	_, err = proc.ExecOutput(s.world.Ctx, configure)
 	return err
 }
 
@@ -90,7 +90,7 @@ const (
 func (w *World) SetCongestionControl(name string) {
 	for _, s := range w.sites {
 		network := netip.PrefixFrom(s.address, 24).Masked()
-		_, err := proc.Check(w.Ctx, s.CommandOf("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
+		_, err := proc.ExecOutput(w.Ctx, s.CommandOf("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
 		w.Must(err)
 	}
 }
@@ -108,9 +108,9 @@ func (s *Site) close() {
 func (s *Site) enter() {
 	w := s.world
 	network := fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), s.namespace.Fd())
-	s.Site = w.Under("nsenter", network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh").
-		Under("nice", "-n", "5"). // the test process forwards all packets, so it needs priority
-		With("SSL_CERT_FILE="+w.Path("tls-cert.pem"), "SSL_CERT_DIR="+w.Path("no-other-authorities"),
+	s.Site = w.WithPrefix("nsenter", network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh").
+		WithPrefix("nice", "-n", "5"). // the test process forwards all packets, so it needs priority
+		WithEnv("SSL_CERT_FILE="+w.Path("tls-cert.pem"), "SSL_CERT_DIR="+w.Path("no-other-authorities"),
 			"DCANN_WALLET="+w.Path(s.name+".wallet"))
 }
 

@@ -32,7 +32,7 @@ for line in sys.stdin:
 `
 
 // A CustomerTable is a company's database, which docs/recipes/customers.py keeps up to date. It is not safe for concurrent use.
-type Table struct {
+type CustomerTable struct {
 	Worker *Server // the process that runs the recipe
 
 	world      *World
@@ -41,14 +41,14 @@ type Table struct {
 }
 
 // StartCustomerTable starts the recipe against the resolver s. settings holds extra environment variables, as NAME=VALUE.
-func (s *Server) KeepTable(settings string) *Table {
+func (s *Server) StartCustomerTable(settings string) *CustomerTable {
 	w := s.Site.world
 	name := s.Name + "-table"
 	w.Must(os.Mkdir(w.Path(name), 0o700))
 
-	python := s.Site.Under("env", "-C", name).With("RESOLVER=" + s.URL).With(strings.Fields(settings)...)
+	python := s.Site.WithPrefix("env", "-C", name).WithEnv("RESOLVER=" + s.URL).WithEnv(strings.Fields(settings)...)
 	python.Program = "python3"
-	t := &Table{Worker: &Server{Process: python.NewServer(name, ""), Site: s.Site}, world: w}
+	t := &CustomerTable{Worker: &Server{Process: python.NewServer(name, ""), Site: s.Site}, world: w}
 	t.Worker.Args = []string{filepath.Join(e2e.Root(), "docs", "recipes", "customers.py")}
 	t.Worker.Start()
 
@@ -66,7 +66,7 @@ func (s *Server) KeepTable(settings string) *Table {
 	return t
 }
 
-func (t *Table) open(database string) {
+func (t *CustomerTable) open(database string) {
 	w := t.world
 	cmd := exec.CommandContext(w.Ctx, "python3", "-c", application, database)
 	statements, err := cmd.StdinPipe()
@@ -80,7 +80,7 @@ func (t *Table) open(database string) {
 	t.results = bufio.NewReader(results)
 }
 
-func (t *Table) try(statement string, values ...any) (string, error) {
+func (t *CustomerTable) try(statement string, values ...any) (string, error) {
 	line, err := json.Marshal(append([]any{statement}, values...))
 	t.world.Must(err)
 	_, err = fmt.Fprintf(t.statements, "%s\n", line)
@@ -97,28 +97,28 @@ func (t *Table) try(statement string, values ...any) (string, error) {
 }
 
 // Query runs an SQL statement, and returns the first value of its result, or "".
-func (t *Table) Query(statement string, values ...any) string {
+func (t *CustomerTable) Query(statement string, values ...any) string {
 	value, err := t.try(statement, values...)
 	t.world.Must(err)
 	return value
 }
 
 // Count returns the number of rows that an SQL FROM clause selects, such as "customers WHERE clean".
-func (t *Table) Count(from string, values ...any) (count int) {
+func (t *CustomerTable) Count(from string, values ...any) (count int) {
 	_, err := fmt.Sscan(t.Query("SELECT count(*) FROM "+from, values...), &count)
 	t.world.Must(err)
 	return count
 }
 
 // Add inserts customers.
-func (t *Table) Add(ids ...registry.ID) {
+func (t *CustomerTable) Add(ids ...registry.ID) {
 	list, err := json.Marshal(ids)
 	t.world.Must(err)
 	t.Query("INSERT INTO customers (id) SELECT value FROM json_each(?)", string(list))
 }
 
 // CheckPerson returns an error unless p's row is usable, and has the newest operation.
-func (t *Table) Shows(p *Person) error {
+func (t *CustomerTable) CheckPerson(p *Person) error {
 	text := t.Query("SELECT record FROM usable WHERE id = ?", p.ID)
 	if text == "" {
 		return fmt.Errorf("the row of %s is not usable: %s", p.ID, t.Query("SELECT problem FROM customers WHERE id = ?", p.ID))
@@ -126,5 +126,5 @@ func (t *Table) Shows(p *Person) error {
 
 	var r wire.Record
 	t.world.Must(wire.Decode([]byte(text), &r))
-	return p.Check(r)
+	return p.CheckRecord(r)
 }

@@ -14,7 +14,7 @@ import (
 func (r *run) addResolver() {
 	r.resolver = r.Site("company").StartResolver("")
 	r.addServer(r.resolver)
-	r.addForStrangers("the resolver looks up", r.load.lookups, r.resolver.Shows)
+	r.addForStrangers("the resolver looks up", r.load.lookups, r.resolver.CheckPerson)
 }
 
 // coldBatch resolves new passports from all countries in one request.
@@ -66,7 +66,7 @@ func (r *run) commandShows(p *Person) error {
 	if err := wire.Decode([]byte(out), &record); err != nil {
 		return err
 	}
-	return p.Check(record)
+	return p.CheckRecord(record)
 }
 
 // addWalletHost adds the wallet's web server, with jobs for the requests that make it query the registries.
@@ -76,7 +76,7 @@ func (r *run) addWalletHost() {
 		site.host())
 	r.addServer(host)
 
-	r.addForStrangers("the wallet's host looks up", 0, host.Shows)
+	r.addForStrangers("the wallet's host looks up", 0, host.CheckPerson)
 	r.addRepeated("the wallet's host lists vaults", func() error {
 		body, err := site.Get(host.URL + "/providers.json")
 		if err != nil {

@@ -31,12 +31,12 @@ const (
 	WriteRate = 3
 
 	// IdleTime is longer than a resolver's idle connection timeout, its cache lifetime and its root zone refresh interval.
-	QuietTime = 65 * time.Second
+	IdleTime = 65 * time.Second
 )
 
 // Config describes a world.
 type Config struct {
-	Line  Line     // the initial link between all sites
+	Link  Link     // the initial link between all sites
 	Seed  uint64   // decides which packets are lost
 	Nodes int      // node count of the first country; the others have one
 	Users []string // the names of the sites besides those of the countries and the board
@@ -47,7 +47,7 @@ type Config struct {
 //
 // In this package, a method that has no error result fails the test through Must.
 type World struct {
-	*sitetest.Drill
+	*sitetest.Scenario
 	Countries []*Country
 
 	config Config
@@ -57,14 +57,14 @@ type World struct {
 	resolvers atomic.Int32 // number of resolvers started so far
 }
 
-// Run creates a world in which all sites run the given dcann binary, and calls play through sitetest.Play. The world is torn down
+// Run creates a world in which all sites run the given dcann binary, and calls play through sitetest.RunScenario. The world is torn down
 // when t ends.
 func Run(t testing.TB, program string, config Config, play func(*World)) {
 	t.Helper()
 	testkit.NeedRoot(t)
-	sitetest.Play(t, program, func(d *sitetest.Drill) {
+	sitetest.RunScenario(t, program, func(d *sitetest.Scenario) {
 		d.CommandTimeout = time.Hour // a benchmark's audit or watch is one command
-		w := &World{Drill: d, config: config}
+		w := &World{Scenario: d, config: config}
 		t.Cleanup(w.close)
 
 		w.connect(append([]string{"xa", "xb", "xc", "board"}, config.Users...))
@@ -100,7 +100,7 @@ func (w *World) connect(names []string) {
 		w.Must(site.open(config))
 	}
 	w.SetCongestionControl(CUBIC)
-	w.router.start(w.sites, w.config.Line, w.config.Seed)
+	w.router.start(w.sites, w.config.Link, w.config.Seed)
 }
 
 // tlsFlags make a server use the certificate that writeCertificate wrote.

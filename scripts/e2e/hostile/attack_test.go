@@ -43,13 +43,13 @@ type plan struct {
 type target struct{ HTTP, Peers string }
 
 // attackReport summarises what the hostile clients did.
-type deeds struct {
-	Sorts []deed
+type attackReport struct {
+	Sorts []kindReport
 	Taken int64 // forged operations that were acknowledged
 }
 
 // kindReport summarises what the hostile clients of one kind did.
-type deed struct {
+type kindReport struct {
 	Name     string
 	Clients  int   // number of clients
 	Opened   int64 // connections opened
@@ -100,7 +100,7 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, chosen 
 }
 
 // stop ends all hostile clients.
-func (a *attackers) stop() (done deeds, err error) {
+func (a *attackers) stop() (done attackReport, err error) {
 	defer a.process.Close()
 	_ = a.input.Close() // it is closed already if the process has ended
 	<-a.process.Done()  // with idle priority, it may take longer than Wait allows
@@ -112,7 +112,7 @@ func (a *attackers) stop() (done deeds, err error) {
 
 // forgery returns an operation with one wrong character in its signature.
 func forgery() ([]byte, error) {
-	op, err := chaosload.NewCreate(fleet.Country)
+	op, err := chaosload.NewCreateOperation(fleet.Country)
 	if err != nil {
 		return nil, err
 	}
@@ -187,10 +187,10 @@ func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 
 	_, _ = io.Copy(io.Discard, in)
-	done := deeds{Taken: l.taken.Load()}
+	done := attackReport{Taken: l.taken.Load()}
 	for i := range tallies {
 		t := &tallies[i]
-		done.Sorts = append(done.Sorts, deed{t.name, t.clients, t.opened.Load(), t.open.Load(), t.answered.Load(), t.received.Load()})
+		done.Sorts = append(done.Sorts, kindReport{t.name, t.clients, t.opened.Load(), t.open.Load(), t.answered.Load(), t.received.Load()})
 	}
 
 	cancel()

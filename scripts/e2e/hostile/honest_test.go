@@ -17,9 +17,9 @@ import (
 
 // These are the honest client's intervals for reading at every node, writing at the next node in turn, and reporting progress.
 const (
-	readEvery  = 50 * time.Millisecond
-	writeEvery = 500 * time.Millisecond
-	tellEvery  = 10 * time.Second
+	readEvery   = 50 * time.Millisecond
+	writeEvery  = 500 * time.Millisecond
+	reportEvery = 10 * time.Second
 )
 
 // honest is a well-behaved client that measures latencies. It starts each call on schedule, however long the previous one takes,
@@ -51,7 +51,7 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 	end := time.After(lasts)
 	read := time.Tick(readEvery)
 	write := time.Tick(writeEvery)
-	tell := time.Tick(tellEvery)
+	tell := time.Tick(reportEvery)
 
 	var toldReads, toldWrites int
 	var all sync.WaitGroup
@@ -82,7 +82,7 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 			}
 		case at := <-write:
 			all.Go(func() {
-				op, err := chaosload.NewCreate(fleet.Country)
+				op, err := chaosload.NewCreateOperation(fleet.Country)
 				if err == nil {
 					_, err = h.clients[i%len(h.clients)].Submit(ctx, op.Bytes())
 				}

@@ -42,7 +42,7 @@ var (
 )
 
 // startTimeout is how long the registry may take to start and become ready.
-const startPatience = 2 * time.Minute
+const startTimeout = 2 * time.Minute
 
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == argAttack {
@@ -58,7 +58,7 @@ func TestMain(m *testing.M) {
 
 // The honest client must see no errors and no large slowdown, the leader must not change, and no node may exceed its memory
 // limit.
-func TestHonestClientBesideHostileOnes(t *testing.T) {
+func TestHonestClientIsServedDuringAttack(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	chosen := chosenSorts(t)
 	if *clients < len(chosen) || *addresses < 1 || *addresses > 60_000 || min(*duration, *calm) <= 0 {
@@ -118,7 +118,7 @@ func names(sorts []sort) (names []string) {
 // prepare starts the three voters, fills them with data, and creates the honest client, whose IP address no hostile client
 // shares.
 func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error) {
-	ctx, cancel := context.WithTimeout(ctx, startPatience)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 
 	h := new(honest)
@@ -138,12 +138,12 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 	for _, n := range f.VoterNodes() {
 		for !n.Ready(ctx) {
 			if !timeutil.Sleep(ctx, 50*time.Millisecond) {
-				return nil, nil, fmt.Errorf("%s is not ready after %v: see %s", n.Name, startPatience, n.LogFile())
+				return nil, nil, fmt.Errorf("%s is not ready after %v: see %s", n.Name, startTimeout, n.LogFile())
 			}
 		}
 	}
 
-	all, err := client.New(strings.Join(urls, ","), client.Options{Retry: startPatience})
+	all, err := client.New(strings.Join(urls, ","), client.Options{Retry: startTimeout})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -153,7 +153,7 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 }
 
 // report prints the table of results, and returns an error that lists every failed expectation.
-func report(out io.Writer, f *fleet.Fleet, done deeds, alone, beside figures, terms uint64) error {
+func report(out io.Writer, f *fleet.Fleet, done attackReport, alone, beside figures, terms uint64) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "\talone\tbeside %d hostile clients\n", *clients)
 	fmt.Fprintf(w, "reads\t%d\t%d\n", alone.reads, beside.reads)
@@ -166,7 +166,7 @@ func report(out io.Writer, f *fleet.Fleet, done deeds, alone, beside figures, te
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	for _, n := range f.VoterNodes() {
-		most, err := n.MostMemory()
+		most, err := n.PeakMemory()
 		if err != nil {
 			return err
 		}

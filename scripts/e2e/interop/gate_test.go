@@ -16,8 +16,8 @@ import (
 // TestThirdPartyOAuthClientsWorkWithGate uses oauth4webapi, jose, curl, PyJWT and Authlib as a company's clients at a real gate,
 // with a real node and a real wallet. oidc-provider provides an attestor's login, and @sd-jwt/sd-jwt-vc verifies the attestor's
 // links.
-func TestInteropGate(t *testing.T) {
-	testkit.Long(t)
+func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	modules := installModules(t)
@@ -47,14 +47,14 @@ func TestInteropGate(t *testing.T) {
 	for _, key := range []string{"owner.pem", "ed.pem", "es.pem --alg ES256", "gate.pem --alg ES256"} {
 		dcann("key new --out " + key)
 	}
-	address := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	address := strings.Replace(testkit.FreeAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 
 	// The issuer URL has a path, which changes the metadata URL (RFC 8414, section 3.1).
 	vault := dcann("org create --rotation owner.pem --sign-key gate.pem --name Vault --role provider --endpoint",
 		"http://"+address+"/v1/")
 	shop := dcann("org create --rotation owner.pem --sign-key ed=ed.pem,es=es.pem --name Shop --role recipient " +
 		"--domain shop.example --use Marketing:Interest --use Verification:Name+AgeRange+PhysicalAddress+BankAccount")
-	domain := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	domain := strings.Replace(testkit.FreeAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 	bank := dcann("org create --rotation owner.pem --sign-key ed.pem --name Bank --role attestor --domain", domain)
 	for _, id := range []string{vault, shop, bank} {
 		dcann("org status --status active --accreditation-key", filepath.Join(data, "accreditation.pem"), id)

@@ -19,7 +19,7 @@ import (
 // TestThirdPartyDIDAndJOSEToolsWorkWithNode runs third-party libraries for DIDs, JSON-LD, JOSE, server-sent events and OpenAPI
 // against a real node. The scripts that drive them are in scripts/interop, and need Node.js and npm. The test installs their
 // packages from the network.
-func TestInterop(t *testing.T) {
+func TestThirdPartyDIDAndJOSEToolsWorkWithNode(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	modules := installModules(t)
@@ -53,8 +53,8 @@ func TestInterop(t *testing.T) {
 
 // TestTesseraVerifiesNodeLog checks a real node's published log with the client and the fsck of transparency-dev/tessera. The
 // driver program is a separate module, so that the registry does not depend on tessera.
-func TestTessera(t *testing.T) {
-	testkit.Long(t)
+func TestTesseraVerifiesNodeLog(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	dir := t.TempDir()
 	tessera := filepath.Join(dir, "tessera")
@@ -103,13 +103,13 @@ var installedModules = sync.OnceValues(func() (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), e2e.Timeout)
 	defer cancel()
 	dir := filepath.Join(e2e.SharedDir(), "interop")
-	_, err := proc.Check(ctx, e2e.Command("", nil, "bash", "-euo", "pipefail", "-c", install, "bash", dir))
+	_, err := proc.ExecOutput(ctx, e2e.Command("", nil, "bash", "-euo", "pipefail", "-c", install, "bash", dir))
 	return dir, err
 })
 
-// TestInteropShapes validates the shapes' test vectors against their schemas with ajv.
-func TestInteropShapes(t *testing.T) {
-	testkit.Long(t)
+// TestShapeVectorsValidateWithAjv validates the shapes' test vectors against their schemas with ajv.
+func TestShapeVectorsValidateWithAjv(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	shapes, err := filepath.Abs("registry/shape")
@@ -121,8 +121,8 @@ func TestInteropShapes(t *testing.T) {
 
 // TestImporterAgreesWithThirdPartyParsers checks the importer's readers against papaparse, saxes and zip.js, and validates its
 // records with ajv.
-func TestInteropImport(t *testing.T) {
-	testkit.Long(t)
+func TestImporterAgreesWithThirdPartyParsers(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	schemas, err := filepath.Abs("registry/shape/schemas")

@@ -19,7 +19,7 @@ import (
 // TestJavaScriptClientInABrowser runs the scenario of TestJavaScriptClientAgainstNode in a real browser, with the browser's
 // WebCrypto and fetch, and with cross-origin requests to the registry.
 func TestJavaScriptClientInABrowser(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	url, data := e2e.StartNode(t)
 	key, err := os.ReadFile(filepath.Join(data, "accreditation.pem"))

@@ -18,7 +18,7 @@ import (
 
 // TestJavaScriptUnitTests runs the JavaScript test files that need no server. Each file's first lines say what it checks. The Go
 // tests use the same vectors.
-func TestJavaScript(t *testing.T) {
+func TestJavaScriptUnitTests(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	const client, wallet = "registry/client/js/test/", "apps/webwallet/test/"
@@ -71,7 +71,7 @@ func TestJavaScript(t *testing.T) {
 
 // TestJavaScriptClientAgainstNode submits every kind of operation and statement to a real node with the package in
 // registry/client/js. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
-func TestJavaScriptClient(t *testing.T) {
+func TestJavaScriptClientAgainstNode(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	url, data := e2e.StartNode(t)

@@ -27,8 +27,8 @@ import (
 )
 
 // TestJavaScriptClientAgainstGate uses the JavaScript client as a holder and as a company at a real gate.
-func TestJavaScriptClientAtAGate(t *testing.T) {
-	testkit.Long(t)
+func TestJavaScriptClientAgainstGate(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
@@ -47,7 +47,7 @@ func TestJavaScriptClientAtAGate(t *testing.T) {
 
 // TestJavaScriptClientResumesDownloads fetches files from a real gate over connections that break.
 func TestJavaScriptClientResumesDownloads(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)
@@ -58,10 +58,10 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateFixtureJSON(t, w, vault, ""), t.TempDir())
 }
 
-// TestJavaScriptClientBehindAProxy injects each proxy fault into each request of each client method, in front of a real gate and a
+// TestJavaScriptClientHandlesProxyFaults injects each proxy fault into each request of each client method, in front of a real gate and a
 // real node. The script controls the faults through the routes below /proxy/.
-func TestJavaScriptClientBehindAProxy(t *testing.T) {
-	testkit.Long(t)
+func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	w := gatetest.New(t)

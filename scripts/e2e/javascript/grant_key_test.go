@@ -24,7 +24,7 @@ import (
 // The browser wallet must derive the same grant key from a passkey's secret as deriveGrantKey does. The script gets 256
 // pairs of secret=key, enough that some of the derived numbers begin with a zero byte.
 func TestGrantKeyIsDerivedAsInGo(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	documented := deriveGrantKey(bytes.Repeat([]byte{7}, 32))
 	if !strings.Contains(e2e.ReadFile(t, "apps/FORMAT.md"), string(documented)) {

@@ -26,8 +26,8 @@ import (
 
 // TestJavaScriptHolderIsCompatibleWithGoWallet compares the client's recovery sheets, QR codes and derived keys with Go's, and
 // has the client take over a passport that the CLI created.
-func TestJavaScriptClientHoldsAPassport(t *testing.T) {
-	testkit.Long(t)
+func TestJavaScriptHolderIsCompatibleWithGoWallet(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.Tool(t, "node")
 	url, _ := e2e.StartNode(t)

@@ -12,7 +12,7 @@ import (
 
 // TestImporterReadsIntactAndDamagedExports imports synthetic exports, both intact and randomly damaged, and runs the dcann-import
 // command.
-func TestJavaScriptClientImports(t *testing.T) {
+func TestImporterReadsIntactAndDamagedExports(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	for _, name := range []string{
@@ -23,8 +23,8 @@ func TestJavaScriptClientImports(t *testing.T) {
 	}
 }
 
-// TestImportsOfRandomLayouts checks that no import is silently wrong, and that records get the same IDs as in an earlier release.
-func TestImportsOfRandomLayouts(t *testing.T) {
+// TestRandomLayoutsImportCorrectlyWithStableIDs checks that no import is silently wrong, and that records get the same IDs as in an earlier release.
+func TestRandomLayoutsImportCorrectlyWithStableIDs(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	earlier := t.TempDir()

@@ -13,7 +13,7 @@ import (
 )
 
 // The script tests how the browser wallet copies files, and leaves two ZIP archives in dir. Go's archive/zip must open both.
-func TestWalletCustody(t *testing.T) {
+func TestBrowserWalletCopiesFilesAndWritesZIP64(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	dir := t.TempDir()

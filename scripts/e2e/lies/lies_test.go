@@ -19,7 +19,7 @@ func TestMain(m *testing.M) {
 
 // Exactly the parties listed in the table must detect each lie. With -v, the test prints who detected it, when, and with what
 // evidence.
-func TestLiesAreCaught(t *testing.T) {
+func TestDishonestRegistryIsDetectedWithEvidence(t *testing.T) {
 	for _, l := range lies {
 		t.Run(l.name, func(t *testing.T) {
 			r := rogue.New()
@@ -64,7 +64,7 @@ var lies = []lie{
 		name: "nothing: an honest registry, for comparison",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			s.honest(r)
-			r.Update()
+			r.UpdateAlice()
 			return r.Seal()
 		},
 	},
@@ -72,7 +72,7 @@ var lies = []lie{
 		name: "two checkpoints of one size",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			other := r.Fork()
-			r.Accept(false)
+			r.SetAcceptance(false)
 			s.honest(r)
 			other.Grow(1)
 			return other.Seal()
@@ -84,7 +84,7 @@ var lies = []lie{
 		name: "a checkpoint that shrinks",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			earlier := r.Fork()
-			r.Accept(false)
+			r.SetAcceptance(false)
 			s.honest(r)
 			return earlier.Seal()
 		},
@@ -97,7 +97,7 @@ var lies = []lie{
 			s.honest(r)
 			unlogged := r.Fork()
 			unlogged.MoveVault("https://thief.example/")
-			r.TakeMap(unlogged)
+			r.ReplaceMap(unlogged)
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "", company: noQuorum, newcomer: noQuorum},
@@ -107,10 +107,10 @@ var lies = []lie{
 		name: "a hidden withdrawal",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			accepted := r.Fork()
-			r.Accept(false)
+			r.SetAcceptance(false)
 			s.honest(r)
-			r.TakeMap(accepted)
-			s.demand(company, string(witness)) // so that only its stored state can detect the lie
+			r.ReplaceMap(accepted)
+			s.requireQuorum(company, string(witness)) // so that only its stored state can detect the lie
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "", company: "hides a change", newcomer: noQuorum},
@@ -120,7 +120,7 @@ var lies = []lie{
 		name: "a clock that runs slow",
 		tell: func(_ *stage, r *rogue.Registry) rogue.View {
 			r.Skew = -time.Hour
-			r.Update()
+			r.UpdateAlice()
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "clock", company: "slow", newcomer: "slow"},
@@ -130,9 +130,9 @@ var lies = []lie{
 		name: "a clock that runs fast",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			s.honest(r)
-			r.Deactivate()
+			r.DeactivateAlice()
 			r.Skew = 73 * time.Hour // so that the deactivation seems final
-			r.Erase()
+			r.EraseAlice()
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "clock", company: "fast", newcomer: "fast"},
@@ -141,9 +141,9 @@ var lies = []lie{
 	{
 		name: "an erase without deactivation",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
-			r.Update()
+			r.UpdateAlice()
 			s.honest(r)
-			r.Erase()
+			r.EraseAlice()
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "", company: noQuorum, newcomer: noQuorum},
@@ -153,10 +153,10 @@ var lies = []lie{
 		name: "a restart under the old origin",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			backup := r.Fork()
-			r.Accept(false)
+			r.SetAcceptance(false)
 			r.Grow(3)
 			s.honest(r)
-			backup.Epoch++
+			backup.TimelineNumber++
 			backup.Grow(300)
 			return backup.Seal()
 		},
@@ -168,7 +168,7 @@ var lies = []lie{
 		name: "a fork shown to newcomers only",
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			other := r.Fork()
-			r.Accept(false)
+			r.SetAcceptance(false)
 			s.honest(r)
 			other.Grow(5)
 			return other.Seal()

@@ -32,12 +32,12 @@ func newStage(t *testing.T, r *rogue.Registry) *stage {
 	s := &stage{Site: sitetest.NewPlain(t, sitetest.Program(t)), node: rogue.NewNode(), urls: map[party]string{}}
 	t.Cleanup(s.node.Close)
 
-	s.signers = "log " + r.Key() + " " + s.node.URL + "\n"
+	s.signers = "log " + r.VerifierKey() + " " + s.node.URL + "\n"
 	s.startCosigner(witness, "witness")
 	s.auditor = s.startCosigner(auditor, "audit "+s.node.URL)
 	s.signers += "group both all witness auditor\n"
 	for _, p := range []party{company, newcomer, judge} {
-		s.demand(p, "both")
+		s.requireQuorum(p, "both")
 	}
 	return s
 }
@@ -46,11 +46,13 @@ func newStage(t *testing.T, r *rogue.Registry) *stage {
 func (p party) flags() string { return fmt.Sprintf("--trust %s.txt --wallet %[1]s", p) }
 
 // requireQuorum writes a party's trust file with the given quorum.
-func (s *stage) demand(p party, quorum string) { s.Save(string(p)+".txt", s.signers+"quorum "+quorum) }
+func (s *stage) requireQuorum(p party, quorum string) {
+	s.Save(string(p)+".txt", s.signers+"quorum "+quorum)
+}
 
 // startCosigner starts a witness or an auditor, and adds it to the signers.
 func (s *stage) startCosigner(p party, command string) *sitetest.Process {
-	s.demand(p, "none")
+	s.requireQuorum(p, "none")
 	s.NewKeys(string(p))
 	key := fmt.Sprintf("--key %s.pem --name %[1]s.example", p)
 
@@ -66,7 +68,7 @@ func (s *stage) play(l lie, r *rogue.Registry) {
 	parties := []party{witness, auditor, company, newcomer}
 	if l.secret {
 		s.auditor.Kill() // otherwise it would fetch the fork from the same address
-		s.demand(newcomer, "none")
+		s.requireQuorum(newcomer, "none")
 		parties = []party{newcomer}
 	}
 
@@ -97,7 +99,7 @@ func (s *stage) honest(r *rogue.Registry) {
 
 // present shows a view to a party, and returns the error with which the party rejects it, or nil.
 func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
-	s.node.Show(*v)
+	s.node.SetHandler(*v)
 	if p == company || p == newcomer {
 		_, err := s.Try("resolve --retry 0 %s %s", passport, p.flags())
 		return err

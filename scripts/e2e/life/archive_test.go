@@ -23,7 +23,7 @@ const identityFile = "backup-key.txt"
 type archive struct {
 	*operator
 	bucket     *bucket
-	bucketLine *line  // the network link from all nodes to the bucket
+	bucketLink *link  // the network link from all nodes to the bucket
 	settings   string // the backup settings for a node's config file
 	timeline   string // the production cluster's timeline
 	timers     map[*fleet.Node]*timer
@@ -41,8 +41,8 @@ func newArchive(o *operator, b *bucket) *archive {
 	o.must(err)
 	o.must(os.WriteFile(o.site.Path(identityFile), []byte(identity.String()+"\n"), 0o600))
 
-	bucketLink, endpoint := b.newLine()
-	a := &archive{operator: o, bucket: b, bucketLine: bucketLink, timers: map[*fleet.Node]*timer{}}
+	bucketLink, endpoint := b.newLink()
+	a := &archive{operator: o, bucket: b, bucketLink: bucketLink, timers: map[*fleet.Node]*timer{}}
 	a.settings = fmt.Sprintf("backup-dir: %s\nbackup-endpoint: %s\nbackup-credentials: %q\nbackup-recipients: [%s]\n",
 		backupDir, endpoint, b.credentialsFile, identity.Recipient())
 
@@ -63,7 +63,7 @@ func newArchive(o *operator, b *bucket) *archive {
 // save writes an encrypted backup of a node into the archive.
 func (a *archive) save(n *fleet.Node, flags ...string) error {
 	args := []string{"backup", "--config", n.ConfigFile(), "--retry", "0s"}
-	_, err := proc.Check(a.ctx, a.site.CommandOf(a.site.Program, append(args, flags...)...))
+	_, err := proc.ExecOutput(a.ctx, a.site.CommandOf(a.site.Program, append(args, flags...)...))
 	return err
 }
 
@@ -86,7 +86,7 @@ func (a *archive) startTimer(n *fleet.Node) {
 			}
 
 			t.failures.Add(1)
-			if !a.bucketLine.down.Load() {
+			if !a.bucketLink.down.Load() {
 				a.logf("the timer of %s will try again: %v", n.Name, err)
 			}
 		}

@@ -84,9 +84,9 @@ func (b *bucket) moveCredentialsToFile() {
 }
 
 // newLink returns a new simulated link to the bucket, and the endpoint URL for clients of that link.
-func (b *bucket) newLine() (_ *line, endpoint string) {
-	near := testkit.Address(b.country.t)
-	return newLine(b.country.t, near, b.address, 0), "http://" + near
+func (b *bucket) newLink() (_ *link, endpoint string) {
+	near := testkit.FreeAddress(b.country.t)
+	return newLink(b.country.t, near, b.address, 0), "http://" + near
 }
 
 // unfinishedUploads returns the URLs of the objects whose multipart uploads were neither completed nor aborted.

@@ -22,7 +22,7 @@ type cosigner struct {
 func newCosigner(c *country, role string) *cosigner {
 	c.site.NewKeys(role)
 	key := c.site.Run("witness key --key %s.pem --name %[1]s.example", role)
-	return &cosigner{role: role, address: testkit.Address(c.t), key: key}
+	return &cosigner{role: role, address: testkit.FreeAddress(c.t), key: key}
 }
 
 func (s *cosigner) start(c *country) {

@@ -42,11 +42,11 @@ type country struct {
 	abort context.CancelFunc
 	began time.Time
 
-	site      *sitetest.Site
-	line      *line       // from the voters to the replica
-	joined    atomic.Bool // whether the replica has caught up
-	cosigners []*cosigner
-	transport *http.Transport
+	site        *sitetest.Site
+	replicaLink *link       // from the voters to the replica
+	joined      atomic.Bool // whether the replica has caught up
+	cosigners   []*cosigner
+	transport   *http.Transport
 
 	filledIndex uint64 // the first node's applied Raft index after the old passports were created
 }
@@ -103,9 +103,9 @@ func (c *country) makeFleet() {
 	c.site.Accreditation = filepath.Join(c.InitDir(), "accreditation.pem")
 
 	replica := c.Replica()
-	farEnd := testkit.Address(c.t)
+	farEnd := testkit.FreeAddress(c.t)
 	replica.Env = []string{"DCANN_NODE_LISTEN=" + farEnd, "DCANN_NODE_ADDRESS=" + replica.Address}
-	c.line = newLine(c.t, replica.Address, farEnd, roundTrip/2)
+	c.replicaLink = newLink(c.t, replica.Address, farEnd, roundTrip/2)
 }
 
 func (c *country) trustFile() string { return filepath.Join(c.InitDir(), "trust.txt") }
@@ -133,7 +133,7 @@ func (c *country) must(err error) {
 }
 
 // await retries try until it succeeds. The timeout is generous, and only guards against a hang.
-func (c *country) await(try func() error) error { return poll(c.ctx, testkit.Patience, try) }
+func (c *country) await(try func() error) error { return poll(c.ctx, testkit.WaitTimeout, try) }
 
 func (c *country) awaitReady(n *fleet.Node) error {
 	return c.await(testkit.Condition(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
@@ -163,7 +163,7 @@ func (c *country) client(nodes ...*fleet.Node) (*client.Client, error) {
 
 // metric returns the first value of a node's metric.
 func (c *country) metric(n *fleet.Node, name string) (float64, error) {
-	web := http.Client{Transport: c.transport, Timeout: testkit.Patience}
+	web := http.Client{Transport: c.transport, Timeout: testkit.WaitTimeout}
 	response, err := web.Get(n.URL() + "/metrics")
 	if err != nil {
 		return 0, err

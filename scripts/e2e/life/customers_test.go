@@ -23,9 +23,9 @@ type customer struct {
 
 // startVault starts a provider's gate, and returns the provider's identifier.
 func startVault(c *country) string {
-	port := testkit.Port(c.t)
+	port := testkit.FreePort(c.t)
 	id := c.accreditProvider("gate", "http://localhost:"+port+"/")
-	c.site.With(clientEnv(c)...).Start("gate",
+	c.site.WithEnv(clientEnv(c)...).Start("gate",
 		"gate --provider %s --sign-key gate-sign.pem --data gate --http 127.0.0.1:%s --refresh 1s", id, port)
 	return id
 }
@@ -38,9 +38,9 @@ func clientEnv(c *country) []string {
 // directory: "wallet" for the customer's, or "company" for a company's.
 func (u *customer) run(wallet string, args ...string) (out string) {
 	c := u.country
-	device := c.site.With(clientEnv(c)...).With("DCANN_WALLET=" + c.site.Path(u.name+"."+wallet))
+	device := c.site.WithEnv(clientEnv(c)...).WithEnv("DCANN_WALLET=" + c.site.Path(u.name+"."+wallet))
 	c.must(c.await(func() (err error) {
-		out, err = proc.Check(c.ctx, device.CommandOf(u.binary, args...))
+		out, err = proc.ExecOutput(c.ctx, device.CommandOf(u.binary, args...))
 		return err
 	}))
 	return strings.TrimSpace(out)

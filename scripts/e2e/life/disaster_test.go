@@ -83,7 +83,7 @@ func (a *archive) saveLastChanges() stateVersion {
 	n := a.Nodes()[0]
 	var report wire.CheckReport
 	a.must(a.await(func() error {
-		out, err := proc.Check(a.ctx, a.site.Command("cluster check -o json --config "+n.ConfigFile()))
+		out, err := proc.ExecOutput(a.ctx, a.site.Command("cluster check -o json --config "+n.ConfigFile()))
 		if err != nil {
 			return err
 		}

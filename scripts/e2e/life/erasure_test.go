@@ -108,7 +108,7 @@ func applyDueErasures(c *country) error {
 		if err != nil {
 			return err
 		}
-		create, err := load.NewCreate(fleet.Country)
+		create, err := load.NewCreateOperation(fleet.Country)
 		if err != nil {
 			return err
 		}

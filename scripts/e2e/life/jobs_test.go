@@ -201,7 +201,7 @@ func (o *operator) backUpSlowly(random *rand.Rand) error {
 	cmd := o.site.Command("backup --to - --config " + pick(random, o.members()).ConfigFile())
 	cmd.Stdout = receiver
 	err := o.unlessDisturbed(func() error {
-		_, err := proc.Check(o.ctx, cmd)
+		_, err := proc.ExecOutput(o.ctx, cmd)
 		return err
 	})
 	if err != nil {

@@ -22,8 +22,8 @@ func (o *operator) joinSlowly() error {
 	if err := o.awaitTruncatedLogs(); err != nil {
 		return err
 	}
-	o.line.rate.Store(int64(oldBytes / o.copyTime.Seconds()))
-	defer o.line.rate.Store(0)
+	o.replicaLink.rate.Store(int64(oldBytes / o.copyTime.Seconds()))
+	defer o.replicaLink.rate.Store(0)
 
 	began := time.Now()
 	replica := o.Replica()
@@ -62,14 +62,14 @@ func (o *operator) disturbCopy() error {
 		return err
 	}
 	o.logf("the copy is under way; the line stands still for %v", o.stall)
-	resume := o.line.stall()
+	resume := o.replicaLink.stall()
 	timeutil.Sleep(o.ctx, o.stall)
 	resume()
 
 	if err := o.awaitCarried(oldBytes / 2); err != nil {
 		return err
 	}
-	resume = o.line.stall() // so that the transfer cannot finish before the leader changes
+	resume = o.replicaLink.stall() // so that the transfer cannot finish before the leader changes
 	defer resume()
 
 	sent, err := o.metric(sender, "dcann_raft_states_sent_total")
@@ -85,7 +85,7 @@ func (o *operator) disturbCopy() error {
 
 // awaitCarried waits until the link to the replica has carried more than the given number of bytes.
 func (o *operator) awaitCarried(bytes int64) error {
-	return o.await(testkit.Condition("the copy goes on", func() bool { return o.line.carried.Load() > bytes }))
+	return o.await(testkit.Condition("the copy goes on", func() bool { return o.replicaLink.carried.Load() > bytes }))
 }
 
 // awaitTruncatedLogs waits until erasure scrubs have removed the old passports from each voter's Raft log, so that a joining node

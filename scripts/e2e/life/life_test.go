@@ -45,9 +45,9 @@ var (
 	}
 )
 
-// TestLife checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever the
+// TestRegistrySurvivesRoutineJobsAndLossOfAllDisks checks that no acknowledged write is lost, proofs stay fresh, and erased data leaves the disks in time, whatever the
 // operator does meanwhile. With -short, it skips the loss of all disks and the restore.
-func TestLife(t *testing.T) {
+func TestRegistrySurvivesRoutineJobsAndLossOfAllDisks(t *testing.T) {
 	testkit.NeedRoot(t)
 	if testing.Short() {
 		playRoutine(t)
@@ -84,7 +84,7 @@ func playRoutineAndDisaster(t *testing.T) {
 	archive := newArchive(operator, bucket)
 	archive.loseBucket(people)
 	olderBackup := archive.newestBackup() // from here on, the change files have no gap
-	practice := archive.startDrill()
+	practice := archive.startTestRestore()
 	archive.breakOneChain()
 	endTraffic()
 

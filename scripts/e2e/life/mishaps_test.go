@@ -40,7 +40,7 @@ func (a *archive) lastSuccessOf(n *fleet.Node) lastSuccess {
 // must not advance. Afterwards the timers must catch up on their own.
 func (a *archive) loseBucket(people *people) {
 	began := time.Now()
-	a.bucketLine.down.Store(true)
+	a.bucketLink.down.Store(true)
 	a.awaitFailedRuns() // a backup that had already connected may still succeed
 
 	before := map[*fleet.Node]lastSuccess{}
@@ -63,7 +63,7 @@ func (a *archive) loseBucket(people *people) {
 	}
 	a.logf("the bucket was down for %.0f s, in which %d stories ended", time.Since(began).Seconds(), len(people.all())-stories)
 
-	a.bucketLine.down.Store(false)
+	a.bucketLink.down.Store(false)
 	for n, old := range before {
 		caughtUp := func() bool { return a.lastSuccessOf(n).changes > old.changes }
 		a.must(a.await(testkit.Condition("the timer of "+n.Name+" catches up", caughtUp)))
@@ -92,7 +92,7 @@ func (a *archive) killUpload() {
 	a.site.Run("bench fill --registry %s -n %d --conns 1 --ids ids", n.URL(), multipartPassports)
 	before := a.lastSuccessOf(n).backup
 
-	thin, endpoint := a.bucket.newLine()
+	thin, endpoint := a.bucket.newLink()
 	thin.rate.Store(rate)
 	cmd := a.site.Command("backup --keep 1 --config " + n.ConfigFile())
 	cmd.Env = append(cmd.Env, "DCANN_BACKUP_ENDPOINT="+endpoint)
@@ -119,41 +119,41 @@ func (a *archive) killUpload() {
 }
 
 // testRestore is a single node that was restored for practice, and still has production's backup settings.
-type drill struct {
+type testRestore struct {
 	*archive
 	url string
 }
 
-const drillConfig = "drill.yaml"
+const testRestoreConfig = "drill.yaml"
 
 // startTestRestore restores and starts a separate node while production keeps running. The bucket has only one timeline so far,
 // so the restore needs the keys but no --timeline.
-func (a *archive) startDrill() *drill {
-	address := testkit.Address(a.t)
+func (a *archive) startTestRestore() *testRestore {
+	address := testkit.FreeAddress(a.t)
 	settings := fmt.Sprintf("country: %s\ndata: drill\nhttp: %s\n%s", fleet.Country, address, a.settings)
-	a.must(os.WriteFile(a.site.Path(drillConfig), []byte(settings), 0o600))
+	a.must(os.WriteFile(a.site.Path(testRestoreConfig), []byte(settings), 0o600))
 
-	a.site.Run("restore --config %s --identity %s --trust %s", drillConfig, identityFile, a.trustFile())
-	a.site.Start("drill", "serve --config %s", drillConfig)
+	a.site.Run("restore --config %s --identity %s --trust %s", testRestoreConfig, identityFile, a.trustFile())
+	a.site.Start("drill", "serve --config %s", testRestoreConfig)
 
-	d := &drill{archive: a, url: "http://" + address}
+	d := &testRestore{archive: a, url: "http://" + address}
 	d.backUp()
 	return d
 }
 
 // backUp stores a backup of the practice node, and a change file with a passport that production lacks.
-func (d *drill) backUp() {
+func (d *testRestore) backUp() {
 	d.must(d.await(func() error { // the node may still be starting
-		_, err := proc.Check(d.ctx, d.site.Command("backup --keep 1 --config "+drillConfig))
+		_, err := proc.ExecOutput(d.ctx, d.site.Command("backup --keep 1 --config "+testRestoreConfig))
 		return err
 	}))
 
 	node, err := client.New(d.url, client.Options{Transport: d.transport, Retry: time.Minute})
 	d.must(err)
-	create, err := load.NewCreate(fleet.Country)
+	create, err := load.NewCreateOperation(fleet.Country)
 	d.must(err)
 	_, err = node.Submit(d.ctx, create.Bytes())
 	d.must(err)
 
-	d.logf("a drill has written a backup, and %s", d.site.Run("backup --config %s --changes", drillConfig))
+	d.logf("a drill has written a backup, and %s", d.site.Run("backup --config %s --changes", testRestoreConfig))
 }

@@ -36,8 +36,8 @@ type people struct {
 
 // accreditProvider registers a provider whose signing key is in NAME-sign.pem, and returns its identifier.
 func (c *country) accreditProvider(name, endpoint string) string {
-	clerk := c.site.With("DCANN_REGISTRY="+registryFlag(c.VoterNodes()), "DCANN_RETRY=1m")
-	return clerk.Register(name, "--name Life-%s --role provider --endpoint %s", name, endpoint)
+	clerk := c.site.WithEnv("DCANN_REGISTRY="+registryFlag(c.VoterNodes()), "DCANN_RETRY=1m")
+	return clerk.RegisterOrg(name, "--name Life-%s --role provider --endpoint %s", name, endpoint)
 }
 
 func newPeople(c *country) *people {

@@ -22,7 +22,7 @@ const throttleFor = 6 * time.Second
 
 // badBucket simulates an S3 service that has corrupt objects and throttles requests.
 type badBucket struct {
-	rotten []string // the names of the corrupt objects
+	corrupt []string // the names of the corrupt objects
 
 	mu             sync.Mutex
 	throttledUntil time.Time // set when the first readable backup is requested
@@ -32,10 +32,10 @@ type badBucket struct {
 func (b *badBucket) serve(w http.ResponseWriter, r *http.Request, next http.Handler) {
 	name := path.Base(r.URL.Path)
 	switch {
-	case slices.Contains(b.rotten, name):
-		storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDownRead", "Resource requested is unreadable")
+	case slices.Contains(b.corrupt, name):
+		storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDownRead", "Resource requested is unreadable")
 	case b.throttles(name):
-		storagetest.Refuse(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
+		storagetest.WriteS3Error(w, http.StatusServiceUnavailable, "SlowDown", "Please reduce your request rate.")
 	default:
 		next.ServeHTTP(w, r)
 	}
@@ -72,20 +72,20 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 
 	var plan struct{ Backup string }
 	a.must(json.Unmarshal([]byte(restore("--plan").Stdout), &plan))
-	bad := &badBucket{rotten: []string{path.Base(plan.Backup)}}
+	bad := &badBucket{corrupt: []string{path.Base(plan.Backup)}}
 
 	// A test restore shows which change files are read when that backup is unavailable.
 	var read sync.Map
 	proxy.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		read.Store(path.Base(r.URL.Path), true)
-		if path.Base(r.URL.Path) == bad.rotten[0] {
-			storagetest.Refuse(w, http.StatusForbidden, "InvalidObjectState", "The object is archived.")
+		if path.Base(r.URL.Path) == bad.corrupt[0] {
+			storagetest.WriteS3Error(w, http.StatusForbidden, "InvalidObjectState", "The object is archived.")
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 	restore("--rehearse", a.t.TempDir())
-	bad.rotten = append(bad.rotten, a.replaceableChangeFile(&read))
+	bad.corrupt = append(bad.corrupt, a.replaceableChangeFile(&read))
 
 	proxy.Inject(bad.serve)
 	result := restore()
@@ -94,10 +94,10 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	a.must(json.Unmarshal([]byte(result.Stdout), &got))
 	bad.mu.Lock()
 	defer bad.mu.Unlock()
-	warned := strings.Contains(result.Stderr, "in place of "+plan.Backup) && strings.Contains(result.Stderr, bad.rotten[1])
+	warned := strings.Contains(result.Stderr, "in place of "+plan.Backup) && strings.Contains(result.Stderr, bad.corrupt[1])
 	if got != want || !warned || bad.throttled == 0 {
 		a.must(fmt.Errorf("with %q unreadable and %d requests throttled, %s has restored %+v, and says %s: expected %+v, and warnings",
-			bad.rotten, bad.throttled, n.Name, got, result.Stderr, want))
+			bad.corrupt, bad.throttled, n.Name, got, result.Stderr, want))
 	}
 }
 

@@ -44,9 +44,9 @@ var clients = []struct {
 	{name: "django-allauth", program: "django-admin", source: "shop.py", callback: "/accounts/oidc/dcann/login/callback/"},
 }
 
-func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
+func TestSignInWithThirdPartyOIDCLibraries(t *testing.T) {
 	_, err := os.Stat("node_modules/better-auth")
-	testkit.Need(t, "the npm packages of scripts/e2e/logins", err)
+	testkit.NeedTool(t, "the npm packages of scripts/e2e/logins", err)
 	w := startDemo(t)
 
 	// Start a connector that allows each shop's callback.
@@ -87,7 +87,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			if c.name != "express-openid-connect" {
-				testkit.Long(t)
+				testkit.SkipIfShort(t)
 			}
 
 			// The shop's source must contain the setting that the manual gives for its library.
@@ -135,7 +135,7 @@ func TestOtherPeoplesLibrariesSignIn(t *testing.T) {
 func read(path string) string { return string(rogue.Must(os.ReadFile(path))) }
 
 func localURL(t *testing.T) string {
-	return "http://" + strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	return "http://" + strings.Replace(testkit.FreeAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
 }
 
 // demoEnv is a running "dcann demo", with the variables from its env file.

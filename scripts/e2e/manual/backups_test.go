@@ -40,7 +40,7 @@ const (
 // TestBackupsPage runs the commands of backups.md against three nodes and MinIO, and then checks the page's claims about the
 // bucket and the fetched copies.
 func TestBackupsPage(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	h := typeBackupsPage(t, bash)
 
 	t.Run("lock and lifecycle rule", h.checkBucketRules)
@@ -51,13 +51,13 @@ func TestBackupsPage(t *testing.T) {
 }
 
 func TestBackupsPageInZsh(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	typeBackupsPage(t, zsh)
 }
 
 func typeBackupsPage(t *testing.T, run shell) *hosts {
 	t.Helper()
-	page := e2e.ReadFile(t, e2e.Backups)
+	page := e2e.ReadFile(t, e2e.BackupsPage)
 	h := startHosts(t)
 	endpoint := h.startS3(t, page)
 	h.write(t, "lifecycle.json", blockOf(t, lifecycleRule, page))

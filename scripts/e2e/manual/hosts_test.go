@@ -30,8 +30,8 @@ func startHosts(t *testing.T) *hosts {
 
 	command := "dcann cluster init --dir D --country xz --set data=" + h.path("{node}/var/lib/dcann")
 	for _, name := range hostNames {
-		address := testkit.Address(t)
-		command += " --node " + name + "=" + testkit.Address(t) + "," + address
+		address := testkit.FreeAddress(t)
+		command += " --node " + name + "=" + testkit.FreeAddress(t) + "," + address
 		if name == "n1" {
 			h.registry = "http://" + address
 		}
@@ -48,7 +48,7 @@ func startHosts(t *testing.T) *hosts {
 
 func (h *hosts) startGate(t *testing.T) {
 	t.Helper()
-	address := "127.0.0.1:" + testkit.Port(t)
+	address := "127.0.0.1:" + testkit.FreePort(t)
 	h.run(t, "address="+address+`
 mkdir n1/var/backups/dcann-gate
 dcann key new --out D/provider-key.pem

@@ -49,7 +49,7 @@ func TestPages(t *testing.T) { typePages(t, bash) }
 
 // TestGuidesInZsh repeats TestPages in zsh, the default shell of macOS.
 func TestGuidesInZsh(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	typePages(t, zsh)
 }
 
@@ -58,15 +58,15 @@ var firstPages = []string{"tutorial", "running", "endpoints", "resolving", "comp
 
 // typedElsewhere are the pages that have a test or a suite of their own.
 var typedElsewhere = slices.Concat(e2e.ProcedurePages,
-	[]string{e2e.Upgrading, e2e.OlderData, e2e.Installing, e2e.Units, e2e.Containers, e2e.FirstDay, e2e.Backups})
+	[]string{e2e.UpgradingPage, e2e.OlderDataPage, e2e.InstallingPage, e2e.UnitsPage, e2e.ContainersPage, e2e.FirstDayPage, e2e.BackupsPage})
 
 func typePages(t *testing.T, run shell) {
 	t.Parallel()
 	typed := 0
 	for _, page := range e2e.Pages(t) {
 		text := e2e.ReadFile(t, page)
-		if page == e2e.Running {
-			text, _, _ = strings.Cut(text, e2e.Servers)
+		if page == e2e.RunningPage {
+			text, _, _ = strings.Cut(text, e2e.ServersHeading)
 		}
 
 		if !slices.Contains(typedElsewhere, page) && e2e.ShellBlock.MatchString(text) {
@@ -74,7 +74,7 @@ func typePages(t *testing.T, run shell) {
 			name := strings.TrimSuffix(filepath.Base(page), ".md")
 			t.Run(name, func(t *testing.T) {
 				if !slices.Contains(firstPages, name) {
-					testkit.Long(t)
+					testkit.SkipIfShort(t)
 				}
 				t.Parallel()
 				if strings.Contains(text, "dcann coalition publish") {
@@ -91,26 +91,26 @@ func typePages(t *testing.T, run shell) {
 }
 
 // Backups do not include the root zone, so the guide's steps for changing the zone must leave a copy in the laptop's directory D.
-func TestZoneChangeReachesLaptop(t *testing.T) {
-	testkit.Long(t)
+func TestZoneChangeGuideCopiesRootZoneToLaptop(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	_, section, _ := strings.Cut(e2e.ReadFile(t, "docs/guides/federation.md"), "## Changing the zone")
 	section, _, _ = strings.Cut(section, "\n## ")
 	typePage(t, bash, withFixture(t, "federation", section+"\n```sh\ndiff -r /var/lib/dcann-zone-public D/zone\n```\n"))
 }
 
-// TestTrialPage runs the indented lines of "dcann help trial". They must print the sample file {"shoes":38}.
-func TestTrialPage(t *testing.T) {
-	testkit.Long(t)
+// TestCommandsInHelpTrialWork runs the indented lines of "dcann help trial". They must print the sample file {"shoes":38}.
+func TestCommandsInHelpTrialWork(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
 	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
-// TestOperatorsPage runs the indented lines of "dcann help operators", once as written and once for a real country. --yes
+// TestCommandsInHelpOperatorsWork runs the indented lines of "dcann help operators", once as written and once for a real country. --yes
 // replaces the operator's answers to prompts.
-func TestOperatorsPage(t *testing.T) {
+func TestCommandsInHelpOperatorsWork(t *testing.T) {
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "operators")
 	commands := strings.Join(regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1), "")
@@ -133,9 +133,9 @@ org=$(dcann org create --rotation shop.pem --name "Corner Shop" --role company)
 	}
 }
 
-// TestReadmeLookup follows the links that the demo prints last. The first link must show Alice's passport, and two others a
+// TestDemoLinksWorkAndLookupMatchesReadme follows the links that the demo prints last. The first link must show Alice's passport, and two others a
 // node's home page and API reference. The curl command and its response must match the README. No secret may be printed.
-func TestReadmeLookup(t *testing.T) {
+func TestDemoLinksWorkAndLookupMatchesReadme(t *testing.T) {
 	t.Parallel()
 	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
 	if shown == nil {
@@ -224,9 +224,9 @@ func withFreeAddresses(t *testing.T, commands string) string {
 		host, port, _ := strings.Cut(address, ":")
 		named := strings.Contains(commands, "localhost:"+port) // localhost must stay, so only the port can change
 		if free[port] == "" && named {
-			free[port] = testkit.AddressOn(t, "127.0.0.1")
+			free[port] = testkit.FreeAddressOn(t, "127.0.0.1")
 		} else if free[port] == "" {
-			free[port] = testkit.Address(t)
+			free[port] = testkit.FreeAddress(t)
 		}
 		if named {
 			return strings.Replace(free[port], "127.0.0.1", host, 1)

@@ -40,7 +40,7 @@ if (( $#jobstates )); then echo "the page leaves these running: $jobtexts"; exit
 
 	ctx, cancel := context.WithTimeout(t.Context(), e2e.Timeout)
 	defer cancel()
-	printed, err := proc.Check(ctx, cmd)
+	printed, err := proc.ExecOutput(ctx, cmd)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 const tooLittle = "too little memory"
 
 // A node whose state is larger than its memory limit must survive reads, writes and a backup at once, and lose no write.
-func TestNodeFitsItsLimit(t *testing.T) {
+func TestNodeWithStateLargerThanMemoryLimitLosesNoWrites(t *testing.T) {
 	const (
 		limit   = 384 << 20
 		creates = 40_000
@@ -95,13 +95,13 @@ func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 
 // The cgroup's 1 GiB would be enough, so the warning shows that the node uses GOMEMLIMIT instead.
 func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
-	node := serve(newSite(t).With("GOMEMLIMIT=100MiB"), 1<<30, "")
+	node := serve(newSite(t).WithEnv("GOMEMLIMIT=100MiB"), 1<<30, "")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
 }
 
 func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
 	for _, limit := range []string{"2GiB", "off"} {
-		node := serve(newSite(t).With("GOMEMLIMIT="+limit), 512<<20, "")
+		node := serve(newSite(t).WithEnv("GOMEMLIMIT="+limit), 512<<20, "")
 		e2e.AwaitLog(t, node.Process, `GOMEMLIMIT allows more memory than the cgroup.*512MiB`)
 	}
 }
@@ -142,7 +142,7 @@ func growRegistry(t *testing.T, s *sitetest.Site, minBytes int64) {
 		t.Fatalf("the state has %d bytes, want at least %d", size, minBytes)
 	}
 
-	if err := cgroup.Evict(data); err != nil {
+	if err := cgroup.DropPageCache(data); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -168,7 +168,7 @@ func serve(s *sitetest.Site, limit int64, flags string) *server {
 // start runs a server in a cgroup of its own, and waits until it is ready.
 func start(s *sitetest.Site, limit int64, line string) *server {
 	s.T.Helper()
-	limited, err := s.Limited(limit)
+	limited, err := s.WithMemoryLimit(limit)
 	s.Must(err)
 
 	p := limited.NewServer("server", "%s --http 127.0.0.1:0", line)
@@ -185,8 +185,8 @@ type report struct {
 
 // dcann runs a command against the server. Any goroutine may call it.
 func (s *server) dcann(t *testing.T, args ...string) (r report) {
-	cmd := s.site.With("DCANN_REGISTRY="+s.url).CommandOf(s.site.Program, append([]string{"-o", "json"}, args...)...)
-	out, err := proc.Check(t.Context(), cmd)
+	cmd := s.site.WithEnv("DCANN_REGISTRY="+s.url).CommandOf(s.site.Program, append([]string{"-o", "json"}, args...)...)
+	out, err := proc.ExecOutput(t.Context(), cmd)
 	if err == nil && args[0] == "bench" {
 		err = json.Unmarshal([]byte(out), &r)
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestArm64 runs one arm64 node under qemu in a cluster with two amd64 nodes. The arm64 node is first a follower and then the
+// TestArm64NodeInteroperatesWithAmd64Nodes runs one arm64 node under qemu in a cluster with two amd64 nodes. The arm64 node is first a follower and then the
 // leader. Then each build opens the other's data. qemu keeps the host's memory ordering, so the test cannot find a race that
 // needs a real arm64 processor.
-func TestArm64(t *testing.T) {
+func TestArm64NodeInteroperatesWithAmd64Nodes(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	amd := newTerminal(t, dir, proc.Binary(t))
 	arm := newTerminal(t, dir, testkit.Tool(t, "qemu-aarch64"), crossCompile(t, "dcann", "GOARCH=arm64"))
@@ -26,8 +26,8 @@ func TestArm64(t *testing.T) {
 
 	found := "cluster init --dir D --country xa --log-host registry.example --set election-timeout=2s" // emulation is slow
 	for _, name := range []string{"n1", "n2", "n3"} {
-		address := testkit.Address(t)
-		found += fmt.Sprintf(" --node %s=%s,%s", name, testkit.Address(t), address)
+		address := testkit.FreeAddress(t)
+		found += fmt.Sprintf(" --node %s=%s,%s", name, testkit.FreeAddress(t), address)
 		amd.vars[name] = "http://" + address
 	}
 	amd.run(found)

@@ -36,7 +36,7 @@ func TestMacOSDemo(t *testing.T) {
 
 // After a Mac has slept, its wall clock has advanced more than its uptime. A test cannot set either clock, so this one stops a
 // node and edits the offset between the two clocks that the node has saved.
-func TestMacOSDemoTakesWritesAfterSleep(t *testing.T) {
+func TestMacOSDemoAcceptsWritesAfterSystemSleep(t *testing.T) {
 	deep := filepath.Join(t.TempDir(), strings.Repeat("deep/", 25))
 	check(t, os.MkdirAll(deep, 0o700))
 	term := newTerminal(t, deep, proc.Binary(t))

@@ -17,7 +17,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	proc.Isolate() // Wine and WebKit can only reach loopback
+	proc.ReexecInNamespaces() // Wine and WebKit can only reach loopback
 	e2e.Main(m)
 }
 

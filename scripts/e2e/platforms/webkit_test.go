@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestWebKit runs the wallet's main user journey in WebKitGTK, which needs a display.
-func TestWebKit(t *testing.T) {
+// TestWalletJourneyInWebKit runs the wallet's main user journey in WebKitGTK, which needs a display.
+func TestWalletJourneyInWebKit(t *testing.T) {
 	term := newTerminal(t, t.TempDir(), proc.Binary(t))
 	demo := term.startDemo()
 

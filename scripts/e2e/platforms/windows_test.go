@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestWindows runs a holder's and a company's commands with dcann.exe under Wine. The servers run on Linux.
-func TestWindows(t *testing.T) {
+// TestWindowsClientCommandsUnderWine runs a holder's and a company's commands with dcann.exe under Wine. The servers run on Linux.
+func TestWindowsClientCommandsUnderWine(t *testing.T) {
 	program := crossCompile(t, "dcann.exe", "GOOS=windows")
 	linux := newTerminal(t, t.TempDir(), proc.Binary(t))
 	linux.startDemo()
@@ -136,9 +136,9 @@ func resolveListsAtOnce(term *terminal, ids []string) {
 	}
 }
 
-// TestWindowsCheckout checks that a checkout is identical with and without core.autocrlf, which Git for Windows enables by
+// TestWindowsCheckoutIsUnaffectedByAutoCRLF checks that a checkout is identical with and without core.autocrlf, which Git for Windows enables by
 // default.
-func TestWindowsCheckout(t *testing.T) {
+func TestWindowsCheckoutIsUnaffectedByAutoCRLF(t *testing.T) {
 	dir := t.TempDir()
 	for _, setting := range []string{"true", "false"} {
 		e2e.Run(t, "", nil, "git", "-c", "core.autocrlf="+setting, "checkout-index", "--all", "--prefix", dir+"/"+setting+"/")

@@ -43,9 +43,9 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 	return r
 }
 
-// TestClusterScript starts the cluster as docs/reference/servers.md describes, stops it, and checks that the next run still has
+// TestClusterScriptKeepsDataAcrossRestart starts the cluster as docs/reference/servers.md describes, stops it, and checks that the next run still has
 // the data.
-func TestClusterScript(t *testing.T) {
+func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	t.Parallel()
 	dir := testkit.SocketDir(t)
@@ -95,7 +95,7 @@ func TestClusterScript(t *testing.T) {
 }
 
 // The script rejects invalid arguments before it does anything.
-func TestClusterScriptUsage(t *testing.T) {
+func TestClusterScriptRejectsInvalidArguments(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	t.Parallel()
 	for _, args := range [][]string{{"--port", "1"}, {"--base-port"}, {"--base-port", "x"}, {"--base-port", "65500"}, {"-d"}} {

@@ -107,7 +107,7 @@ func (c *crowd) backUpConnector(ctx context.Context, length time.Duration) error
 func (s *server) backUpSlowly(ctx context.Context, length time.Duration, flags ...string) error {
 	cmd := s.operator(append([]string{"backup", "--to", "-"}, flags...)...)
 	cmd.Stdout = &slowWriter{ctx: ctx, began: time.Now(), perSecond: float64(s.seeded) / length.Seconds()}
-	_, err := proc.Check(ctx, cmd)
+	_, err := proc.ExecOutput(ctx, cmd)
 	return err
 }
 
@@ -131,21 +131,21 @@ func (w *slowWriter) Write(p []byte) (int, error) {
 func (c *crowd) listCustomers(ctx context.Context, _ time.Duration) error {
 	cmd := c.gate.operator("customer", "list", "-o", "csv")
 	cmd.Stdout = io.Discard
-	_, err := proc.Check(ctx, cmd)
+	_, err := proc.ExecOutput(ctx, cmd)
 	return err
 }
 
 // cancelInvitations lists all invitations and cancels the first, once a second.
 func (c *crowd) cancelInvitations(ctx context.Context, _ time.Duration) error {
 	for again := true; again; again = timeutil.Sleep(ctx, time.Second) {
-		list, err := proc.Check(ctx, c.gate.operator("invitation", "list", "-o", "csv"))
+		list, err := proc.ExecOutput(ctx, c.gate.operator("invitation", "list", "-o", "csv"))
 		if err != nil {
 			return err
 		}
 
 		_, rows, _ := strings.Cut(list, "\n")
 		id, _, _ := strings.Cut(rows, ",")
-		if _, err := proc.Check(ctx, c.gate.operator("invitation", "cancel", id)); err != nil {
+		if _, err := proc.ExecOutput(ctx, c.gate.operator("invitation", "cancel", id)); err != nil {
 			return err
 		}
 	}
@@ -209,7 +209,7 @@ func (c *crowd) restoreGate() {
 		proc.Output(c.T, c.gate.operator("backup", "--without-files", "--to", "gate.backup"))
 		c.gate.process.Shutdown()
 		c.Must(os.Remove(c.gate.file()))
-		_, err := proc.Check(c.T.Context(), c.gate.operator("restore", "gate.backup"))
+		_, err := proc.ExecOutput(c.T.Context(), c.gate.operator("restore", "gate.backup"))
 		c.Must(err)
 		c.Must(os.Remove(c.Path("gate.backup")))
 	}

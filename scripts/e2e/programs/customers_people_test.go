@@ -123,7 +123,7 @@ func (c *crowd) forAll(n int, step func(i int) error) {
 	for w := range width {
 		workers.Go(func() {
 			for i := w; i < n && errs[w] == nil; i += width {
-				errs[w] = testkit.Poll(c.T.Context(), testkit.Patience, func() error { return step(i) })
+				errs[w] = testkit.Poll(c.T.Context(), testkit.WaitTimeout, func() error { return step(i) })
 			}
 		})
 	}
@@ -188,7 +188,7 @@ func (c *crowd) arrival(kind customers.EventType, permission string) chan struct
 	return arrived.(chan struct{})
 }
 
-func (c *crowd) takeWebhook(w http.ResponseWriter, r *http.Request) {
+func (c *crowd) handleWebhook(w http.ResponseWriter, r *http.Request) {
 	var e customers.Event
 	if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)

@@ -55,7 +55,7 @@ func (c *crowd) seed(n int) {
 			s.putRows(clones)
 		}
 		if s.database != "" { // otherwise autovacuum would run during the first phases
-			c.Must(storagetest.SQL(c.T.Context(), s.database, "vacuum analyze dcann_gate_rows"))
+			c.Must(storagetest.ExecSQL(c.T.Context(), s.database, "vacuum analyze dcann_gate_rows"))
 		}
 		s.start()
 	}

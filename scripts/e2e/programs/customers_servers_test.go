@@ -64,7 +64,7 @@ func newCrowd(b *testing.B, gateStore, connectorStore string) *crowd {
 	c.Env = append(c.Env, "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=0")
 	b.Cleanup(c.transport.CloseIdleConnections)
 
-	_, address := c.DevNode()
+	_, address := c.StartDevNode()
 	c.registry = rogue.Must(client.New("http://"+address, client.Options{}))
 	b.Cleanup(c.registry.Close)
 
@@ -74,9 +74,9 @@ func newCrowd(b *testing.B, gateStore, connectorStore string) *crowd {
 }
 
 func (c *crowd) startGate(node, database string) {
-	port := testkit.Port(c.T)
+	port := testkit.FreePort(c.T)
 	endpoint := "http://localhost:" + port + "/"
-	c.provider = registry.ID(c.Register("vault", "--name Vault --role provider --endpoint %s", endpoint))
+	c.provider = registry.ID(c.RegisterOrg("vault", "--name Vault --role provider --endpoint %s", endpoint))
 	c.Run("prove %s", c.provider)
 
 	c.gate = &server{crowd: c, name: "gate", config: "gate.yaml", data: "gate", database: database}
@@ -93,11 +93,11 @@ func (c *crowd) startGate(node, database string) {
 }
 
 func (c *crowd) startConnector(database string) {
-	application := httptest.NewServer(http.HandlerFunc(c.takeWebhook))
+	application := httptest.NewServer(http.HandlerFunc(c.handleWebhook))
 	c.T.Cleanup(application.Close)
 
-	port := testkit.Port(c.T)
-	api := testkit.Address(c.T)
+	port := testkit.FreePort(c.T)
+	api := testkit.FreeAddress(c.T)
 	c.public = "http://localhost:" + port
 	c.api = "http://" + api
 	c.Run("connector init --dir shop --name Shop --url %s --scope purchases --redirect-uri %s --webhook %s",

@@ -19,13 +19,13 @@ type fatalRecorder struct {
 
 func (r *fatalRecorder) Fatal(args ...any) { r.fatal = fmt.Sprint(args...) }
 
-// If sitetest.Play ignored a failure in one of its goroutines, the fault injection suites would always pass.
-func TestFailedCommandEndsDrillAndFailsTest(t *testing.T) {
+// If sitetest.RunScenario ignored a failure in one of its goroutines, the fault injection suites would always pass.
+func TestFailedBackgroundCommandAbortsScenarioAndFailsTest(t *testing.T) {
 	sitetest.SkipIfShort(t)
 	recorder := &fatalRecorder{TB: t}
-	sitetest.Play(recorder, "/bin/false", func(d *sitetest.Drill) {
+	sitetest.RunScenario(recorder, "/bin/false", func(d *sitetest.Scenario) {
 		d.Work.Go(func() {
-			d.Under("env").Run("argument")
+			d.WithPrefix("env").Run("argument")
 			t.Error("the goroutine has gone on after its command failed")
 		})
 		d.Sleep(time.Hour)

@@ -13,8 +13,8 @@ import (
 )
 
 // Providers in country xy use their own code to accept and withdraw strands of passports in country xz.
-func TestProviderAcceptsAbroad(t *testing.T) {
-	testkit.Long(t)
+func TestProviderAcceptsAndWithdrawsStrandInOtherCountry(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.variables["home"] = s.shell(t, `curl -s "$DCANN_REGISTRY/v1/records/$vault" |

@@ -13,7 +13,7 @@ import (
 
 // A stock JWT library that is given only a JWK Set URL must accept an attestation only while its attestor is accredited.
 func TestStockLibraryEnforcesAccreditation(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)
 	s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
@@ -21,7 +21,7 @@ func TestStockLibraryEnforcesAccreditation(t *testing.T) {
 		dcann serve --dev --country xz --data registry --http %[1]s &
 		dcann trust --retry 2m > trust.txt
 		dcann resolver --trust trust.txt --data resolver --listen %[2]s --refresh 1s --min-free 32MiB &
-		`, testkit.Address(t), testkit.Address(t)))
+		`, testkit.FreeAddress(t), testkit.FreeAddress(t)))
 
 	s.variables["attestor"] = s.shell(t, `for key in rotation sign alice; do dcann key new --alg ES256 --out $key.pem >&2; done
 		dcann org create --rotation rotation.pem --sign-key sign.pem --name Telecom --role attestor`)

@@ -27,8 +27,8 @@ import (
 )
 
 // Each client library must report the cause code with which a real node rejects a write.
-func TestLibrariesReadCauses(t *testing.T) {
-	testkit.Long(t)
+func TestLibrariesReportCauseCodeOfRejectedWrite(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	t.Run("one node", testCausesOfOneNode)
 	t.Run("cluster", testCausesOfCluster)
@@ -37,7 +37,7 @@ func TestLibrariesReadCauses(t *testing.T) {
 func testCausesOfOneNode(t *testing.T) {
 	t.Parallel()
 	s := causeSite{Site: sitetest.New(t)}
-	s.node = s.OneNode()
+	s.node = s.StartSingleNode()
 	restart := func(flags string) {
 		s.StopServer("xa/n1", syscall.SIGTERM)
 		s.Start("xa/n1", "serve --config xa/n1/node.yaml --min-free 32MiB %s", flags)
@@ -61,7 +61,7 @@ func testCausesOfOneNode(t *testing.T) {
 		status, _, _ := sitetest.Get(s.node + wire.PathReady)
 		return status == http.StatusServiceUnavailable
 	}))
-	s.expectCause("stopping", trial{object: stored, asksReady: true}) // a draining node still accepts writes
+	s.expectCause("stopping", trial{object: stored, probeReadiness: true}) // a draining node still accepts writes
 	s.StopServer("xa/n1", syscall.SIGKILL)
 
 	s.Start("xa/n1", "serve --config xa/n1/node.yaml --min-free 1000000GiB")
@@ -100,10 +100,10 @@ type causeSite struct {
 
 // A trial describes a write that the node will reject.
 type trial struct {
-	object    []byte
-	prepare   func() []byte // if set, builds the object before each library's call
-	frozen    []string      // nodes that are suspended during the write
-	asksReady bool          // request /readyz instead of sending the write
+	object         []byte
+	prepare        func() []byte // if set, builds the object before each library's call
+	frozen         []string      // nodes that are suspended during the write
+	probeReadiness bool          // request /readyz instead of sending the write
 }
 
 // expectCause makes one call with each library through a relay. Both the node's response and the library's error must have the
@@ -176,7 +176,7 @@ func (s causeSite) relay(w http.ResponseWriter, tr trial, object []byte) string 
 	c := &http.Client{Timeout: sitetest.Timeout}
 	how := wire.SubmissionOf(object)
 	send := func() (*http.Response, error) { return c.Post(s.node+how.Path, how.Type, bytes.NewReader(object)) }
-	if tr.asksReady {
+	if tr.probeReadiness {
 		send = func() (*http.Response, error) { return c.Get(s.node + wire.PathReady) }
 	}
 

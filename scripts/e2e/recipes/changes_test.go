@@ -37,14 +37,14 @@ type jobs struct {
 
 // This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume exactly the expected
 // grants, which shows that a deletion was triggered by the grant feed or by a reset.
-func TestChangesJob(t *testing.T) {
-	testkit.Long(t)
+func TestGrantFeedRecipeResumesOnlyChangedGrants(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.installWheel(t)
 	j := jobs{s, t, map[string]*holder{}, map[string]bool{}}
 
-	address := testkit.Address(t)
+	address := testkit.FreeAddress(t)
 	front := startFront(t, address)
 	own := s.registerProvider(t, strings.Replace(front.URL, "127.0.0.1", "localhost", 1)+"/")
 	gate := s.startGate(t, "--http", address, "--sign-key", "own-1.pem")

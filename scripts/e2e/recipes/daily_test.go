@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestDailyJob runs docs/recipes/daily.*. TestLibrariesAgreeOnGrantStatus covers the individual grant states.
-func TestDailyJob(t *testing.T) {
-	testkit.Long(t)
+// TestDailyRecipeFollowsMovesAndDeletesEndedGrants runs docs/recipes/daily.*. TestLibrariesAgreeOnGrantStatus covers the individual grant states.
+func TestDailyRecipeFollowsMovesAndDeletesEndedGrants(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.installWheel(t)

@@ -95,8 +95,8 @@ func (s *fixture) install(t *testing.T) {
 func (s *fixture) startServers(t *testing.T) {
 	t.Helper()
 	commands := firstBlock(t, companyPage, "") + firstBlock(t, companyPage, "## Resolve\n") + firstBlock(t, jwtPage, "## How long")
-	app := strings.Replace(testkit.AddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
-	s.startShell(t, strings.NewReplacer(resolverAddress, testkit.Address(t), appAddress, app).Replace(commands))
+	app := strings.Replace(testkit.FreeAddressOn(t, "127.0.0.1"), "127.0.0.1", "localhost", 1)
+	s.startShell(t, strings.NewReplacer(resolverAddress, testkit.FreeAddress(t), appAddress, app).Replace(commands))
 }
 
 // firstBlock returns the first shell block after a heading.

@@ -16,10 +16,10 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestGeneratedClients makes clients from the three OpenAPI files that the demo serves, with the generators' default settings.
+// TestClientsGeneratedFromOpenAPIWork makes clients from the three OpenAPI files that the demo serves, with the generators' default settings.
 // A program in testdata/clients then registers a provider, resolves it, and reads a file at the gate and at the connector.
-func TestGeneratedClients(t *testing.T) {
-	testkit.Long(t)
+func TestClientsGeneratedFromOpenAPIWork(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)
 	s.startShell(t, `dcann demo --no-story --data demo --http 127.0.0.1:0 &

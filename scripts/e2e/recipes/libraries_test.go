@@ -82,7 +82,7 @@ func (s *fixture) download(t *testing.T, l language, h *holder, meanwhile, wantF
 }
 
 func TestLibrariesStreamFiles(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)
 	s.installWheel(t)

@@ -16,8 +16,8 @@ import (
 )
 
 // This test disables one grant check at a time, in a copy of each library. At least one test vector must then fail.
-func TestEachGrantCheckHasAVector(t *testing.T) {
-	testkit.Long(t)
+func TestDisablingAnyGrantCheckFailsATestVector(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	const python = "cd python && /usr/bin/python3 -B -m unittest --failfast tests.test_vectors.GrantVectors 2>&1"
 	const node = "node --test-reporter=tap js/test/company.mjs | grep -m 1 '^not ok'"

@@ -16,11 +16,11 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// TestPreviousRecipes runs the previous release's docs/recipes, unchanged, against the current servers. A company that copied the
+// TestPreviousReleaseRecipesWorkWithCurrentServers runs the previous release's docs/recipes, unchanged, against the current servers. A company that copied the
 // recipes may upgrade our libraries before or after its servers, so the recipes run with both the previous and the current
 // libraries.
-func TestPreviousRecipes(t *testing.T) {
-	testkit.Long(t)
+func TestPreviousReleaseRecipesWorkWithCurrentServers(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	previous, err := released.Last().Tree(t.Context())
 	check(t, err)

@@ -19,11 +19,11 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestProviderWithStockLibraries runs the workflow of docs/reference/provider-api.md five times in each language, with 21
+// TestProviderRecipesWorkWithStockJWTLibraries runs the workflow of docs/reference/provider-api.md five times in each language, with 21
 // signatures each time. About half of these 105 ECDSA signatures are high-S. A proof verifies only if the registry has stored the
 // low-S form.
-func TestProviderWithStockLibraries(t *testing.T) {
-	testkit.Long(t)
+func TestProviderRecipesWorkWithStockJWTLibraries(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testProviders(t, e2e.Root(), 5)
 }
@@ -37,7 +37,7 @@ func testProviders(t *testing.T, recipes string, rounds int) {
 			s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
 				dcann serve --dev --country xz --data registry --http %[1]s &
 				dcann trust --retry 2m > trust.txt
-				`, testkit.Address(t)))
+				`, testkit.FreeAddress(t)))
 			s.variables["program"] = program
 
 			for range rounds {
@@ -48,15 +48,15 @@ func testProviders(t *testing.T, recipes string, rounds int) {
 	}
 }
 
-// TestReferenceRegistersAnEndpoint runs the program that the API reference shows for POST /v1/operations.
-func TestReferenceRegistersAnEndpoint(t *testing.T) {
-	testkit.Long(t)
+// TestAPIReferenceExampleRegistersProvider runs the program that the API reference shows for POST /v1/operations.
+func TestAPIReferenceExampleRegistersProvider(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)
 	s.startShell(t, fmt.Sprintf(`DCANN_REGISTRY=http://%[1]s
 		dcann serve --dev --country xz --data registry --http %[1]s &
 		dcann trust --retry 2m > trust.txt
-		`, testkit.Address(t)))
+		`, testkit.FreeAddress(t)))
 
 	program := regexp.MustCompile("(?s)```js\n(.*?)```").FindStringSubmatch(e2e.ReadFile(t, "internal/lookup/openapi.yaml"))
 	if program == nil {

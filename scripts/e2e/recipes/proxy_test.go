@@ -30,7 +30,7 @@ LogFile "tinyproxy.log"
 // TestLibrariesReadThroughProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on the public and the
 // private address, and the proxy would connect to either, so only the library can reject the private one.
 func TestLibrariesReadThroughProxy(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.NeedRoot(t)
 	s := newProject(t)

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestRecipes uses DCANN as a company's developer would, from a project outside the checkout. The subtests share the demo
+// TestRecipesWorkFromExternalProject uses DCANN as a company's developer would, from a project outside the checkout. The subtests share the demo
 // and the resolver that the manual starts.
-func TestRecipes(t *testing.T) {
+func TestRecipesWorkFromExternalProject(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	tests := map[string]func(*testing.T){
@@ -72,7 +72,7 @@ func (s *fixture) testGeneratedClient(t *testing.T) {
 	proc.Output(t, s.command("../node_modules/.bin/openapi-typescript", "openapi.yaml", "--output", "openapi.d.ts"))
 	proc.Output(t, s.command(s.compilers["TypeScript 7"], "--strict", "generated.ts"))
 
-	address := testkit.Address(t)
+	address := testkit.FreeAddress(t)
 	resolver := "http://" + address
 	proc.Start(t, s.shellCommand(`exec dcann resolver --data follower --listen "$1" --follow all`, address))
 	s.shell(t, `curl -sf --retry 8 --retry-all-errors "$1/v1/changes?wait=false"`, resolver)

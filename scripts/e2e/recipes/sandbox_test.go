@@ -15,8 +15,8 @@ import (
 
 // "dcann demo" writes its settings to the shell file "env". After a kill, that file must be gone, and sourcing a copy of it must
 // fail. The second round checks that a new demo can reuse the directory.
-func TestKilledDemoLeavesNoUsableEnv(t *testing.T) {
-	testkit.Long(t)
+func TestKilledDemoLeavesNoUsableEnvFile(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "demo")
 	env := filepath.Join(data, "env")

@@ -36,14 +36,14 @@ type statusScene struct {
 }
 
 // This test drives grants at real gates into each state. The shared test vectors cover the cases that need a registry operator.
-func TestStatus(t *testing.T) {
-	testkit.Long(t)
+func TestLibrariesAgreeOnGrantStatus(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := statusScene{fixture: newFixture(t), t: t, deadline: time.Minute}
 	s.installWheel(t)
 	s.followZone()
 
-	address := testkit.AddressOn(t, "127.0.0.1")
+	address := testkit.FreeAddressOn(t, "127.0.0.1")
 	own := s.registerProvider(t, "http://"+strings.Replace(address, "127.0.0.1", "localhost", 1)+"/")
 	gateFlags := []string{"--http", address, "--sign-key", "own-1.pem", "--admin", "unix:own.sock"}
 	gate := s.startGate(t, gateFlags...)

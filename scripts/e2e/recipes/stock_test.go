@@ -19,9 +19,9 @@ import (
 
 // library is a row of the table of JWT libraries in docs/reference/jwt.md.
 type library struct {
-	name         string
-	command      []string // arguments: the name, a JWK Set URL and a token; exits 0 if the token is accepted
-	takesEd25519 bool
+	name           string
+	command        []string // arguments: the name, a JWK Set URL and a token; exits 0 if the token is accepted
+	acceptsEd25519 bool
 }
 
 func stockLibraries(t *testing.T) []library {
@@ -42,7 +42,7 @@ func stockLibraries(t *testing.T) []library {
 		}
 		for listed := range strings.SplitSeq(cells[2], "; ") {
 			name, _, _ := strings.Cut(listed, ",")
-			libraries = append(libraries, library{name: name, command: programs[cells[1]], takesEd25519: cells[3] == "yes"})
+			libraries = append(libraries, library{name: name, command: programs[cells[1]], acceptsEd25519: cells[3] == "yes"})
 		}
 	}
 	if len(libraries) < 12 {
@@ -52,8 +52,8 @@ func stockLibraries(t *testing.T) []library {
 }
 
 // Each library must accept and reject grants as the table in docs/reference/jwt.md says.
-func TestStockLibraries(t *testing.T) {
-	testkit.Long(t)
+func TestStockJWTLibrariesVerifyGrantsAsDocumented(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	libraries := stockLibraries(t)
 	s := newFixture(t)
@@ -83,7 +83,7 @@ func TestStockLibraries(t *testing.T) {
 
 	h := s.newHolder(t)
 	older := h.grantWithEd25519(t)
-	expect("a grant of an Ed25519 key", older.Iss, older.Text(), func(l library) bool { return l.takesEd25519 })
+	expect("a grant of an Ed25519 key", older.Iss, older.Text(), func(l library) bool { return l.acceptsEd25519 })
 	expect("a grant of a P-256 key beside an Ed25519 key", h.grant.Iss, h.grant.Text(), all)
 
 	parts := strings.Split(h.grant.Text(), ".")

@@ -28,7 +28,7 @@ func (s *fixture) releasedLibraries(t *testing.T, release released.Release) stri
 
 // The manual's commands must replace the installed library, even if the old package file is still there or has the same version.
 func TestUpgradeReplacesLibraries(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)
 	older := s.releasedLibraries(t, "df07847e") // 0.18.0, recognisable because it has no status method
@@ -40,7 +40,7 @@ func TestUpgradeReplacesLibraries(t *testing.T) {
 	t.Run("Python", func(t *testing.T) {
 		builder := build(t, "scripts/release/wheel")
 		s.shell(t, `/usr/bin/python3 -m venv --system-site-packages venv`)
-		install := `. venv/bin/activate; export PIP_NO_INDEX=1; {` + "\n" + firstBlock(t, e2e.Installing, "## The Python library\n") + `} >&2
+		install := `. venv/bin/activate; export PIP_NO_INDEX=1; {` + "\n" + firstBlock(t, e2e.InstallingPage, "## The Python library\n") + `} >&2
 			python -c 'import dcann; print(hasattr(dcann.Company, "status"))'`
 
 		for _, step := range []struct{ source, version, hasStatus string }{
@@ -58,7 +58,7 @@ func TestUpgradeReplacesLibraries(t *testing.T) {
 
 	t.Run("JavaScript", func(t *testing.T) {
 		install := `export npm_config_audit=false npm_config_update_notifier=false; {` + "\n" +
-			firstBlock(t, e2e.Installing, "## The JavaScript client\n") + `} >&2
+			firstBlock(t, e2e.InstallingPage, "## The JavaScript client\n") + `} >&2
 			node --input-type=module -e 'import { Company } from "@dcann/client/company"; console.log("status" in Company.prototype)'`
 		s.shell(t, `echo '{}' > package.json`)
 

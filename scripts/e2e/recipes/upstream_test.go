@@ -18,7 +18,7 @@ import (
 )
 
 // This test runs a gate that stores its files in docs/recipes/upstream.mjs.
-func TestUpstreamRecipe(t *testing.T) {
+func TestUpstreamRecipeWorksAsGateStorage(t *testing.T) {
 	t.Parallel()
 	s := newProject(t)
 	s.startServers(t)
@@ -29,7 +29,7 @@ func TestUpstreamRecipe(t *testing.T) {
 		}
 	}
 
-	storage := testkit.Address(t)
+	storage := testkit.FreeAddress(t)
 	s.shell(t, `echo 'Bearer secret' > credential`)
 	recipe := proc.Start(t, s.command("node", "upstream.mjs", "storage", "credential", storage))
 	check(t, recipe.Await(t.Context(), func() error { return s.command("curl", "-s", storage).Run() }))
@@ -62,7 +62,7 @@ func TestUpstreamRecipe(t *testing.T) {
 	}))
 	t.Cleanup(proxy.Close)
 
-	address := testkit.AddressOn(t, "127.0.0.1")
+	address := testkit.FreeAddressOn(t, "127.0.0.1")
 	own := s.registerProvider(t, "http://"+strings.Replace(address, "127.0.0.1", "localhost", 1)+"/")
 	flags := []string{"--http", address, "--sign-key", "own-1.pem", "--admin", "unix:own.sock",
 		"--upstream", proxy.URL, "--upstream-auth-file", "credential"}

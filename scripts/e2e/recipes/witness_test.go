@@ -10,8 +10,8 @@ import (
 )
 
 // While a witness is suspended, a fresh lookup must not return a removed key, and must still succeed for an unchanged passport.
-func TestLibrariesWithPausedWitness(t *testing.T) {
-	testkit.Long(t)
+func TestLibrariesNeverReturnRemovedKeyWhileWitnessIsDown(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)
 	s.install(t)
@@ -27,7 +27,7 @@ func TestLibrariesWithPausedWitness(t *testing.T) {
 		dcann resolver --trust trust.txt --data resolver --listen %[2]s --min-free 32MiB &
 		changed=$(dcann --retry 2m passport create --rotation holder.pem --grant-key old=old.pem)
 		unchanged=$(dcann passport create --rotation holder.pem --grant-key new=new.pem)
-		`, testkit.Address(t), testkit.Address(t), testkit.Address(t)))
+		`, testkit.FreeAddress(t), testkit.FreeAddress(t), testkit.FreeAddress(t)))
 
 	programs := []string{"node keys.mjs", "venv/bin/python keys.py"}
 	await := func(passport, want string) {

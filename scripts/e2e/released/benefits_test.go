@@ -62,10 +62,10 @@ var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 // An identity link is an attested fact, here a phone number. After the upgrade the holder can still present it to a shop, and the
 // attestor still remembers which passport the account belongs to.
 func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
-	address, login := s.AddressOn("127.0.0.1"), s.AddressOn("127.0.0.1")
+	address, login := s.FreeAddressOn("127.0.0.1"), s.FreeAddressOn("127.0.0.1")
 	attestor := s.newCompany(address, "--role attestor")
 	s.Run("org update --yes --key shop.pem --use DeliveryOfGoods:TelephoneNumber %s", g.Shop)
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", g.Shop)
@@ -106,7 +106,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 // A company's offer and the holder's wish survive the upgrade. An offer that was accepted before the upgrade still works
 // afterwards.
 func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.StartGate()
 	domain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -115,7 +115,7 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	defer domain.Close()
 
 	address := domain.Listener.Addr().String()
-	host := s.AddressOn("127.0.0.1")
+	host := s.FreeAddressOn("127.0.0.1")
 	company := s.newCompany(address, "--role recipient --use ServicePersonalisation:PurchasesAndSpendingHabit")
 	s.Await(func() error {
 		_, err := s.Try("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
@@ -169,12 +169,12 @@ func (s *site) awaitMember() {
 
 // A coalition publishes one table of its members' answers in each period. After the upgrade it serves the same table,
 // refuses a second one, and still counts an answer that was not published yet.
-func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
-	testkit.Long(t)
+func TestUpgradeKeepsCoalitionMembersAndPublishedTable(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	testkit.AvoidMonthEnd(5 * sitetest.Timeout) // a new quarter would allow a second table
 	s.StartGate()
-	address := s.AddressOn("127.0.0.1")
+	address := s.FreeAddressOn("127.0.0.1")
 	club := s.newCompany(address, "--role recipient --use NonCommercialResearch:AgeRange+FinancialStatus")
 	s.Save("savings.json", savings)
 	line := fmt.Sprintf("coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+

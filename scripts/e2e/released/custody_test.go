@@ -23,7 +23,7 @@ import (
 func (s *site) secondVault() (id string) {
 	s.T.Helper()
 	s.NewKeys("next", "next-sign")
-	address := s.AddressOn("127.0.0.1")
+	address := s.FreeAddressOn("127.0.0.1")
 	id = s.Run("org create --rotation next.pem --sign-key next-sign.pem --name Next --role provider --endpoint http://%s/",
 		sitetest.Localhost(address))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
@@ -35,8 +35,8 @@ func (s *site) secondVault() (id string) {
 
 // A strand moves from the previous release's gate to a current gate, and back. Its files, the active second.grant and the
 // revocation of first.grant must move with it. StartGate creates both grants and the file "kept".
-func TestMoveFromAndToAReleasedGate(t *testing.T) {
-	testkit.Long(t)
+func TestStrandMovesBetweenPreviousAndCurrentGate(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.Run("grant revoke %s", g.Revocable)
@@ -58,7 +58,7 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 // The gate's store is rolled back, but the revocation journal that the old release wrote is not. The current gate must replay
 // that journal.
 func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	for _, name := range []string{"a%20b", "damaged", "late"} {
@@ -100,8 +100,8 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 
 // A move with the old release stops after freezing the strand, because the registry accepts no writes. The current release
 // finishes the move from another device.
-func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
-	testkit.Long(t)
+func TestUnfinishedStrandMoveResumesAfterUpgrade(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	next := s.secondVault()

@@ -28,7 +28,7 @@ func (s *site) startNetwork() network {
 	for name, command := range map[string]string{"xa": "witness", "xb": "witness", "auditor": "audit"} {
 		s.NewKeys(name)
 		identity := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", name)
-		address := s.Address()
+		address := s.FreeAddress()
 		n.cosigners[name] = "http://" + address
 		entries[name] = s.Run("witness key %s", identity) + "@" + n.cosigners[name]
 		s.notes.Texts[name+" cosigner"] = entries[name]
@@ -48,7 +48,7 @@ func (s *site) startNetwork() network {
 	s.Run("zone sign --key ben.pem first.json")
 	s.Run("zone publish --dir zone --key online.pem first.json")
 
-	keeper, resolver := s.Address(), s.Address()
+	keeper, resolver := s.FreeAddress(), s.FreeAddress()
 	s.Start("keeper", "zone keep --dir zone --data keeper --key online.pem --http %s", keeper)
 	s.AwaitText("http://"+keeper+"/zone/timestamp.json", "signed")
 	s.Env = append(s.Env, "DCANN_ZONE=http://"+keeper+"/zone", "DCANN_ZONE_ROOT=zone/1.root.json",
@@ -61,8 +61,8 @@ func (s *site) startNetwork() network {
 	n.resolver = "http://" + resolver
 	s.notes.Texts["keeper"] = "http://" + keeper
 	s.notes.Texts["resolver"] = n.resolver
-	s.Serve("xa/n1")
-	s.Serve("xb/n1")
+	s.StartNode("xa/n1")
+	s.StartNode("xb/n1")
 	s.AwaitText(n.xa+"/checkpoint", "auditor.example")
 	s.AwaitText(n.xb+"/checkpoint", "auditor.example")
 	return n
@@ -71,7 +71,7 @@ func (s *site) startNetwork() network {
 // The current servers start while the registries and the zone's keeper are down, so their responses must come from the files that
 // the old release wrote.
 func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	n := s.startNetwork()
 	vault := s.NewVault()
@@ -80,7 +80,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 
 	// Bob's passport moves from xb to xa, and the resolver caches it.
 	bob := s.Run("passport create --registry %s --rotation bob.pem", n.xb)
-	s.Run("strand add --registry %s --key bob.pem --provider %s %s %s", n.xb, vault, sitetest.PublicStrand, bob)
+	s.Run("strand add --registry %s --key bob.pem --provider %s %s %s", n.xb, vault, sitetest.PublicStrandFlags, bob)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", bob)
 	s.Run("passport move --yes --registry %s --key bob.pem --to xa %s", n.xb, bob)
 

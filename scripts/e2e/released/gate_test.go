@@ -31,7 +31,7 @@ func (s *site) expectGateWorks() {
 // The current gate opens the data of an older gate that was killed. Old and new clients see the same receipts, grants and files
 // as before.
 func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.Run("grant revoke %s", g.Revocable)
@@ -54,8 +54,8 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 }
 
 // The current gate restores an older gate's backup. A revocation made after the backup is replayed from the revocation journal.
-func TestReleasedGateBackupRestores(t *testing.T) {
-	testkit.Long(t)
+func TestCurrentGateRestoresBackupOfPreviousRelease(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.Run("gate backup --data gate --to gate.backup")
@@ -83,8 +83,8 @@ func (s *site) putBack() {
 
 // An older gate keeps its revocation journal inside its data directory. After the upgrade step moves the journal out, a
 // revocation survives restoring an earlier copy of that directory.
-func TestMovedJournalKeepsRevocations(t *testing.T) {
-	testkit.Long(t)
+func TestRelocatedJournalKeepsRevocationsAcrossGateRollback(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate("--revocations gate/revocations")
 	s.StopServer("gate", syscall.SIGTERM)
@@ -112,8 +112,8 @@ func TestMovedJournalKeepsRevocations(t *testing.T) {
 
 // The current gate erases a customer who still has grants. The previous release must be able to replay that from the revocation
 // journal, and must then honour none of the grants.
-func TestPreviousGateReplaysEraseOfCustomerWhoLeft(t *testing.T) {
-	testkit.Long(t)
+func TestDowngradedGateReplaysCustomerErasureFromJournal(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
 	s.StopServer("gate", syscall.SIGTERM)

@@ -60,8 +60,8 @@ func (c *mixedCluster) lead(n int) {
 }
 
 // A leader loses quorum while a follower of the other release is forwarding a write.
-func TestMixedClusterReportsUnknownOutcome(t *testing.T) {
-	testkit.Long(t)
+func TestMixedVersionClusterReportsUnknownOutcomeOnQuorumLoss(t *testing.T) {
+	testkit.SkipIfShort(t)
 	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader must stay long enough to propose after losing quorum
 	c := newMixedCluster(t, flags)
 
@@ -131,8 +131,8 @@ func (c *mixedCluster) forwards(url string) int {
 
 // The errors that nodes send each other include details meant for the operator. Neither release may expose those in a public
 // response.
-func TestMixedClusterHidesPrivateAddresses(t *testing.T) {
-	testkit.Long(t)
+func TestMixedVersionClusterHidesPrivateAddresses(t *testing.T) {
+	testkit.SkipIfShort(t)
 	const flags = "--min-free 32MiB"
 	c := newMixedCluster(t, flags)
 
@@ -145,7 +145,7 @@ func TestMixedClusterHidesPrivateAddresses(t *testing.T) {
 
 		c.StopServer(nodeName(3), syscall.SIGKILL)
 		c.Await(func() error {
-			o, _ := c.Overview()
+			o, _ := c.ClusterStatus()
 			if !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return strings.Contains(n.Unreachable, c.peerAddresses[2]) }) {
 				return fmt.Errorf("%+v: expected that the operator sees the address at which n3 is unreachable", o.Nodes)
 			}
@@ -190,8 +190,8 @@ func (c *mixedCluster) expectNothingPrivate(what, text string) {
 }
 
 // Voters compare their settings as text, so both releases must format each value identically.
-func TestMixedClusterAgreesOnSettings(t *testing.T) {
-	testkit.Long(t)
+func TestMixedVersionClusterReportsOnlyRealSettingMismatches(t *testing.T) {
+	testkit.SkipIfShort(t)
 	for name, flags := range map[string]string{
 		"default": "",
 		"numbers": "--election-timeout 1500ms --remove-dead-after 90m --scrub-every 2h --erase-within 48h --min-free 32MiB " +
@@ -241,7 +241,7 @@ func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 
 // The status command of each release works with the nodes of each release. The last backup is shown only if both are the current
 // release.
-func TestMixedClusterShowsStatus(t *testing.T) {
+func TestClusterStatusCommandWorksAcrossReleases(t *testing.T) {
 	c := newMixedCluster(t, "--min-free 32MiB")
 	c.Run("backup --admin unix:xa/n2/data/admin.sock --to xa.backup")
 
@@ -265,8 +265,8 @@ func TestMixedClusterShowsStatus(t *testing.T) {
 
 // Installing a package restarts nothing, so the current commands must work with the previous release's servers, and must also
 // display those servers' errors.
-func TestCommandsManageReleasedServers(t *testing.T) {
-	testkit.Long(t)
+func TestCurrentCommandsManagePreviousReleaseServers(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.StartGate()
 	connector := s.StartConnector()

@@ -108,13 +108,13 @@ func (s *site) submit(url string, op []byte) error {
 // In a registry that runs two releases, an old node exits at a committed operation that it cannot parse. If it treated
 // the operation as rejected while the other nodes applied it, their states would diverge silently.
 func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	next := nextRelease(t) // slow, so build it before any node starts
 	s := newSite(t)
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		s.Serve(node) // a new single-release cluster starts at that release's cluster version
+		s.StartNode(node) // a new single-release cluster starts at that release's cluster version
 	}
 
 	s.AwaitHealthy(urls)
@@ -123,7 +123,7 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	s.Program = next
 	for _, node := range []string{"xa/n1", "xa/n2"} {
 		s.StopServer(node, syscall.SIGTERM)
-		s.Serve(node)
+		s.StartNode(node)
 		s.AwaitHealthy(urls)
 	}
 	s.Await(func() error { return s.EnsureLeader("n1") })
@@ -161,14 +161,14 @@ func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	w := s.startWriter(urls[:2])
 	w.awaitMoreWrites()
 	s.Program = s.current
-	s.Serve("xa/n3")
+	s.StartNode("xa/n3")
 	expectN3Exits() // it cannot get past that entry
 
 	// After its upgrade, n3 catches up.
 	s.Program = next
-	s.Serve("xa/n3")
+	s.StartNode("xa/n3")
 	s.Await(testkit.Condition("n1 hears that all know the next cluster version", func() bool {
-		o, _ := s.Overview()
+		o, _ := s.ClusterStatus()
 		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool {
 			return n.MaxClusterVersion != state.MaxClusterVersion+1
 		})

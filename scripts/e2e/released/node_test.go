@@ -26,11 +26,11 @@ import (
 
 // The previous release's commands work against a current node. fill creates the records, including Alice's passport, which was
 // recovered after a theft and has a vault whose endpoint has changed.
-func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
-	testkit.Long(t)
+func TestPreviousReleaseClientWorksWithCurrentNode(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.Program = s.current
-	url := s.OneNode()
+	url := s.StartSingleNode()
 	s.Program = s.old
 	r := s.fill(func() {})
 	s.ExpectOutput("recover", "watch --until-now %s", r.alice)
@@ -46,26 +46,26 @@ func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 
 // A rolling upgrade from the previous release, and the downgrade of one node, lose no acknowledged write and change no response
 // for an existing record.
-func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
-	testkit.Long(t)
+func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	urls := s.InitCluster("xa", 3)
 	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
 	s.Env = append(s.Env, "DCANN_REGISTRY="+urls[0])
 	for _, node := range nodes {
-		s.Serve(node)
+		s.StartNode(node)
 	}
 
 	s.AwaitHealthy(urls)
 	r := s.fill(func() {})
-	answers := s.answers(urls[0], r)
+	answers := s.lookupResponses(urls[0], r)
 	w := s.startWriter(urls)
 	w.awaitMoreWrites()
 
 	s.Program = s.current
 	for i, node := range nodes {
 		s.StopServer(node, syscall.SIGTERM)
-		s.Serve(node)
+		s.StartNode(node)
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
 		if i == 0 { // make the upgraded node lead the old ones, whichever led before
@@ -78,7 +78,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	for _, program := range []string{s.old, s.current} { // a node can downgrade until the cluster version is raised
 		s.Program = program
 		s.StopServer("xa/n3", syscall.SIGTERM)
-		s.Serve("xa/n3")
+		s.StartNode("xa/n3")
 		s.Program = s.current
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
@@ -89,22 +89,22 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 	w.awaitMoreWrites()
 	ids := w.stop()
 	for _, url := range urls {
-		s.ExpectPreserved(url, answers, s.answers(url, r))
+		s.ExpectPreserved(url, answers, s.lookupResponses(url, r))
 		s.expectResolves(url, ids)
 	}
 	s.expectRegistryWorks(r)
 }
 
 // Nodes of both releases reject a Raft entry with a bad signature, so their states do not diverge.
-func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
-	testkit.Long(t)
+func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.current = proc.Binary(t, "chaos")
 	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
 	urls := s.InitCluster("xa", 3)
 	nodes := []string{"xa/n1", "xa/n2", "xa/n3"}
 	for _, node := range nodes {
-		s.Serve(node)
+		s.StartNode(node)
 	}
 	s.AwaitHealthy(urls)
 	w := s.startWriter(urls)
@@ -127,7 +127,7 @@ func TestUpgradeStaysEqualWithBadSignature(t *testing.T) {
 	s.Program = s.current
 	for i, node := range nodes {
 		s.StopServer(node, syscall.SIGTERM)
-		s.Serve(node)
+		s.StartNode(node)
 		s.AwaitHealthy(urls)
 		if err := submitDamaged(); !errors.Is(err, registry.Unavailable) {
 			t.Errorf("a damaged write after the upgrade of %s: got %v, want a refusal", node, err)
@@ -150,7 +150,7 @@ func (s *site) raiseClusterVersion() {
 	s.T.Helper()
 	s.Await(func() error {
 		out, refusal := s.Try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
-		if o, err := s.Overview(); err != nil || o.ClusterVersion != state.MaxClusterVersion {
+		if o, err := s.ClusterStatus(); err != nil || o.ClusterVersion != state.MaxClusterVersion {
 			return fmt.Errorf("cluster version %d, %v: expected %d; upgrade said: %s %v",
 				o.ClusterVersion, err, state.MaxClusterVersion, out, refusal)
 		}
@@ -235,29 +235,29 @@ func create(ctx context.Context, c *client.Client) (registry.ID, error) {
 }
 
 // During an upgrade, both releases publicly report why a peer is unreachable, but omit the details meant for the operator.
-func TestMixedClusterReportsSameCauses(t *testing.T) {
-	testkit.Long(t)
+func TestMixedVersionClusterReportsWhyPeerIsUnreachable(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	urls := s.InitCluster("xa", 3)
 	programs := []string{s.old, s.current}
 	for i, program := range programs {
 		s.Program = program
-		s.Serve(fmt.Sprintf("xa/n%d", i+1))
+		s.StartNode(fmt.Sprintf("xa/n%d", i+1))
 	}
 	for _, url := range urls[:2] {
 		s.awaitCause(url, "n3 (connection refused)")
 	}
 
-	s.Serve("xa/n3")
+	s.StartNode("xa/n3")
 	s.AwaitHealthy(urls)
 
 	// Start one node of each release that has not been joined yet. Members of both releases must reject it.
 	const unknown = " (it does not know this node as a member)"
 	for i, program := range programs {
 		s.Program = program
-		public := s.Address()
-		s.Run("cluster init --dir xa --add n%d=%s,%s", i+4, s.Address(), public)
-		s.Serve(fmt.Sprintf("xa/n%d", i+4))
+		public := s.FreeAddress()
+		s.Run("cluster init --dir xa --add n%d=%s,%s", i+4, s.FreeAddress(), public)
+		s.StartNode(fmt.Sprintf("xa/n%d", i+4))
 		s.awaitCause("http://"+public, "n1"+unknown+", n2"+unknown)
 	}
 

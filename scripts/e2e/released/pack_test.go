@@ -20,7 +20,7 @@ import (
 )
 
 // siteDirPlaceholder replaces the site's directory in the JSON and YAML files of a sample. No other file may contain that path.
-const siteMark = "/SITE"
+const siteDirPlaceholder = "/SITE"
 
 // pack kills the site's servers, and writes an archive with the site's notes followed by its files.
 func (s *site) pack(file string) {
@@ -37,7 +37,7 @@ func (s *site) pack(file string) {
 
 	add := func(name string, content []byte) {
 		if ext := filepath.Ext(name); ext == ".json" || ext == ".yaml" {
-			content = bytes.ReplaceAll(content, []byte(s.Dir), []byte(siteMark))
+			content = bytes.ReplaceAll(content, []byte(s.Dir), []byte(siteDirPlaceholder))
 		} else if bytes.Contains(content, []byte(s.Dir)) {
 			s.T.Errorf("%s has the path of the site, which no later site has", name)
 		}
@@ -95,7 +95,7 @@ func (s *site) unpack(file string) {
 		name := header.Name
 		ext := filepath.Ext(header.Name)
 		if ext == ".json" || ext == ".yaml" {
-			content = bytes.ReplaceAll(content, []byte(siteMark), []byte(s.Dir))
+			content = bytes.ReplaceAll(content, []byte(siteDirPlaceholder), []byte(s.Dir))
 		}
 
 		switch {
@@ -118,10 +118,10 @@ func (s *site) moveAddresses() *strings.Replacer {
 	var pairs []string
 	for _, was := range s.notes.Addresses {
 		if strings.HasPrefix(was, "127.0.0.1:") {
-			is := s.AddressOn("127.0.0.1")
+			is := s.FreeAddressOn("127.0.0.1")
 			pairs = append(pairs, was, is, sitetest.Localhost(was), sitetest.Localhost(is))
 		} else {
-			pairs = append(pairs, was, s.Address())
+			pairs = append(pairs, was, s.FreeAddress())
 		}
 	}
 

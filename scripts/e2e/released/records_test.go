@@ -8,11 +8,11 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// restart stops the node that OneNode started, and starts it again with s.Program.
+// restart stops the node that StartSingleNode started, and starts it again with s.Program.
 func (s *site) restart(url string, signal syscall.Signal) {
 	s.T.Helper()
 	s.StopServer("xa/n1", signal)
-	s.Serve("xa/n1")
+	s.StartNode("xa/n1")
 	s.AwaitText(url+"/readyz", "")
 }
 
@@ -40,7 +40,7 @@ func (s *site) fill(halfway func()) (r records) {
 
 	// Alice gets a public and a private strand, and undoes the theft of her phone's key.
 	r.alice = s.Run("passport create --rotation safe.pem,phone.pem --key phone.pem")
-	s.Run("strand add --key phone.pem --provider %s %s %s", r.vault, sitetest.PublicStrand, r.alice)
+	s.Run("strand add --key phone.pem --provider %s %s %s", r.vault, sitetest.PublicStrandFlags, r.alice)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", r.alice)
 
 	halfway()
@@ -58,7 +58,7 @@ func (s *site) fill(halfway func()) (r records) {
 }
 
 // lookupResponses returns a node's HTTP status and JSON body for each lookup path of the records.
-func (s *site) answers(url string, r records) map[string]any {
+func (s *site) lookupResponses(url string, r records) map[string]any {
 	s.T.Helper()
 	s.AwaitText(url+"/v1/records/"+r.vault+"?consistency=linearizable", "")
 	paths := []string{"/v1/organisations"}

@@ -123,6 +123,6 @@ func run(ctx context.Context, dir, name string, args ...string) (string, error) 
 	cmd := exec.Command(name, args...)
 	cmd.Dir = dir
 	cmd.Env = append(cmd.Environ(), "GOWORK=off")
-	out, err := proc.Check(ctx, cmd)
+	out, err := proc.ExecOutput(ctx, cmd)
 	return strings.TrimSuffix(out, "\n"), err
 }

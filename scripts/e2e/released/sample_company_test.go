@@ -86,15 +86,15 @@ func (s *site) expectLoginRequirements() {
 // storeDesk acts as the accreditation clerk: it requests documents from one applicant, and approves another. The decisions are
 // left unsigned.
 func (s *site) storeDesk() {
-	s.notes.Texts["desk"] = s.AddressOn("127.0.0.1")
+	s.notes.Texts["desk"] = s.FreeAddressOn("127.0.0.1")
 	s.Start("desk", "org desk --data desk --http %s", s.text("desk"))
 	desk := s.awaitDesk()
 	for name, verdict := range map[string]string{"Apples": "approved", "Pears": "papers-asked"} {
 		id := s.Run("org create --rotation company.pem --name %s --role recipient --use Marketing:Interest", name)
 		page := s.AwaitText(desk+"application?id="+id, name)
-		form := url.Values{"id": {id}, "read": {s.Field(page, "read")}, "verdict": {verdict}, "note": {"a note on " + name}}
+		form := url.Values{"id": {id}, "read": {s.FormField(page, "read")}, "verdict": {verdict}, "note": {"a note on " + name}}
 		if strings.Contains(page, `name="warned"`) {
-			form.Set("warned", s.Field(page, "warned"))
+			form.Set("warned", s.FormField(page, "warned"))
 		}
 		s.Visit(nil, desk+"application", form)
 		s.notes.Texts[name] = id

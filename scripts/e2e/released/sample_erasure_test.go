@@ -18,14 +18,14 @@ import (
 
 // Data that an old release has erased, but not yet scrubbed from its files, must be scrubbed after an upgrade. a74ec59 is the
 // last release with the hourly erasure scrub.
-func TestStoredErasureFinishes(t *testing.T) {
+func TestStoredPendingErasureIsScrubbedAfterUpgrade(t *testing.T) {
 	releases := append(since("e5887fb"), released.All()[releaseIndex("a74ec59")])
 	sample(t, "erasure", releases, storeErasure, openErasure)
 }
 
 // storeErasure erases a passport, whose key stays in the node's files until the next erasure scrub.
 func storeErasure(s *site) {
-	url := s.OneNode()
+	url := s.StartSingleNode()
 	s.notes.Texts["key"] = regexp.MustCompile(`z6Mk(\w+)`).FindStringSubmatch(s.Run("key new --out carol.pem"))[1]
 	carol := s.Run("passport create --rotation carol.pem")
 	s.Run("passport deactivate --yes --key carol.pem %s", carol)

@@ -17,14 +17,14 @@ import (
 
 // The current program must open the registry sample in testdata from each release since commit 2bd6f12. storeRegistry wrote those
 // samples, and runs only with the -store flag.
-func TestStoredRegistryOpens(t *testing.T) {
+func TestStoredRegistryDataOfPastReleasesOpens(t *testing.T) {
 	sample(t, "registry", since("2bd6f12"), storeRegistry, openRegistry)
 }
 
 // storeRegistry makes a release write a registry, wallets and backups. The restart flushes the first half of the entries to the
 // state. The second half is only in the Raft log when the node is killed.
 func storeRegistry(s *site) {
-	url := s.OneNode()
+	url := s.StartSingleNode()
 	r := s.fill(func() { s.restart(url, syscall.SIGTERM) })
 	s.notes.Texts["vault"] = r.vault
 	s.notes.Texts["shop"] = r.shop
@@ -58,7 +58,7 @@ func storeRegistry(s *site) {
 
 	s.recordOutput("key list")
 
-	s.notes.Shown["answers"] = s.answers(url, r)
+	s.notes.Shown["answers"] = s.lookupResponses(url, r)
 	s.recordOutput("watch --until-now")
 	s.Run("backup --admin unix:xa/n1/data/admin.sock --to xa.backup")
 
@@ -111,7 +111,7 @@ func openRegistry(s *site) {
 	url := s.resumeNode("xa")
 	s.Env = append(s.Env, "DCANN_REGISTRY="+url)
 	answers := s.notes.Shown["answers"]
-	s.ExpectPreserved("after the start:", answers, s.answers(url, r))
+	s.ExpectPreserved("after the start:", answers, s.lookupResponses(url, r))
 	s.expectRecordedOutput("watch --until-now")
 	s.raiseClusterVersion()
 	if !s.releaseAtLeast("2f6334b") { // those releases had no log, and verifying a history needs a checkpoint
@@ -119,7 +119,7 @@ func openRegistry(s *site) {
 		s.Env = append(s.Env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")
 	}
 	s.restart(url, syscall.SIGKILL)
-	s.ExpectPreserved("at the newest cluster version:", answers, s.answers(url, r))
+	s.ExpectPreserved("at the newest cluster version:", answers, s.lookupResponses(url, r))
 	s.expectHistoriesVerify("xa")
 	s.expectRegistryWorks(r)
 	s.openWallets()
@@ -137,13 +137,13 @@ func openRegistry(s *site) {
 
 	s.Run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
-	s.ExpectPreserved("after the restore:", answers, s.answers(url, r))
+	s.ExpectPreserved("after the restore:", answers, s.lookupResponses(url, r))
 	s.Env = append(s.Env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen writes that the backup lacks
 	s.expectRegistryWorks(r)
 
 	if s.releaseAtLeast("f70fe3c") {
 		s.openChanges()
-		s.ExpectPreserved("after the replay of the changes:", answers, s.answers(url, r))
+		s.ExpectPreserved("after the replay of the changes:", answers, s.lookupResponses(url, r))
 	}
 }
 

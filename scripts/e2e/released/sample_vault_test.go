@@ -15,7 +15,9 @@ import (
 
 // The current program must open the vault sample in testdata from each release since commit ff90e8a. storeVault wrote those
 // samples, and runs only with the -store flag.
-func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", since("ff90e8a"), storeVault, openVault) }
+func TestStoredVaultDataOfPastReleasesOpens(t *testing.T) {
+	sample(t, "vault", since("ff90e8a"), storeVault, openVault)
+}
 
 // storeVault makes a release write a gate's data. It revokes a grant after the backup, so a restore must replay that revocation
 // from the revocation journal.
@@ -32,9 +34,9 @@ func storeVault(s *site) {
 	s.storeDesk()
 
 	s.Run("gate backup --data gate --to gate.backup")
-	s.storePieces("")
+	s.backUpGateToDir("")
 	s.Run("grant revoke %s", g.Revocable)
-	s.storePieces("--journal")
+	s.backUpGateToDir("--journal")
 	s.recordOutput("receipts")
 	s.recordOutput("grant list --all")
 
@@ -78,7 +80,7 @@ func openVault(s *site) {
 	}
 
 	if s.releaseAtLeast("800603f") {
-		s.withGateFromPieces(start, expectServing)
+		s.withGateFromBackupDir(start, expectServing)
 	}
 
 	// Lose the gate's data, and restore the release's backup.
@@ -96,7 +98,7 @@ func openVault(s *site) {
 
 // backUpGateToDir adds a gate backup to the directory "gate-backups". With --journal, it adds only a change file of the
 // revocation journal.
-func (s *site) storePieces(flags string) {
+func (s *site) backUpGateToDir(flags string) {
 
 	s.Must(os.MkdirAll(s.Path("gate-backups"), 0o700))
 	s.Run("gate backup --data gate --revocations revocations --dir gate-backups --min-free 1MiB %s", flags)
@@ -106,7 +108,7 @@ var journalTime = regexp.MustCompile(`--accept-journal-copy (\S+Z)`)
 
 // withGateFromBackupDir restores the gate from "gate-backups" without its live revocation journal, so the revocation must come
 // from a change file. It calls start and check, and then puts the journal back.
-func (s *site) withGateFromPieces(start, check func()) {
+func (s *site) withGateFromBackupDir(start, check func()) {
 	s.StopServer("gate", syscall.SIGKILL)
 	s.Must(os.RemoveAll(s.Path("gate")))
 	s.Must(os.Rename(s.Path("revocations"), s.Path("revocations.kept")))
@@ -126,9 +128,9 @@ func (s *site) withGateFromPieces(start, check func()) {
 
 // storeBenefits stores an attested phone number, an offer, a wish, and a coalition's table with the holder's answer.
 func (s *site) storeBenefits() {
-	attestor := s.AddressOn("127.0.0.1")
-	login := s.AddressOn("127.0.0.1")
-	coalition := s.AddressOn("127.0.0.1")
+	attestor := s.FreeAddressOn("127.0.0.1")
+	login := s.FreeAddressOn("127.0.0.1")
+	coalition := s.FreeAddressOn("127.0.0.1")
 	company := s.newCompany(attestor, "--role attestor")
 	club := s.Run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
 		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.Localhost(coalition))

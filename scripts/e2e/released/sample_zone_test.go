@@ -9,7 +9,9 @@ import (
 
 // The current program must open the federation sample in testdata from each release since commit 2f6334b. storeZone wrote those
 // samples, and runs only with the -store flag. It saves values in s.notes for openZone.
-func TestStoredZoneOpens(t *testing.T) { sample(t, "zone", since("2f6334b"), storeZone, openZone) }
+func TestStoredFederationDataOfPastReleasesOpens(t *testing.T) {
+	sample(t, "zone", since("2f6334b"), storeZone, openZone)
+}
 
 // cosigners names the witnesses of the countries xa and xb, and the auditor.
 var cosigners = []string{"xa", "xb", "auditor"}

@@ -124,7 +124,7 @@ func (s *site) resumeNode(country string) (url string) {
 	s.T.Helper()
 	s.Run("cluster renew --dir %s --add-authority", country)
 	s.Run("cluster renew --dir %s", country)
-	s.Serve(country + "/n1")
+	s.StartNode(country + "/n1")
 	url = s.text(country)
 	s.Await(func() error {
 		_, err := s.Try("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)

@@ -48,13 +48,13 @@ func (s *site) restartGate(name, readyz, program string) {
 }
 
 // Two gates on one database are upgraded one at a time, and one is downgraded again. The shop can read after each step.
-func TestSharedGatesUpgradeOneAtATime(t *testing.T) {
-	testkit.Long(t)
+func TestGatesSharingADatabaseUpgradeOneAtATime(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	store := "--store " + storagetest.Postgres(t)(t) + " --upstream " + webDAV(t)
 	g := s.StartGate(store)
 
-	address := s.Address()
+	address := s.FreeAddress()
 	sibling := "http://" + address + "/dcann/readyz"
 	s.Start("sibling", "gate --provider %s --sign-key vault-sign.pem --data sibling --http %s --min-free 1MiB %s", g.Vault, address, store)
 	s.AwaitText(sibling, "")

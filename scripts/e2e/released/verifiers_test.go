@@ -20,8 +20,8 @@ import (
 // The previous release's resolver, witnesses and auditor must accept what the current nodes store, including writes that the
 // nodes normalise. The resolver responds only if the auditor has cosigned the checkpoint, so its responses show that the auditor
 // agrees.
-func TestReleasedVerifiersAcceptCurrentRegistry(t *testing.T) {
-	testkit.Long(t)
+func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	n := s.startNetwork()
 	shop := s.NewShop()

@@ -20,9 +20,9 @@ import (
 // The registry is rolled back to before a key rotation. A new wallet cannot detect that, but an upgraded wallet must detect it
 // from the proofs that the old release stored.
 func TestUpgradedWalletDetectsRollback(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
-	node := s.OneNode()
+	node := s.StartSingleNode()
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
 	s.NewKeys("first", "second")
 	s.Save("trust.txt", s.Run("trust"))
@@ -31,7 +31,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	// Copy the node's data, and then let the wallet verify a proof of a second operation.
 	s.StopServer("xa/n1", syscall.SIGTERM)
 	s.Must(os.CopyFS(s.Path("earlier"), os.DirFS(s.Path("xa/n1/data"))))
-	s.Serve("xa/n1")
+	s.StartNode("xa/n1")
 	s.Run("passport rotate --yes --key first.pem --rotation second.pem %s", alice)
 	s.Run("resolve --trust trust.txt %s", alice)
 	s.StopServer("xa/n1", syscall.SIGTERM)
@@ -46,10 +46,10 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 }
 
 // The registry accepts a create operation, but the response is lost. After the upgrade, the wallet must resend the same bytes.
-func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
-	testkit.Long(t)
+func TestUpgradedWalletResendsWriteWhoseResponseWasLost(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
-	node, err := url.Parse(s.OneNode())
+	node, err := url.Parse(s.StartSingleNode())
 	s.Must(err)
 
 	// Until answering is set, the proxy forwards each write and then cuts the connection.
@@ -79,10 +79,10 @@ func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 
 // The current program replaces the recovery sheet twice: once with the old sheet, and once with --lost-sheet. The previous
 // release must still work with that wallet directory, and accept the newest sheet.
-func TestReleasedWalletOpensPassportAfterNewSheet(t *testing.T) {
-	testkit.Long(t)
+func TestDowngradedWalletAcceptsReplacedRecoverySheet(t *testing.T) {
+	testkit.SkipIfShort(t)
 	s := previousSite(t)
-	s.OneNode()
+	s.StartSingleNode()
 	alice := s.Run("wallet init --sheet first.txt")
 
 	s.Program = s.current

@@ -150,7 +150,7 @@ node-ca: root.pem
 // An operator with an existing CA writes by hand the files that "dcann cluster init" would generate. The nodes trust only the
 // root. Their certificates come from intermediate CAs, and their keys use different algorithms.
 func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	root := newRoot(t)

@@ -141,8 +141,8 @@ func procedureNewServers(t *testing.T) {
 	d.mustRun("touch known_hosts")
 	g := d.section("Set up new servers").with(".fr.example:7500", ".dc2.fr.example:7500", "ssh-keygen", "ssh-keygen -f known_hosts")
 	g.run("ssh-keygen")
-	if install := g.next("apt-get"); !strings.Contains(e2e.ReadFile(t, e2e.Running), install) {
-		t.Errorf("%s lacks these commands, so no test runs them with real packages:\n%s", e2e.Running, install)
+	if install := g.next("apt-get"); !strings.Contains(e2e.ReadFile(t, e2e.RunningPage), install) {
+		t.Errorf("%s lacks these commands, so no test runs them with real packages:\n%s", e2e.RunningPage, install)
 	}
 	g.all()
 	for _, title := range []string{"Restoring from a bucket", "Start the nodes", "Before you reopen", "The new log"} {

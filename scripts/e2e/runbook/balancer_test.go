@@ -42,10 +42,10 @@ listen stats
   stats uri /
 `
 
-// TestRollingRestartBehindHAProxy restarts each node while clients send lookups. No lookup may fail, although neither the clients
+// TestRollingRestartBehindHAProxyFailsNoLookup restarts each node while clients send lookups. No lookup may fail, although neither the clients
 // nor HAProxy retry.
-func TestRollingRestartBehindHAProxy(t *testing.T) {
-	testkit.Long(t)
+func TestRollingRestartBehindHAProxyFailsNoLookup(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	d.foundWithDelay("5s")
@@ -85,8 +85,8 @@ func TestRollingRestartBehindHAProxy(t *testing.T) {
 }
 
 // A draining leader transfers leadership before it shuts down, and still accepts writes meanwhile.
-func TestDrainingLeaderHandsOver(t *testing.T) {
-	testkit.Long(t)
+func TestDrainingLeaderTransfersLeadership(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	d.foundWithDelay("1h")

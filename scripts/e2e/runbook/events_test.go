@@ -86,8 +86,8 @@ func (l *listener) all() map[uint64]wire.Event {
 }
 
 // Every node streams the same events, live. If a node is lost, its clients resume at another node.
-func TestEventsAreFollowedOnAnyNode(t *testing.T) {
-	testkit.Long(t)
+func TestEventStreamIsIdenticalOnAllNodesAndFailsOver(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newGrownCluster(t)
 	d.addReplica()

@@ -112,10 +112,10 @@ var procedures = map[string]func(*testing.T){
 	"The usual upgrade":                procedureUpgrade,
 	"Replacing a dead disk":            procedureDeadDisk,
 	"Resetting a node":                 nil, // run by procedureDeadDisk
-	"Adding a voter":                   procedureNewName,
-	"Removing a node":                  procedureTakingOut,
+	"Adding a voter":                   procedureAddVoter,
+	"Removing a node":                  procedureRemoveNode,
 	"Moving a node to another address": procedureMoving,
-	"Updating the voter list":          procedureListing,
+	"Updating the voter list":          procedureVoterList,
 	"Losing a minority":                procedureMinority,
 	"Losing the majority":              procedureMajority,
 	"Restoring from a bucket":          procedureBucket,
@@ -142,9 +142,9 @@ var procedures = map[string]func(*testing.T){
 	"Replacing the CA":                 nil, // run by procedureCertificate
 }
 
-// TestProcedures runs every procedure in the manual, command by command, on real nodes. Except in the bootstrap procedure, the
+// TestRunbookProceduresWorkAsWritten runs every procedure in the manual, command by command, on real nodes. Except in the bootstrap procedure, the
 // cluster has grown from a single node, which has since been removed.
-func TestProcedures(t *testing.T) {
+func TestRunbookProceduresWorkAsWritten(t *testing.T) {
 	t.Parallel()
 	for title := range e2e.Procedures(t) {
 		if _, ok := procedures[title]; !ok {
@@ -156,7 +156,7 @@ func TestProcedures(t *testing.T) {
 		if test != nil {
 			t.Run(strings.ReplaceAll(title, " ", "-"), func(t *testing.T) {
 				if title != "Rolling restart" {
-					testkit.Long(t)
+					testkit.SkipIfShort(t)
 				}
 				t.Parallel()
 				test(t)

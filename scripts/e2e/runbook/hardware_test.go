@@ -26,8 +26,8 @@ type hardwareSite struct {
 // This test moves a running registry's checkpoint key into a hardware security module (HSM). The witness, the accreditation key,
 // a gate and a connector also sign with the HSM. Then the ssh-agent dies and comes back, and all servers must recover without a
 // restart.
-func TestHardwareModule(t *testing.T) {
-	testkit.Long(t)
+func TestServersSignWithHSMAndRecoverFromSSHAgentRestart(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	h := newHardwareSite(t, map[string]string{
 		"next-key": "edwards25519", "witness": "edwards25519", "gate": "edwards25519", "board": "edwards25519", "online": "edwards25519",
@@ -209,7 +209,7 @@ func (h *hardwareSite) signZone() {
 // publicAddress returns a free loopback address, and the same address with the host name localhost. A test country allows
 // localhost in a record.
 func (h *hardwareSite) publicAddress() (listen, host string) {
-	listen = testkit.AddressOn(h.t, "127.0.0.1")
+	listen = testkit.FreeAddressOn(h.t, "127.0.0.1")
 	return listen, strings.Replace(listen, "127.0.0.1", "localhost", 1)
 }
 

@@ -33,7 +33,7 @@ type identityScene struct {
 // A provider changes its name, domain and roles, each time with the operator's approval. Lookups of its customer must return the
 // provider's endpoint throughout.
 func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := startIdentityScene(t)
 	const backup = "backup --config xa/n2/node.yaml --dir backups --min-free 1MiB"
@@ -82,7 +82,7 @@ func startIdentityScene(t *testing.T) identityScene {
 	s.nodes = s.InitCluster("xa", 3)
 	s.Env = append(s.Env, "DCANN_REGISTRY="+strings.Join(s.nodes, ","))
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		s.Serve(node)
+		s.StartNode(node)
 	}
 	s.AwaitHealthy(s.nodes)
 
@@ -90,7 +90,7 @@ func startIdentityScene(t *testing.T) identityScene {
 	s.Run("vault add shown --visibility public --class Interest --provider %s", s.Vault)
 	s.customer = sitetest.DIDPattern.FindString(s.Run("passport show"))
 
-	address := s.Address()
+	address := s.FreeAddress()
 	s.Start("resolver", "resolver --trust trust.txt --data resolver --listen %s --min-free 32MiB", address)
 	s.resolver = "http://" + address
 	s.AwaitText(s.customerAt(s.resolver), `"endpoints":`)
@@ -227,7 +227,7 @@ func (s identityScene) watch() *lookupWatch {
 	}
 
 	read := func() bool {
-		out, err := proc.Check(s.T.Context(), s.Command("fetch get --key shop-sign.pem first.grant kept"))
+		out, err := proc.ExecOutput(s.T.Context(), s.Command("fetch get --key shop-sign.pem first.grant kept"))
 		if s.T.Context().Err() == nil && (err != nil || !strings.Contains(out, "the file kept")) {
 			s.T.Errorf("a read through the gate: %q, %v", out, err)
 		}

@@ -31,13 +31,13 @@ func awaitLog(s *sitetest.Site, name, pattern string) {
 
 // Replacing a node must log no warning, but a dead voter must cause one.
 func TestJoinAndRemovalLogNoWarning(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)
 	s.Env = append(s.Env, "DCANN_ELECTION_TIMEOUT=2s") // the machine may be busy
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		s.Serve(node)
+		s.StartNode(node)
 		awaitLog(s, node, "waiting to start")
 	}
 	for node := range s.Running {
@@ -46,9 +46,9 @@ func TestJoinAndRemovalLogNoWarning(t *testing.T) {
 	s.AwaitHealthy(urls)
 	s.Await(func() error { return s.EnsureLeader("n1") })
 
-	address := s.Address()
-	s.Run("cluster init --dir xa --add n4=%s,%s", address, s.Address())
-	s.Serve("xa/n4")
+	address := s.FreeAddress()
+	s.Run("cluster init --dir xa --add n4=%s,%s", address, s.FreeAddress())
+	s.StartNode("xa/n4")
 	awaitLog(s, "xa/n1", `msg="connection refused" .*peer=n4`)
 	s.Run("cluster join --config xa/n1/node.yaml n4=%s", address)
 	awaitLog(s, "xa/n1", `level=INFO msg="member joined" component=cluster member=n4 address=`+address)

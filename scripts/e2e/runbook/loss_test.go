@@ -145,7 +145,7 @@ func procedureDeadDisk(t *testing.T) {
 // A node that bootstrapped a registry alone loses its disk while the nodes that joined later are down. It must wait to rejoin: if
 // it bootstrapped again, there would be two registries.
 func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newWorkspace(t)
 	d.growTo("n1", "n2")
@@ -162,8 +162,8 @@ func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	d.expectRecords(ids, "n0")
 }
 
-// procedureNewName replaces the dead n3 with a new node n4, while clients write.
-func procedureNewName(t *testing.T) {
+// procedureAddVoter replaces the dead n3 with a new node n4, while clients write.
+func procedureAddVoter(t *testing.T) {
 	d := newGrownCluster(t)
 	w := d.startWriter("n1", "n2", "n3")
 	d.kill("n3")
@@ -185,9 +185,9 @@ func procedureNewName(t *testing.T) {
 	d.expectRecords(w.end(), "n1", "n4")
 }
 
-// procedureTakingOut removes n3 from the cluster. The removal is rejected while n2 is down, and otherwise works even if n3 is the
+// procedureRemoveNode removes n3 from the cluster. The removal is rejected while n2 is down, and otherwise works even if n3 is the
 // leader.
-func procedureTakingOut(t *testing.T) {
+func procedureRemoveNode(t *testing.T) {
 	d := newGrownCluster(t)
 	g := d.section("Removing a node")
 	removeAndStop := g.next("dcann cluster remove")
@@ -281,9 +281,9 @@ func procedureMajority(t *testing.T) {
 	d.expectRecords(append(ids, w.end()...), "n1", "n2", "n3")
 }
 
-// TestRecoveryFromReplica loses all voters. The replica has writes that no backup has.
-func TestRecoveryFromReplica(t *testing.T) {
-	testkit.Long(t)
+// TestClusterRecoversFromReplicaAfterLosingAllVoters loses all voters. The replica has writes that no backup has.
+func TestClusterRecoversFromReplicaAfterLosingAllVoters(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newGrownCluster(t)
 	d.addReplica()

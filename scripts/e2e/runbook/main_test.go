@@ -19,7 +19,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	proc.Isolate()
+	proc.ReexecInNamespaces()
 	syscall.Umask(0o022) // the user dcann reads files that root writes
 	e2e.Main(m)
 }

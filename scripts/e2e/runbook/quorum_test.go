@@ -37,10 +37,10 @@ func newAuditedCountry(s *sitetest.Site) *auditedCountry {
 	s.ExpectOutput("group auditors 2 ", "zone trust xa")
 	for server := range c.auditors {
 		c.startAuditor(server)
-		s.Serve("xa/" + server)
+		s.StartNode("xa/" + server)
 	}
 
-	address := s.Address()
+	address := s.FreeAddress()
 	s.Start("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", address)
 	c.resolver = "http://" + address
 	c.expectNewProof()
@@ -58,7 +58,7 @@ func (c *auditedCountry) newAuditor(server string) string {
 	c.Must(os.RemoveAll(c.Path(server)))
 	c.Must(os.Mkdir(c.Path(server), 0o700))
 	c.NewKeys(server + "/audit")
-	c.auditors[server] = c.Address()
+	c.auditors[server] = c.FreeAddress()
 	key := c.Run("witness key --key %s/audit.pem --name auditor.%[1]s.example", server)
 	return "--auditor " + key + "@http://" + c.auditors[server]
 }
@@ -103,8 +103,8 @@ func (c *auditedCountry) expectNewProof() {
 	c.AwaitText(c.resolver+"/v1/records/"+c.Run("passport create --rotation %s.pem", name), `"active"`)
 }
 
-func TestVerifiersAcceptRestrictedKey(t *testing.T) {
-	testkit.Long(t)
+func TestVerifiersAcceptRestrictedAccreditationKey(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)
 	c := newAuditedCountry(s)
@@ -127,8 +127,8 @@ func TestVerifiersAcceptRestrictedKey(t *testing.T) {
 }
 
 // This test follows docs/upgrading.md, and then "A break-in on a server" in docs/guides/keys.md.
-func TestAuditorQuorumSurvivesRestartsAndBreakIn(t *testing.T) {
-	testkit.Long(t)
+func TestAuditorQuorumSurvivesRestartsAndCompromisedServer(t *testing.T) {
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)
 	c := newAuditedCountry(s)
@@ -186,7 +186,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 
 // This test follows "The board's decision" in docs/guides/restoring.md.
 func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)
 	c := newAuditedCountry(s)
@@ -194,7 +194,7 @@ func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
 	c.lose("n3")
 	s.StopServer("xa/n1", syscall.SIGTERM)
 	s.Run("cluster recover --yes --config xa/n1/node.yaml")
-	s.Serve("xa/n1")
+	s.StartNode("xa/n1")
 	s.Run("health %s", c.nodes[0])
 
 	const warning = "quorum is only 1 of 3"

@@ -275,9 +275,9 @@ func (d *workspace) leaveFirstAddress(name string) {
 	d.mustRun(on(name, "sed -i /^node-listen/s/:7500/"+d.secondIP(name)+":7500/ /etc/dcann/node.yaml"))
 }
 
-// procedureListing changes the addresses of all voters at once. They reconnect only after their config files list the new
+// procedureVoterList changes the addresses of all voters at once. They reconnect only after their config files list the new
 // addresses, as the error message advises.
-func procedureListing(t *testing.T) {
+func procedureVoterList(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter(voters...).end()
 	d.awaitStatus("n1", "it lists only n0")

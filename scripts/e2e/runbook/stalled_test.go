@@ -108,7 +108,7 @@ func checkRecords(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 // one of them becomes the leader, and the stalled node reports that it is not ready. Its process exits, so that it is restarted.
 // When the disk works again, the node returns with every acknowledged write.
 func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
-	testkit.Long(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.NeedRoot(t)
 	ctx := contextBeforeDeadline(t)
@@ -161,7 +161,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		return err == nil && bytes.Contains(text, []byte("its disk hangs: the process is ended"))
 	})
 
-	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.Dying() || len(stalled.Exits()) > 0 })
+	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.ExitBlockedOnDisk() || len(stalled.Exits()) > 0 })
 	createPassports(others...)
 
 	// Once the disk works again, the node restarts, and all nodes have every passport.

@@ -12,7 +12,7 @@ import (
 )
 
 // NotCustomerError returns the error for a passport that is not a customer.
-func NoCustomer(passport registry.ID) error {
+func NotCustomerError(passport registry.ID) error {
 	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
 }
 
@@ -21,7 +21,7 @@ func UpdateCustomer(ctx context.Context, s rows.Store, passport registry.ID, fn 
 	return s.Update(ctx, passport, func(t *rows.Txn) error {
 		a := t.Account(passport)
 		if !a.Customer {
-			return NoCustomer(passport)
+			return NotCustomerError(passport)
 		}
 		return fn(t, a)
 	})

@@ -39,7 +39,7 @@ func SetAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 }
 
 // SetAwayIfNoFolders records that a customer has left, if their last folder is gone.
-func MarkAwayIfNoPlaces(t *rows.Txn, holder registry.ID, at time.Time) {
+func SetAwayIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
 	if t.Account(holder).Live.Places == 0 {
 		SetAway(t, holder, true, at)
 	}
@@ -55,9 +55,9 @@ const (
 
 // DepartureChecker finds the customers who have left the vault or come back. It looks up the passport of each customer who has a
 // folder, because a holder can deactivate the passport or move a strand without notifying this gate.
-type Departures struct {
+type DepartureChecker struct {
 	Store   rows.Store
-	Parties *lookups.Resolver
+	Lookups *lookups.Resolver
 	Now     func() time.Time
 
 	unreachable sync.Map // maps a country to the time.Time at which its registry last failed to respond
@@ -66,7 +66,7 @@ type Departures struct {
 // Each updates the absences of the customers whose passports sort after the given one, and calls fn for each in order. It stops
 // at the first error, and holds one page of customers in memory at a time. unchecked means that the passport could not be
 // verified, so that customer's absences are unchanged.
-func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
+func (d *DepartureChecker) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
 		page, err := rows.Page[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
 		if err != nil {
@@ -98,7 +98,7 @@ func (d *Departures) Each(ctx context.Context, after registry.ID, fn func(id reg
 }
 
 // checkPage updates the absences of a page of accounts. unchecked[i] is true if the passport of page[i] could not be verified.
-func (d *Departures) checkPage(ctx context.Context, page []rows.KeyValue[rows.Account]) (unchecked []bool, _ error) {
+func (d *DepartureChecker) checkPage(ctx context.Context, page []rows.KeyValue[rows.Account]) (unchecked []bool, _ error) {
 	unchecked = make([]bool, len(page))
 	var lookups errgroup.Group
 	lookups.SetLimit(departureWorkers)
@@ -131,9 +131,9 @@ func (d *Departures) checkPage(ctx context.Context, page []rows.KeyValue[rows.Ac
 }
 
 // lookUp resolves a passport. It tries up to three times, because the registry may have a low rate limit.
-func (d *Departures) lookUp(ctx context.Context, id registry.ID) *lookups.Resolved {
+func (d *DepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.Resolved {
 	for try := 1; ; try++ {
-		holder := d.Parties.FindInPass(ctx, id)
+		holder := d.Lookups.FindForWalk(ctx, id)
 		if !holder.Unreachable() || try == 3 {
 			return holder
 		}
@@ -151,14 +151,14 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, 
 		at = now
 	}
 
-	inUse := func(p rows.Place) bool {
+	inUse := func(p rows.Folder) bool {
 		// A wallet creates the folder first, and adds its strand to the record afterwards. In between, the folder is treated as
 		// in use.
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
-		return p.Deleted == "" && (awaitsStrand || p.InRecord(holder.Record) != nil)
+		return p.Deleted == "" && (awaitsStrand || p.StrandInRecord(holder.Record) != nil)
 	}
 	evaluate := func(t *rows.Txn) (away, changed bool) {
-		away = holder.Closed || !slices.ContainsFunc(t.PlacesOf(holder.ID), inUse)
+		away = holder.Closed || !slices.ContainsFunc(t.FoldersOf(holder.ID), inUse)
 		a := t.Account(holder.ID)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.

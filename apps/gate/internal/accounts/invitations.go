@@ -255,7 +255,7 @@ func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ er
 }
 
 // ErrCustomerRemoved is returned to a removed customer who presents no new invitation.
-var ErrRemoved = grant.Errorf(vault.InvitationNeeded,
+var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 	"the provider has removed this customer: ask the provider for a new invitation")
 
 // ErrBadCode is returned for a mistyped, used or expired invitation code. It does not reveal whether the code ever existed.
@@ -285,7 +285,7 @@ func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, 
 	case !is.Required:
 		return nil
 	case code == "" && a.Removed:
-		return ErrRemoved
+		return ErrCustomerRemoved
 	case code == "":
 		return grant.Errorf(vault.InvitationNeeded, "this vault takes new customers by invitation: ask its provider for one")
 	default:
@@ -303,7 +303,7 @@ func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, 
 func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, again bool, _ error) {
 	hash := hashOfCode(code)
 	t.Lock(rows.PrefixInvitation + hash)
-	t.Lock(rows.PrefixPlace)
+	t.Lock(rows.PrefixStrandFolder)
 	row, _ := readInvitation(t, hash)
 
 	switch {
@@ -335,7 +335,7 @@ func (is *Invitations) use(t *rows.Txn, passport registry.ID, hash string, row I
 	row.Redeemed = is.Now().Unix()
 	t.Delete(rows.PrefixInvitation + hash)
 	t.Put(rows.PrefixInvitationInfo+hash, row)
-	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash), Version: journal.Redeemed})
+	journal.QueueEntry(t, journal.Entry{Kind: journal.EntryCancel, Subject: InvitationAlias(hash), Version: journal.InvitationRedeemed})
 
 	c := ReadCustomer(t, passport)
 	c.Profile = profile

@@ -13,7 +13,7 @@ import (
 
 // This file stores new invitations, and maintains two indexes of them. The folder index keeps a folder out of more than one open
 // invitation. The account index, keyed by the label in a bulk invitation list, keeps a second run of the list from issuing
-// duplicates. The lock rows.PrefixPlace guards both. An index entry is valid only while its invitation exists, because a 0.21.0
+// duplicates. The lock rows.PrefixStrandFolder guards both. An index entry is valid only while its invitation exists, because a 0.21.0
 // gate deletes an invitation without its index entries.
 
 // Folder is an existing upstream folder that an invitation assigns to the customer who redeems it.
@@ -28,7 +28,7 @@ func (f Folder) equal(other Folder) bool {
 }
 
 // InvitationRequest describes one invitation to issue.
-type Request struct {
+type InvitationRequest struct {
 	// Secret is the random part of the code. Repeating a request with the same secret returns the existing invitation.
 	Secret  string   `json:"secret"`
 	Profile Profile  `json:"profile"`
@@ -36,7 +36,7 @@ type Request struct {
 }
 
 // Code returns the invitation's code. If the invitation carries folders, the code also names the provider.
-func (r Request) Code(provider registry.ID) string {
+func (r InvitationRequest) Code(provider registry.ID) string {
 	if len(r.Folders) == 0 {
 		return r.Secret
 	}
@@ -45,7 +45,7 @@ func (r Request) Code(provider registry.ID) string {
 
 // matches reports whether a stored invitation has r's folders and profile. For a redeemed invitation it ignores the profile,
 // which may have changed since.
-func (r Request) matches(row InvitationRow) bool {
+func (r InvitationRequest) matches(row InvitationRow) bool {
 	return slices.EqualFunc(r.Folders, row.Folders, Folder.equal) && (r.Profile == row.Profile || row.By != "")
 }
 
@@ -60,7 +60,7 @@ type listedAccount struct{ Hash, Run string }
 func accountKey(label string) string { return rows.PrefixInvitedAccount + rows.Alias("account", label) }
 
 // Issue stores a new invitation. run identifies the run of a bulk invitation list, and is empty for a single invitation.
-func (is *Invitations) Issue(t *rows.Txn, code string, r Request, valid time.Duration, run string) Invitation {
+func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, valid time.Duration, run string) Invitation {
 	now := is.Now()
 	hash := hashOfCode(code)
 	row := InvitationRow{Profile: r.Profile, Folders: r.Folders, Created: now.Unix(), Until: now.Add(valid).Unix()}
@@ -84,7 +84,7 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r Request, valid time.Dur
 }
 
 // FindByCode returns the invitation with this code, if it was already issued. It fails if that invitation does not match r.
-func (is *Invitations) Repeated(t *rows.Txn, code string, r Request) (_ Invitation, found bool, _ error) {
+func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest) (_ Invitation, found bool, _ error) {
 	hash := hashOfCode(code)
 	row, found := readInvitation(t, hash)
 	if found && !r.matches(row) {
@@ -96,7 +96,7 @@ func (is *Invitations) Repeated(t *rows.Txn, code string, r Request) (_ Invitati
 // FindByAccount returns the open or redeemed invitation that an earlier bulk run issued for r's account, which is identified by
 // r.Profile.Label. It records that this run has seen the account, and fails if the run repeats it or the invitation differs from
 // r.
-func (is *Invitations) OfAccount(t *rows.Txn, r Request, run string) (_ Invitation, found bool, _ error) {
+func (is *Invitations) FindByAccount(t *rows.Txn, r InvitationRequest, run string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {
 		return Invitation{}, false, nil
@@ -136,7 +136,7 @@ func (is *Invitations) latestOf(t *rows.Txn, label string) (last listedAccount, 
 
 // CheckUninvited returns an error if an open invitation carries this folder, one of its parents, or a folder inside it.
 func (is *Invitations) CheckUninvited(t *rows.Txn, folder string) error {
-	for above := range rows.PathsIn(folder + "/") {
+	for above := range rows.PathPrefixes(folder + "/") {
 		if err := is.checkEntry(t, folder, above); err != nil {
 			return err
 		}
@@ -192,7 +192,7 @@ func unindex(t *rows.Txn, hash string) {
 		return
 	}
 
-	t.Lock(rows.PrefixPlace)
+	t.Lock(rows.PrefixStrandFolder)
 	unindexFolders(t, hash, row)
 	var last listedAccount
 	if t.Get(accountKey(row.Profile.Label), &last) && last.Hash == hash {

@@ -114,14 +114,14 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 
 // MonthlyPass returns the store walk that records each customer's stored bytes once a month. Without it, a customer with no
 // traffic would have no usage row for the month.
-func (m *Meter) Pass() storewalk.Pass {
-	due := func(ctx context.Context, _ storewalk.Row) (string, error) { return m.NewMonth(ctx) }
+func (m *Meter) MonthlyPass() storewalk.Pass {
+	due := func(ctx context.Context, _ storewalk.Row) (string, error) { return m.DueMonth(ctx) }
 	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
 }
 
 // DueMonth returns the current month if its MonthlyPass is still due. It returns "" if that pass has finished, or if no registry
 // proof has yet confirmed that the month has begun.
-func (m *Meter) NewMonth(ctx context.Context) (string, error) {
+func (m *Meter) DueMonth(ctx context.Context) (string, error) {
 	month := m.now().UTC().Format(MonthLayout)
 	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months
 		return "", nil
@@ -154,7 +154,7 @@ func (m *Meter) Stages(month string) []storewalk.Stage {
 // RecordPeak records a customer's stored bytes before a purge lowers them. It does nothing if this month's MonthlyPass has
 // already finished.
 func (m *Meter) RecordPeak(ctx context.Context, holder registry.ID) error {
-	if month, err := m.NewMonth(ctx); month == "" {
+	if month, err := m.DueMonth(ctx); month == "" {
 		return err
 	}
 	m.Add(holder, 0, 0)

@@ -22,7 +22,7 @@ import (
 
 // TrashRetention is how long deleted data stays in the trash. It outlasts the three days that a holder has to recover a stolen
 // passport.
-const KeepDeleted = 4 * 24 * time.Hour
+const TrashRetention = 4 * 24 * time.Hour
 
 // Profile holds a provider's settings for one customer. The gate shows Label and Plan only to the provider. The JSON tags also
 // name the members of the stored CBOR map.
@@ -74,7 +74,7 @@ func ReadCustomer(t *rows.Txn, passport registry.ID) (c CustomerRow) {
 }
 
 // Limits holds a customer's maximum number of folders, files and bytes. A Profile can override Files and Bytes.
-type Limits struct{ Places, Files, Bytes int64 }
+type Limits struct{ Folders, Files, Bytes int64 }
 
 // Quota holds the effective limits of one customer.
 type Quota struct {
@@ -94,14 +94,14 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 // CheckGrowth returns an error if adding growth to an account would exceed the quota. Live data must stay within the limit, and
 // live data plus trash within twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will
 // have been purged.
-func (q Quota) Admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
+func (q Quota) CheckGrowth(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
 		what                     string
 		limit, live, held, added int64
 		excess                   *int64
 	}{
-		{"places", q.Places, a.Live.Places, a.Held.Places, growth.Places, &over.Places},
+		{"places", q.Folders, a.Live.Places, a.Held.Places, growth.Places, &over.Places},
 		{"files", q.Files, a.Live.Files, a.Held.Files, growth.Files, &over.Files},
 		{"bytes", q.Bytes, a.Live.Bytes, a.Held.Bytes, growth.Bytes, &over.Bytes},
 	}
@@ -117,7 +117,7 @@ func (q Quota) Admit(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 		*l.excess = l.held + l.added - 2*l.limit
 	}
 
-	if !over.Positive() {
+	if !over.AnyPositive() {
 		return nil
 	}
 
@@ -136,37 +136,37 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 	waitStart := rollback.ReadHistory(t).PurgeHoldStart()
 	prefix := rows.PrefixTrash + string(holder) + "/"
 	after := ""
-	for over.Positive() {
+	for over.AnyPositive() {
 		batch := rows.Scan[rows.TrashItem](t, prefix, after, rows.PageSize)
 		if len(batch) == 0 {
 			break
 		}
 		after = batch[len(batch)-1].Key
 
-		for i := 0; i < len(batch) && over.Positive(); i++ {
+		for i := 0; i < len(batch) && over.AnyPositive(); i++ {
 			d := batch[i].Value
-			p := rows.Place{Usage: rows.Usage{Files: 1, Bytes: d.File.Size}}
+			p := rows.Folder{Usage: rows.Usage{Files: 1, Bytes: d.File.Size}}
 			if d.Name == "" { // a whole folder
-				t.Get(rows.PrefixPlace+d.Path, &p)
+				t.Get(rows.PrefixStrandFolder+d.Path, &p)
 			}
 			over.Add(-1, p.Usage)
 			waitStart = max(waitStart, d.Time)
 		}
 	}
 
-	purge := time.Unix(max(time.Unix(waitStart, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
+	purge := time.Unix(max(time.Unix(waitStart, 0).Add(TrashRetention).Unix(), now.Unix()), 0)
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 
 // AddFolderUsage adds liveChange to a folder's usage, and to its holder's Live total unless the folder is in the trash. It adds
 // heldChange to the holder's Held total. It stores the folder and the account.
-func AddPlaceUsage(t *rows.Txn, p rows.Place, liveChange, heldChange rows.Usage) {
+func AddFolderUsage(t *rows.Txn, p rows.Folder, liveChange, heldChange rows.Usage) {
 	a := t.Account(p.Holder)
 	p.Usage.Add(1, liveChange)
 	a.Held.Add(1, heldChange)
 	if p.Deleted == "" {
 		a.Live.Add(1, liveChange)
 	}
-	t.Put(rows.PrefixPlace+p.Path, p)
+	t.Put(rows.PrefixStrandFolder+p.Path, p)
 	t.PutAccount(p.Holder, a)
 }

@@ -109,7 +109,7 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 				return true
 			}
 
-			if v, ok := damage.DecodeVersion(key, value); ok {
+			if v, ok := damage.DecodeFileVersion(key, value); ok {
 				listErr = list.Encode(listedFile{[]byte(key), v.File})
 			}
 
@@ -131,7 +131,7 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 // omittedFromBackup reports whether backups exclude a row. They exclude the row with the gate's secret, the integrity check's
 // progress, the used sign-in assertions and, if withFiles is set, the damage rows.
 func omittedFromBackup(key string, withFiles bool) bool {
-	if key == rows.KeyGate || key == rows.KeyScrub || strings.HasPrefix(key, rows.PrefixAssertion) {
+	if key == rows.KeyGate || key == rows.KeyIntegrityCheck || strings.HasPrefix(key, rows.PrefixAssertion) {
 		return true
 	}
 	return withFiles && strings.HasPrefix(key, rows.PrefixDamage)
@@ -160,7 +160,7 @@ func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, nam
 			out.Frame(frameBlob, name, b)
 			return len(b), cmp.Or(out.Err, ctx.Err())
 		})
-		_, err := d.Copy(ctx, toFrames, next.File, buffer)
+		_, err := d.CopyBlob(ctx, toFrames, next.File, buffer)
 		why, damaged := errors.AsType[damage.Kind](err)
 		if err != nil && !damaged {
 			return fmt.Errorf("cannot back up the blob %s: %w", name, err)
@@ -168,9 +168,9 @@ func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, nam
 
 		if damaged {
 			// A missing blob is not damage if its file was removed after the snapshot.
-			stillExists := d.MarkDamaged(ctx, key, name, why)
+			stillExists := d.RecordDamage(ctx, key, name, why)
 			if stillExists || why != damage.Missing {
-				value, _ := cbor.Marshal(damage.Mark{Blob: name, Why: why, Since: d.Now().Unix()}) // strings and numbers always encode
+				value, _ := cbor.Marshal(damage.Row{Blob: name, Why: why, Since: d.Now().Unix()}) // strings and numbers always encode
 				out.Frame(frameRow, rows.PrefixDamage+key, value)
 			}
 		}

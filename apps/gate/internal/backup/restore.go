@@ -63,7 +63,7 @@ type Options struct {
 
 	// IsTestRestore means that the target is a scratch store, on which no gate will start. The restore then reads each file back,
 	// and verifies it.
-	Rehearsal bool
+	IsTestRestore bool
 
 	// JournalCopies are replayed like Journals, but may lack the last entries. If the restore has only a copy of a journal,
 	// or a copy that is longer than the file in Journals, it pauses all grants as for a missing journal.
@@ -73,7 +73,7 @@ type Options struct {
 // Restore fills an empty store from a backup, as gate.Restore describes.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o Options) (Result, error) {
 	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
-		rehearsal: o.Rehearsal}
+		isTestRestore: o.IsTestRestore}
 	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
@@ -91,7 +91,7 @@ func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	if err != nil {
 		return Result{}, err
 	}
-	marker, err := rollback.ReadMarker(path, id)
+	marker, err := rollback.ReadMarkerFile(path, id)
 	if err != nil {
 		return Result{}, err
 	}
@@ -110,7 +110,7 @@ func (r *restore) run(ctx context.Context, live, copies []io.Reader) (Result, er
 	if err := r.begin(ctx); err != nil {
 		return Result{}, err
 	}
-	if _, shared := r.blobs.(storage.Marker); shared && r.result.Files {
+	if _, shared := r.blobs.(storage.HeartbeatStore); shared && r.result.Files {
 		r.digests = &digestList{lines: spool.Spool{Dir: r.tempDir}}
 		defer r.digests.close()
 	}
@@ -129,11 +129,11 @@ func (r *restore) run(ctx context.Context, live, copies []io.Reader) (Result, er
 		return Result{}, err
 	}
 
-	stillRestoring := r.rehearsal
+	stillRestoring := r.isTestRestore
 	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return Result{}, err
 	}
-	if r.rehearsal && r.result.Files {
+	if r.isTestRestore && r.result.Files {
 		err = r.checkBlobs(ctx)
 	}
 	return r.result, err
@@ -146,11 +146,11 @@ type restore struct {
 	result Result
 	format int // the backup's store format
 
-	tempDir   string
-	rehearsal bool
-	migrating bool
-	lastWrite int64 // when the old gate last wrote customer data, in microseconds; 0 if unknown
-	migrated  int64 // the time of the last customer write that the backup contains, in microseconds
+	tempDir       string
+	isTestRestore bool
+	migrating     bool
+	lastWrite     int64 // when the old gate last wrote customer data, in microseconds; 0 if unknown
+	migrated      int64 // the time of the last customer write that the backup contains, in microseconds
 
 	backup *frames.Reader
 
@@ -185,7 +185,7 @@ func (r *restore) flush(ctx context.Context) error {
 
 // ReadHeader checks a backup's magic line, and decodes its header frame.
 func ReadHeader(backup *frames.Reader) (h Header, _ error) {
-	if !backup.Begins(backupMagic) {
+	if !backup.MatchMagic(backupMagic) {
 		return h, errors.New("this is not the backup of a gate")
 	}
 	if err := backup.Next(); err != nil || backup.Kind != frameHeader || cbor.Unmarshal(backup.Value, &h) != nil {
@@ -230,7 +230,7 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 
 	// Check that no gate is using the bucket. In a migration, the old read-only gate may still be running.
-	err = ownership.WatchMark(ctx, r.blobs, h.Provider, func(m ownership.Mark) bool { return r.migrating && m.ReadOnly })
+	err = ownership.WatchHeartbeat(ctx, r.blobs, h.Provider, func(m ownership.Heartbeat) bool { return r.migrating && m.ReadOnly })
 	if errors.Is(err, ownership.ErrBucketInUse) {
 		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)
 	} else if err != nil {
@@ -253,7 +253,7 @@ func (r *restore) begin(ctx context.Context) error {
 // writeGateRow writes the rows.Gate row, and flushes the batch. While that row has Restoring set, no gate starts on the store.
 func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
 	storeRow := rows.Gate{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
-		Rehearsal: r.rehearsal, Migrated: r.migrated}
+		Rehearsal: r.isTestRestore, Migrated: r.migrated}
 	r.changes = append(r.changes, func(t *rows.Txn) { t.Put(rows.KeyGate, storeRow) })
 	return r.flush(ctx)
 }
@@ -315,18 +315,18 @@ func (r *restore) noteRow(key string, value []byte) {
 		if damaged || a.Customer {
 			r.result.Customers++
 		}
-		if damaged && r.rehearsal {
+		if damaged && r.isTestRestore {
 			r.result.DamagedRows++
 		}
 		if !damaged && a.Erasing {
 			r.erasing = append(r.erasing, registry.ID(name))
 		}
 	case rows.PrefixGrant:
-		if r.rehearsal && !strings.Contains(name, "/") && rows.DecodeRow(key, value, new(rows.Grant)) != nil {
+		if r.isTestRestore && !strings.Contains(name, "/") && rows.DecodeRow(key, value, new(rows.Grant)) != nil {
 			r.result.DamagedRows++
 		}
 	case rows.PrefixDamage:
-		var m damage.Mark
+		var m damage.Row
 		if cbor.Unmarshal(value, &m) == nil {
 			r.result.Damaged++
 			r.damaged = m.Blob

@@ -51,7 +51,7 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 
 	switch {
 	case r.backup.Kind == frameRow && strings.HasPrefix(key, rows.PrefixDamage):
-		var m damage.Mark
+		var m damage.Row
 		if rows.DecodeRow(key, value, &m) == nil && erased[m.Blob] {
 			return nil
 		}
@@ -77,14 +77,14 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 // checkBlobs compares each restored file with the size and digest in its row, and counts those that differ.
 func (r *restore) checkBlobs(ctx context.Context) error {
 	damages := &damage.Tracker{Store: r.store, Blobs: r.blobs, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
-	if err := damage.NewScrub(damages).All(ctx); err != nil {
+	if err := damage.NewIntegrityCheck(damages).RunAll(ctx); err != nil {
 		return err
 	}
 
 	// Count only changed files. The backup already has a damage row for each file that was really missing, and any other missing
 	// file was purged while the backup was being made.
 	changed := 0
-	err := damages.Each(ctx, func(_ damage.Version, f damage.File) error {
+	err := damages.Each(ctx, func(_ damage.FileVersion, f damage.File) error {
 		if f.Why != string(damage.Missing) {
 			changed++
 		}
@@ -174,7 +174,7 @@ type digestList struct {
 
 // add appends the file's digest if the row describes a file, and ignores other rows.
 func (l *digestList) add(key string, value []byte) error {
-	v, ok := damage.DecodeVersion(key, value)
+	v, ok := damage.DecodeFileVersion(key, value)
 	if !ok {
 		return nil
 	}

@@ -57,14 +57,14 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	if err := all.Run(ctx, inputs...); err != nil {
 		return err
 	}
-	r.result.Revoked = all.Endings
-	r.result.Replayed = all.Others
+	r.result.Revoked = all.AppliedEndings
+	r.result.Replayed = all.AppliedOthers
 
 	// A replay normally leaves an unfinished erasure for the gate to complete. Complete it now, so that the customer's files are
 	// not restored from this backup.
 	if r.result.Files {
 		for _, passport := range r.erasing {
-			if err := erase.Repeat(ctx, r.store, time.Now, passport); err != nil {
+			if err := erase.Replay(ctx, r.store, time.Now, passport); err != nil {
 				return err
 			}
 		}

@@ -118,7 +118,7 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 	}
 
 	err := rows.Each(ctx, r.store, rows.PrefixHeartbeat, func(id string, heartbeat int64) error {
-		if r.result.Time.Sub(time.Unix(heartbeat, 0)) <= rollback.JournalInUse {
+		if r.result.Time.Sub(time.Unix(heartbeat, 0)) <= rollback.JournalActivePeriod {
 			needed[id] = true
 		}
 		return nil

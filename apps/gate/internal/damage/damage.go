@@ -63,20 +63,20 @@ func asDamage(err error) error {
 }
 
 // Row is the stored row that records a file's damage. It applies only while the file's own row still refers to Blob.
-type Mark struct {
+type Row struct {
 	Blob  string
 	Why   Kind
 	Since int64
 }
 
 // FileVersion is a live file, or a file in the trash. For a live file, DecodeFileVersion sets only the File field.
-type Version struct {
+type FileVersion struct {
 	key string // the key of the file's row
 	rows.TrashItem
 }
 
 // DecodeFileVersion decodes the row of a live or deleted file. It reports false for any other row.
-func DecodeVersion(key string, value []byte) (v Version, ok bool) {
+func DecodeFileVersion(key string, value []byte) (v FileVersion, ok bool) {
 	v.key = key
 	if strings.HasPrefix(key, rows.PrefixTrash) {
 		return v, rows.DecodeRow(key, value, &v.TrashItem) == nil && v.Name != "" // a deleted folder has no Name
@@ -93,9 +93,9 @@ func DecodeVersion(key string, value []byte) (v Version, ok bool) {
 
 // readVersion returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
 // another blob.
-func readVersion(t *rows.Txn, key, blob string) (v Version, holder registry.ID, ok bool) {
+func readVersion(t *rows.Txn, key, blob string) (v FileVersion, holder registry.ID, ok bool) {
 	value, found := t.Bytes(key)
-	v, ok = DecodeVersion(key, value)
+	v, ok = DecodeFileVersion(key, value)
 	if !found || !ok || v.File.Blob != blob {
 		return v, "", false
 	}
@@ -105,8 +105,8 @@ func readVersion(t *rows.Txn, key, blob string) (v Version, holder registry.ID, 
 	if v.Name != "" {
 		route = v.Path + "/" + v.Name
 	}
-	for path := range rows.PathsIn(route) {
-		if p := (rows.Place{}); t.Get(rows.PrefixPlace+path, &p) {
+	for path := range rows.PathPrefixes(route) {
+		if p := (rows.Folder{}); t.Get(rows.PrefixStrandFolder+path, &p) {
 			v.Path = path
 			v.Name = route[len(path)+1:]
 			holder = p.Holder
@@ -169,7 +169,7 @@ func compareContent(f rows.File, size int64, sum []byte) error {
 const CopyBufferSize = 256 << 10
 
 // CopyBlob writes a file's whole blob to w, verifies it, and returns its SHA-256. If the blob is damaged, the error is a Kind.
-func (d *Tracker) Copy(ctx context.Context, w io.Writer, f rows.File, buffer []byte) ([]byte, error) {
+func (d *Tracker) CopyBlob(ctx context.Context, w io.Writer, f rows.File, buffer []byte) ([]byte, error) {
 	content, err := d.OpenBlob(ctx, f)
 	if err != nil {
 		return nil, err
@@ -192,9 +192,9 @@ func (f WriterFunc) Write(b []byte) (int, error) { return f(b) }
 
 // RecordDamage adds the file with the given row key to the list of damaged files. It returns false if the file was replaced or
 // removed meanwhile. Store errors are only logged, because the damage will be found again.
-func (d *Tracker) MarkDamaged(ctx context.Context, key, blob string, why Kind) (current bool) {
-	var v Version
-	var oldRow Mark
+func (d *Tracker) RecordDamage(ctx context.Context, key, blob string, why Kind) (current bool) {
+	var v FileVersion
+	var oldRow Row
 	err := d.Store.View(ctx, func(t *rows.Txn) error {
 		v, _, current = readVersion(t, key, blob)
 		t.Get(rows.PrefixDamage+key, &oldRow)
@@ -208,7 +208,7 @@ func (d *Tracker) MarkDamaged(ctx context.Context, key, blob string, why Kind) (
 
 	d.Log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blob, "why", string(why))
 	err = d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
-		t.Put(rows.PrefixDamage+key, Mark{blob, why, d.Now().Unix()})
+		t.Put(rows.PrefixDamage+key, Row{blob, why, d.Now().Unix()})
 		return nil
 	})
 	if err != nil {
@@ -219,7 +219,7 @@ func (d *Tracker) MarkDamaged(ctx context.Context, key, blob string, why Kind) (
 	return true
 }
 
-func (d *Tracker) unmark(ctx context.Context, key string) error {
+func (d *Tracker) deleteRow(ctx context.Context, key string) error {
 	return d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
 		t.Delete(rows.PrefixDamage + key)
 		return nil
@@ -227,9 +227,9 @@ func (d *Tracker) unmark(ctx context.Context, key string) error {
 }
 
 // Each calls fn for every damaged file. It deletes the damage rows of files that have since been replaced or removed.
-func (d *Tracker) Each(ctx context.Context, fn func(Version, File) error) error {
-	return rows.Each(ctx, d.Store, rows.PrefixDamage, func(key string, m Mark) error {
-		var v Version
+func (d *Tracker) Each(ctx context.Context, fn func(FileVersion, File) error) error {
+	return rows.Each(ctx, d.Store, rows.PrefixDamage, func(key string, m Row) error {
+		var v FileVersion
 		var holder registry.ID
 		var current bool
 		err := d.Store.View(ctx, func(t *rows.Txn) error {
@@ -241,7 +241,7 @@ func (d *Tracker) Each(ctx context.Context, fn func(Version, File) error) error 
 		}
 
 		if !current {
-			return d.unmark(ctx, key)
+			return d.deleteRow(ctx, key)
 		}
 		return fn(v, File{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
 			Deleted: strings.HasPrefix(key, rows.PrefixTrash), Since: time.Unix(m.Since, 0).UTC()})
@@ -254,7 +254,7 @@ func (d *Tracker) Count() int64 { return d.count.Load() }
 // Recount updates the result of Count from the store.
 func (d *Tracker) Recount(ctx context.Context) error {
 	var n int64
-	err := d.Each(ctx, func(Version, File) error { n++; return nil })
+	err := d.Each(ctx, func(FileVersion, File) error { n++; return nil })
 	if err == nil {
 		d.count.Store(n)
 	}

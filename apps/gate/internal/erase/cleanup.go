@@ -36,7 +36,7 @@ type Cleanup struct {
 const cleanupRest = time.Hour
 
 // erasureBatch holds the queued erasures that one run of a pass handles, by row key.
-type erasureBatch map[string]Waiting
+type erasureBatch map[string]QueuedErasure
 
 // cleanupStage is a storewalk.Stage that also receives the batch of erasures.
 type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error
@@ -51,7 +51,7 @@ func (c *Cleanup) stagesOf(queue string) []cleanupStage {
 // Passes returns the two cleanup passes: one scans the store, and the other scans the file storage.
 func (c *Cleanup) Passes() []storewalk.Pass {
 	inFiles := c.pass("erased-files", rows.PrefixErasedFiles)
-	inFiles.Hold = c.Deleter.Hold
+	inFiles.Hold = c.Deleter.CheckAllowed
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
@@ -60,7 +60,7 @@ func (c *Cleanup) Passes() []storewalk.Pass {
 func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.Row) (string, error) {
-		if last.Items >= files.SmallStore && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
+		if last.Items >= files.SmallStoreLimit && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
 		if waiting, err := c.Store.HasRows(ctx, queue); !waiting {
@@ -110,7 +110,7 @@ func (c *Cleanup) tag(queue, goal string) storewalk.Stage {
 	return storewalk.Walk(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
 		return c.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
-				var w Waiting
+				var w QueuedErasure
 				if t.Get(queue+e.Key, &w) {
 					w.Run = goal
 					t.Put(queue+e.Key, w)
@@ -124,7 +124,7 @@ func (c *Cleanup) tag(queue, goal string) storewalk.Stage {
 // load returns the erasures in a queue that are tagged with goal, or all if goal is empty.
 func (c *Cleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
 	batch := erasureBatch{}
-	err := rows.Each(ctx, c.Store, queue, func(key string, w Waiting) error {
+	err := rows.Each(ctx, c.Store, queue, func(key string, w QueuedErasure) error {
 		if goal == "" || w.Run == goal {
 			batch[queue+key] = w
 		}
@@ -209,7 +209,7 @@ func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
 	case rows.JobErase:
 		return !t.Account(registry.ID(j.Subject)).Erasing
 	case rows.JobDropUnused, rows.JobAccept:
-		return !t.Get(rows.PrefixPlace+j.Subject, new(rows.Raw))
+		return !t.Get(rows.PrefixStrandFolder+j.Subject, new(rows.Raw))
 	}
 	return false
 }

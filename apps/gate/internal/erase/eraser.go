@@ -20,7 +20,7 @@ import (
 // Eraser implements the steps of erasing a customer, and resumes erasures that failed. gate.Customers calls the steps in order.
 type Eraser struct {
 	Store    rows.Store
-	Parties  *lookups.Resolver
+	Lookups  *lookups.Resolver
 	Provider *lookups.Provider
 	Grants   *grants.Set
 	Trash    *trash.Bin
@@ -45,7 +45,7 @@ func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, 
 		return false, err
 	}
 
-	ending := er.removeData(ctx, er.Deleter.OnRequest(), passport)
+	ending := er.removeData(ctx, er.Deleter.ForOperatorRequest(), passport)
 	if !errors.Is(ending, grants.ErrUndecided) {
 		return true, ending
 	}
@@ -91,17 +91,17 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 // removeData ends the grants and removes the data of a customer who is marked as erasing. For any other passport it does nothing.
 func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passport registry.ID) error {
 	var a rows.Account
-	var ownFolders []rows.Place
+	var ownFolders []rows.Folder
 	err := er.Store.View(ctx, func(t *rows.Txn) error {
 		a = t.Account(passport)
-		ownFolders = append(t.PlacesOf(passport), t.RemainsAsPlaces(passport)...)
+		ownFolders = append(t.FoldersOf(passport), t.LeftoversAsFolders(passport)...)
 		return nil
 	})
 	if err != nil || !a.Erasing {
 		return err
 	}
 
-	ending := er.Grants.EndForProvider(ctx, passport, grants.AllPlaces)
+	ending := er.Grants.EndForProvider(ctx, passport, grants.AllFolders)
 	undecided := errors.Is(ending, grants.ErrUndecided)
 	if ending != nil && !undecided {
 		return ending
@@ -123,14 +123,14 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	if err := e.run(ctx); err != nil {
 		return err
 	}
-	return er.Parties.Forget(passport)
+	return er.Lookups.Forget(passport)
 }
 
 // EraseUnknown erases a passport that is not a customer in the store, as after a rollback. It deletes the passport's reserved
 // folders, and queues the deletion of its orphans. If search is set, it first scans for orphans, and queues nothing if there are
 // none.
 func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search bool) (found bool, _ error) {
-	found, err := er.deleteReservedFolders(ctx, er.Deleter.OnRequest(), passport)
+	found, err := er.deleteReservedFolders(ctx, er.Deleter.ForOperatorRequest(), passport)
 	if err != nil {
 		return found, err
 	}
@@ -148,7 +148,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 	}
 
 	return found, er.Store.Update(ctx, passport, func(t *rows.Txn) error {
-		Queue(t, rows.PrefixErasedFiles, Waiting{Customer: rows.PassportAlias(passport)}, er.Now())
+		Enqueue(t, rows.PrefixErasedFiles, QueuedErasure{Customer: rows.PassportAlias(passport)}, er.Now())
 		return nil
 	})
 }
@@ -156,11 +156,13 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 // CheckDeletionAllowed returns the reason why an erased customer's files cannot be deleted now, or nil. Blobs are deleted by
 // jobs, which a gate suspends while it may be running on a copy of its database. Upstream files are deleted directly by the
 // provider's request.
-func (er *Eraser) Hold(ctx context.Context) error { return er.Deleter.OnRequest().Hold(ctx) }
+func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
+	return er.Deleter.ForOperatorRequest().CheckAllowed(ctx)
+}
 
 // CleanFiles deletes the orphans of all erased customers now.
 func (er *Eraser) CleanFiles(ctx context.Context) error {
-	return er.Cleanup.with(er.Deleter.OnRequest()).Finish(ctx, rows.PrefixErasedFiles)
+	return er.Cleanup.with(er.Deleter.ForOperatorRequest()).Finish(ctx, rows.PrefixErasedFiles)
 }
 
 // CleanRows removes the residual data of all erased customers from the store now.

@@ -39,7 +39,7 @@ type erasure struct {
 // Replay removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. If one of the customer's
 // grants is still live after the journal replay, the original erasure was waiting to verify the passport. Replay then removes
 // only the files, and leaves the rest to a job.
-func Repeat(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
+func Replay(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLive(ctx, s, passport, now())
 	if err != nil {
@@ -57,12 +57,12 @@ func Repeat(ctx context.Context, s rows.Store, now func() time.Time, passport re
 		a.Blocked = true
 		a.Erasing = true
 		t.PutAccount(passport, a)
-		t.Schedule(rows.AtOnce, rows.JobErase, string(passport))
+		t.Schedule(rows.DueImmediately, rows.JobErase, string(passport))
 	})
 }
 
 // QueuedErasure is the row of an erased customer whose residual data Cleanup has yet to scan for.
-type Waiting struct {
+type QueuedErasure struct {
 	Customer, Period string // as in files.Origin; Period is empty if the store had no such customer
 	Replayed         bool
 	Time             int64
@@ -71,10 +71,10 @@ type Waiting struct {
 }
 
 // FailClosed zeroes a row that cannot be decoded, so that it matches no customer.
-func (w *Waiting) FailClosed() { *w = Waiting{} }
+func (w *QueuedErasure) FailClosed() { *w = QueuedErasure{} }
 
 // Enqueue adds an erasure to the cleanup queue with the given key prefix.
-func Queue(t *rows.Txn, queue string, w Waiting, now time.Time) {
+func Enqueue(t *rows.Txn, queue string, w QueuedErasure, now time.Time) {
 	var storeRow rows.Gate
 	t.Get(rows.KeyGate, &storeRow)
 	w.Time = now.Unix()
@@ -106,7 +106,7 @@ func (e erasure) dropFiles(ctx context.Context) error {
 }
 
 func (e erasure) dropFilesBatch(t *rows.Txn) (done bool) {
-	for _, p := range t.PlacesOf(e.holder) {
+	for _, p := range t.FoldersOf(e.holder) {
 		if t.DeleteBatch(rows.PrefixDamage+rows.PrefixFile+p.Path+"/") || !e.trash.DropFiles(t, p) {
 			return false
 		}
@@ -140,21 +140,21 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 		return true
 	}
 
-	if ownFolders := t.PlacesOf(e.holder); len(ownFolders) > 0 {
+	if ownFolders := t.FoldersOf(e.holder); len(ownFolders) > 0 {
 		p := ownFolders[0]
 
 		// Delete the damage rows of the folder's files first, and the folder itself once none is left.
 		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
-			e.trash.DropPlace(t, p)
+			e.trash.DropFolder(t, p)
 		}
-		rewindScrub(t, rows.PrefixFile+p.Path+"/")
+		rewindIntegrityCheck(t, rows.PrefixFile+p.Path+"/")
 		return true
 	}
 
-	if e.dropTrashBatch(t) || t.DeleteBatch(rows.PrefixHolderPlace+holderKey) {
+	if e.dropTrashBatch(t) || t.DeleteBatch(rows.PrefixHolderFolder+holderKey) {
 		return true
 	}
-	if isGrantee(t, e.holder) {
+	if isCompany(t, e.holder) {
 		return false
 	}
 	return t.DeleteBatch(rows.PrefixReceipt + holderKey)
@@ -162,7 +162,7 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 
 // isCompany reports whether id is a company, whose receipts belong to grants that others gave to it. A provider can give a
 // company a folder by mistake, and then erase that customer. The company's receipts must survive this.
-func isGrantee(t *rows.Txn, id registry.ID) bool {
+func isCompany(t *rows.Txn, id registry.ID) bool {
 	var text string
 	var row rows.Grant
 	first := rows.Scan[rows.Raw](t, rows.PrefixReceipt+string(id)+"/", "", 1)
@@ -185,8 +185,8 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	t.Get(rows.PrefixGrantTexts+key, &signed)
 
 	if row.IsLive() {
-		journal.ApplyEnding(t, journal.Ending{Grant: name}, &row)
-		t.Schedule(rows.AtOnce, rows.JobReceipt, key) // signs the receipt of the revocation
+		journal.ApplyEnding(t, journal.GrantEnding{Grant: name}, &row)
+		t.Schedule(rows.DueImmediately, rows.JobReceipt, key) // signs the receipt of the revocation
 	}
 
 	t.DeleteBatch(rows.PrefixGrant + key + "/") // the access counts
@@ -205,14 +205,14 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 func (e erasure) dropAccount(t *rows.Txn) {
 	holderKey := string(e.holder)
 
-	waiting := Waiting{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder),
+	waiting := QueuedErasure{Customer: rows.PassportAlias(e.holder), Period: accounts.ReadCustomer(t, e.holder).Alias(e.holder),
 		Replayed: e.replayed}
-	Queue(t, rows.PrefixErasedRows, waiting, e.now())
-	Queue(t, rows.PrefixErasedFiles, waiting, e.now())
+	Enqueue(t, rows.PrefixErasedRows, waiting, e.now())
+	Enqueue(t, rows.PrefixErasedFiles, waiting, e.now())
 
-	for _, remains := range t.RemainsOf(e.holder) {
+	for _, remains := range t.LeftoversOf(e.holder) {
 		if remains.Value == rows.LeftByMove { // by now the folder is deleted, or tracked by a claim
-			t.ForgetRemains(e.holder, remains.Key)
+			t.DeleteLeftovers(e.holder, remains.Key)
 		}
 	}
 	if e.replayed { // the original erasure may have missed a folder; if not, the journal releases the claim
@@ -224,21 +224,21 @@ func (e erasure) dropAccount(t *rows.Txn) {
 
 	t.Lock(rows.PrefixUsage)
 	t.DeleteBatch(rows.PrefixUsage + holderKey + "/")
-	if !isGrantee(t, e.holder) {
+	if !isCompany(t, e.holder) {
 		t.Delete(rows.PrefixReceipt + holderKey + "~") // the time of the last receipt
 	}
 	t.Delete(rows.PrefixAccount + holderKey)
 	t.Delete(rows.PrefixCustomer + holderKey)
 
-	rewindScrub(t, rows.PrefixAccount+holderKey)
-	rewindScrub(t, rows.PrefixTrash+holderKey)
+	rewindIntegrityCheck(t, rows.PrefixAccount+holderKey)
+	rewindIntegrityCheck(t, rows.PrefixTrash+holderKey)
 }
 
 // rewindIntegrityCheck resets the saved position of the integrity check if the position has this prefix. The position is a row
 // key, and so could identify the erased customer. The check restarts at the first row of the same type.
-func rewindScrub(t *rows.Txn, prefix string) {
-	if at := (rows.Scrub{}); t.Get(rows.KeyScrub, &at) && strings.HasPrefix(at.After, prefix) {
+func rewindIntegrityCheck(t *rows.Txn, prefix string) {
+	if at := (rows.IntegrityCheck{}); t.Get(rows.KeyIntegrityCheck, &at) && strings.HasPrefix(at.After, prefix) {
 		at.After = prefix[:2] // the row type, such as "f/"
-		t.Put(rows.KeyScrub, at)
+		t.Put(rows.KeyIntegrityCheck, at)
 	}
 }

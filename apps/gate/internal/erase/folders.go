@@ -22,14 +22,14 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 	for _, folder := range folders {
 		var inUse bool
 		err := er.Store.Update(ctx, passport, func(t *rows.Txn) error {
-			inUse = t.FolderInUse(folder)
+			inUse = t.UpstreamFolderInUse(folder)
 			if inUse && !t.Account(passport).Erasing { // a 0.21.0 gate has assigned the folder to another customer
 				journal.ReleaseFolder(t, passport, folder, er.Now())
 			}
 			return nil
 		})
 		if err == nil && !inUse {
-			err = er.deleteFolder(ctx, deleter, rows.Place{Holder: passport, Path: folder})
+			err = er.deleteFolder(ctx, deleter, rows.Folder{Holder: passport, Path: folder})
 		}
 		if err != nil {
 			return true, err
@@ -40,23 +40,23 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 
 // deleteFolder deletes p's folder at the upstream. If the folder may belong to another customer, it reserves the folder instead,
 // and UpstreamFolders.CheckErased then asks the provider to decide.
-func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p rows.Place) error {
+func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p rows.Folder) error {
 	if !deleter.AtUpstream() {
 		return nil
 	}
 
 	var keep bool
 	err := er.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-		folder := t.Folder(p.Path)
+		folder := t.UpstreamFolder(p.Path)
 		c := t.ClaimOn(p.Holder, folder)
 		createdForHolder := files.Origin{Provider: er.Provider.ID, Customer: c.Customer}.Matches(path.Base(folder))
-		_, hasRival := t.RivalClaim(p.Holder, folder)
-		keep = hasRival || !createdForHolder && files.IsInDoubt(t, c, p.Created)
+		_, hasRival := t.ConflictingClaim(p.Holder, folder)
+		keep = hasRival || !createdForHolder && files.IsOwnerInDoubt(t, c, p.Created)
 
-		passedOn := hasRival && c.State == rows.Released // the journal shows that the folder has a new owner
+		passedOn := hasRival && c.State == rows.ClaimReleased // the journal shows that the folder has a new owner
 		if keep && !passedOn && c.Name == "" {
 			c.Name = folder
-			journal.RecordClaim(t, c, rows.Doubted, er.Now())
+			journal.RecordClaim(t, c, rows.ClaimUncertain, er.Now())
 		}
 		return nil
 	})

@@ -37,11 +37,11 @@ type Backend interface {
 	remove(ctx context.Context, at rows.Target) error
 	// ClearFolder disposes of a folder's files after the folder was deleted, other than by a move. It returns ErrMayRemain if it
 	// cannot confirm that the files are gone.
-	ClearPlace(ctx context.Context, p rows.Place) error
+	ClearFolder(ctx context.Context, p rows.Folder) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at rows.Target) (bool, error)
 	// isEmpty reports whether a customer's folder has no files.
-	isEmpty(ctx context.Context, p rows.Place) (bool, error)
+	isEmpty(ctx context.Context, p rows.Folder) (bool, error)
 }
 
 // ParseCursor returns the query parameter "after" of a paginated request.
@@ -76,7 +76,7 @@ func parseListQuery(r *http.Request) (q listQuery, err error) {
 }
 
 // serveListing responds to a request for a folder with a listing in the gate's own format.
-func answerListing(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target) error {
+func serveListing(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target) error {
 	q, err := parseListQuery(r)
 	if err != nil {
 		return err

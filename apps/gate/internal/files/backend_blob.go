@@ -60,8 +60,8 @@ func givenTime(h http.Header) (*int64, error) {
 }
 
 func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
-	if at.Folder() {
-		return answerListing(w, r, s, at)
+	if at.IsFolder() {
+		return serveListing(w, r, s, at)
 	}
 
 	var f rows.File
@@ -80,7 +80,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Targe
 	switch {
 	case !damaged:
 		return err
-	case !s.Damages.MarkDamaged(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
+	case !s.Damages.RecordDamage(r.Context(), rows.PrefixFile+at.Route(), f.Blob, why): // replaced or removed meanwhile
 		return rows.ErrNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
@@ -91,7 +91,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Targe
 func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
 	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
 	if f.Size > damage.MaxPreverifiedSize {
-		var m damage.Mark
+		var m damage.Row
 		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
 			return err
 		}
@@ -153,7 +153,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
 				if folder, _, nested := strings.Cut(e.Key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
-				} else if m := (damage.Mark{}); anyDamaged && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
+				} else if m := (damage.Row{}); anyDamaged && t.Get(rows.PrefixDamage+rows.PrefixFile+at.Route()+e.Key, &m) {
 					item.Damaged = m.Blob == e.Value.Blob
 				}
 
@@ -268,14 +268,14 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 		f.Blob = OriginFor(t, s.Provider, at.Holder).NewName()
 		cleanupJob = t.Schedule(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
-		return body.Limit(room, errOverQuota)
+		return body.LimitSize(room, errOverQuota)
 	})
 	if err != nil {
 		return f, err
 	}
 
 	if err := s.Blobs.Put(ctx, f.Blob, body); err != nil {
-		if body.Result(err) == errOverQuota {
+		if body.UnderlyingError(err) == errOverQuota {
 			s.explainFull(ctx, at, body)
 		}
 		return f, err
@@ -286,7 +286,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 	}
 
 	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
-	f.Size = body.Received()
+	f.Size = body.BytesReceived()
 	f.Modified = s.Now().Unix()
 	f.SHA256 = body.Sum()
 	err = s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
@@ -319,7 +319,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 func (s *BlobBackend) explainFull(ctx context.Context, at rows.Target, body *uploads.Upload) {
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
-		return q.Admit(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
+		return q.CheckGrowth(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
 	if errors.Is(err, vault.Quota) {
 		body.Fail(err)
@@ -337,13 +337,13 @@ func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accou
 
 // admit checks that f may be stored at the target. It returns the largest size that the quota allows.
 func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
-	if err := t.Writable(at); err != nil {
+	if err := t.CheckWritable(at); err != nil {
 		return 0, err
 	}
 	if err := check(t.File(at)); err != nil {
 		return 0, err
 	}
-	if err := t.CheckFolders(at); err != nil {
+	if err := t.CheckNameConflict(at); err != nil {
 		return 0, err
 	}
 
@@ -351,7 +351,7 @@ func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func
 
 	// Live files may use up to the quota, and live files plus trash (Held) up to twice the quota.
 	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
-	return room, q.Admit(t, a, rows.Usage{Files: 1, Bytes: f.Size})
+	return room, q.CheckGrowth(t, a, rows.Usage{Files: 1, Bytes: f.Size})
 }
 
 func (s *BlobBackend) delete(ctx context.Context, at rows.Target, check func(old *rows.File) error) error {
@@ -360,7 +360,7 @@ func (s *BlobBackend) delete(ctx context.Context, at rows.Target, check func(old
 		if old == nil {
 			return rows.ErrNoFile
 		}
-		if err := t.Writable(at); err != nil {
+		if err := t.CheckWritable(at); err != nil {
 			return err
 		}
 		if err := check(old); err != nil {
@@ -389,8 +389,8 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
 			}
 		}
 
-		var p rows.Place
-		if !found || !t.Get(rows.PrefixPlace+at.Path, &p) {
+		var p rows.Folder
+		if !found || !t.Get(rows.PrefixStrandFolder+at.Path, &p) {
 			return rows.ErrNoFile
 		}
 		// The removal is journalled, so that a restore repeats it.
@@ -400,8 +400,8 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
 }
 
 // ClearFolder does nothing: the files are kept until the folder is purged from the trash.
-func (*BlobBackend) ClearPlace(context.Context, rows.Place) error { return nil }
+func (*BlobBackend) ClearFolder(context.Context, rows.Folder) error { return nil }
 
-func (s *BlobBackend) isEmpty(_ context.Context, p rows.Place) (bool, error) {
+func (s *BlobBackend) isEmpty(_ context.Context, p rows.Folder) (bool, error) {
 	return p.Usage.Files == 0, nil
 }

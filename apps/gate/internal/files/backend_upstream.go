@@ -34,8 +34,8 @@ const (
 // toUpstream translates a target's path to the path at the upstream. The two differ only if the provider has assigned the
 // customer an existing upstream folder whose name is not a valid path, such as anna@example.org.
 func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
-	if strings.HasPrefix(at.Path, rows.MappedPrefix) {
-		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.Folder(at.Path) })
+	if strings.HasPrefix(at.Path, rows.MappedPathPrefix) {
+		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.UpstreamFolder(at.Path) })
 	}
 	return at, err
 }
@@ -47,7 +47,7 @@ func (p UpstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstrea
 		return nil, err
 	}
 
-	items, err := p.Vault.ListBelow(ctx, remote.Path+"/", remote.Name)
+	items, err := p.Vault.ListSubfolder(ctx, remote.Path+"/", remote.Name)
 	if err != nil {
 		return nil, wrapUpstreamError(err)
 	}
@@ -127,10 +127,10 @@ func (c *checkedAbsence) WriteHeader(status int) {
 func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
-	if !at.Folder() || !acceptsJSON {
+	if !at.IsFolder() || !acceptsJSON {
 		return p.forward(w, r, at)
 	}
-	return answerListing(w, r, p, at)
+	return serveListing(w, r, p, at)
 }
 
 func (p UpstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
@@ -188,7 +188,7 @@ func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.T
 	}
 
 	// Companies may have subscribed to changes of this file.
-	if err := p.Store.MarkChange(r.Context(), at); err != nil {
+	if err := p.Store.RecordChange(r.Context(), at); err != nil {
 		return err
 	}
 
@@ -234,11 +234,11 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.Target, body *uploads.
 
 	var replaced upstream.File
 	content := upstream.Upload{
-		Body:      deadlineLifter{body},
-		Size:      body.DeclaredSize,
-		Type:      body.MediaType,
-		Check:     check,
-		Replacing: func(old upstream.File) { replaced = old },
+		Body:            deadlineLifter{body},
+		Size:            body.DeclaredSize,
+		Type:            body.MediaType,
+		Check:           check,
+		BeforeOverwrite: func(old upstream.File) { replaced = old },
 	}
 	f, created, err := p.Vault.Put(ctx, remote.Path+"/", remote.Name, content)
 	if err == nil {
@@ -255,7 +255,7 @@ type deadlineLifter struct{ *uploads.Upload }
 func (a deadlineLifter) Read(b []byte) (int, error) {
 	n, err := a.Upload.Read(b)
 	if err == io.EOF {
-		a.LiftWriteDeadline()
+		a.ClearWriteDeadline()
 	}
 	return n, err
 }
@@ -267,7 +267,7 @@ func (p UpstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.
 
 	done.prepare()
 	err := p.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		t.MarkChange(at)
+		t.RecordChange(at)
 		return done.commit(t)
 	})
 	if _, refused := errors.AsType[*grant.Error](err); refused { // never keep an appended file that has no receipt
@@ -280,17 +280,17 @@ func (p UpstreamBackend) remove(ctx context.Context, at rows.Target) error {
 	if err := p.delete(ctx, at, nil); err != nil {
 		return err
 	}
-	return p.Store.MarkChange(ctx, at)
+	return p.Store.RecordChange(ctx, at)
 }
 
-func (p UpstreamBackend) ClearPlace(ctx context.Context, folder rows.Place) error {
+func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) error {
 	path := folder.Path
 	at, err := p.toUpstreamForWrite(ctx, rows.Target{Path: path})
 	if err != nil {
 		return err
 	}
 
-	doubt := p.trialResult(ctx, path)
+	doubt := p.testResult(ctx, path)
 	if doubt != nil && !isVerdict(doubt) {
 		return doubt
 	}
@@ -302,12 +302,12 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, folder rows.Place) erro
 	}
 
 	err = p.Vault.RemoveAll(ctx, at.Route())
-	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.trialResult(ctx, "") == nil { // the deletion freed room for the test
+	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil { // the deletion freed room for the test
 		doubt = nil
 		err = p.Vault.RemoveAll(ctx, at.Route())
 	}
 	if doubt != nil { // the deletion may have worked, but the gate cannot verify it
-		return p.recordRemains(ctx, folder, at.Path, doubt)
+		return p.recordLeftovers(ctx, folder, at.Path, doubt)
 	}
 	if err != nil {
 		return wrapUpstreamError(fmt.Errorf("delete the upstream's folder for %s: %w", path, err))
@@ -318,7 +318,7 @@ func (p UpstreamBackend) ClearPlace(ctx context.Context, folder rows.Place) erro
 	})
 }
 
-func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Place) (bool, error) {
+func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Folder) (bool, error) {
 	items, err := p.listAll(ctx, rows.Target{Holder: at.Holder, Path: at.Path})
 	if errors.Is(err, errors.ErrUnsupported) { // without a listing, assume that files may exist
 		return false, nil

@@ -16,29 +16,29 @@ var ErrDeletionOnHold = errors.New("the deletion is on hold")
 
 // Deleter is the only way for a background job to delete a file. Before each deletion it checks that this gate may delete,
 // because a gate that runs on a copy of the database could mistake the original gate's live files for garbage.
-// TestOnlyTheDeleterDeletesForJobs enforces that no job bypasses it.
+// TestBackgroundJobsDeleteFilesOnlyThroughDeleter enforces that no job bypasses it.
 type Deleter struct {
 	mayDelete func(context.Context) error
-	blobs     storage.Blobs   // nil with an upstream
-	upstream  *upstream.Vault // nil with blobs
+	blobs     storage.Blobs    // nil with an upstream
+	upstream  *upstream.Client // nil with blobs
 	backend   Backend
 }
 
 // NewDeleter returns a deleter that deletes only while mayDelete returns nil. Exactly one of blobs and up must be set.
-func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *upstream.Vault, backend Backend) *Deleter {
+func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *upstream.Client, backend Backend) *Deleter {
 	return &Deleter{mayDelete: mayDelete, blobs: blobs, upstream: up, backend: backend}
 }
 
 // CheckAllowed returns the reason why the gate must not delete files now, or nil. A job can call it to skip work that would be
 // refused.
-func (d *Deleter) Hold(ctx context.Context) error { return d.mayDelete(ctx) }
+func (d *Deleter) CheckAllowed(ctx context.Context) error { return d.mayDelete(ctx) }
 
 // AtUpstream reports whether the files are at an upstream, and not in blobs.
 func (d *Deleter) AtUpstream() bool { return d.blobs == nil }
 
 // ForOperatorRequest returns the deleter for an erasure that the operator has just requested. At an upstream, this deleter skips
 // the check, and so deletes even on a copy of the gate. Background jobs must not call ForOperatorRequest.
-func (d *Deleter) OnRequest() *Deleter {
+func (d *Deleter) ForOperatorRequest() *Deleter {
 	if !d.AtUpstream() {
 		return d
 	}
@@ -48,8 +48,8 @@ func (d *Deleter) OnRequest() *Deleter {
 // ifAllowed runs deletion if the gate may delete, and otherwise returns ErrDeletionOnHold. If the check itself fails, it returns
 // that error unwrapped.
 func (d *Deleter) ifAllowed(ctx context.Context, deletion func() error) error {
-	err := d.Hold(ctx)
-	if ownership.IsHold(err) {
+	err := d.CheckAllowed(ctx)
+	if ownership.IsDeletionBlocked(err) {
 		return fmt.Errorf("%w: %w", ErrDeletionOnHold, err)
 	}
 	if err != nil {
@@ -78,12 +78,12 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 
 // DeleteFolder deletes a customer's folder from the upstream. It does nothing for blobs, each of which has its own deletion job.
 // It ignores ErrMayRemain, because a retry would not help, and UpstreamFolders.CheckErased reports such folders.
-func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Place) error {
+func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Folder) error {
 	if !d.AtUpstream() {
 		return nil
 	}
 
-	err := d.ifAllowed(ctx, func() error { return d.backend.ClearPlace(ctx, p) })
+	err := d.ifAllowed(ctx, func() error { return d.backend.ClearFolder(ctx, p) })
 	if errors.Is(err, ErrMayRemain) {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Place) error {
 
 // CheckEmpty reports whether a folder has no files. At an upstream it needs permission to delete, because listing the folder also
 // deletes old scratch files.
-func (d *Deleter) CheckEmpty(ctx context.Context, p rows.Place) (empty bool, _ error) {
+func (d *Deleter) CheckEmpty(ctx context.Context, p rows.Folder) (empty bool, _ error) {
 	if !d.AtUpstream() {
 		return d.backend.isEmpty(ctx, p)
 	}

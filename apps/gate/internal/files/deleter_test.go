@@ -15,7 +15,7 @@ import (
 var errCopy = ownership.ErrBucketInUse
 
 // The deleter checks its permission for each blob, so a hold that begins during a sweep stops the next deletion.
-func TestDeleterAsksBeforeEachBlob(t *testing.T) {
+func TestDeleterRechecksPermissionBeforeEachBlob(t *testing.T) {
 	blobs, err := dir.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestDeleterAsksBeforeEachBlob(t *testing.T) {
 	for method, deletion := range map[string]func(context.Context, string) error{
 		"DeleteBlob":              d.DeleteBlob,
 		"DeleteOrphan":            d.DeleteOrphan,
-		"DeleteOrphan on request": d.OnRequest().DeleteOrphan,
+		"DeleteOrphan on request": d.ForOperatorRequest().DeleteOrphan,
 	} {
 		for _, hold = range []error{nil, errCopy} {
 			name := rows.RandomName()
@@ -49,13 +49,13 @@ func TestDeleterAsksBeforeEachBlob(t *testing.T) {
 }
 
 // This deleter has no upstream or backend to call, so any attempt to reach one would panic.
-func TestDeleterOnHoldLeavesUpstreamAlone(t *testing.T) {
+func TestDeleterDoesNotContactUpstreamWhileDeletionIsOnHold(t *testing.T) {
 	d := NewDeleter(func(context.Context) error { return errCopy }, nil, nil, nil)
 
-	_, listErr := d.CheckEmpty(t.Context(), rows.Place{Path: "s/a"})
+	_, listErr := d.CheckEmpty(t.Context(), rows.Folder{Path: "s/a"})
 	for method, err := range map[string]error{
 		"CheckEmpty":   listErr,
-		"DeleteFolder": d.DeleteFolder(t.Context(), rows.Place{Path: "s/a"}),
+		"DeleteFolder": d.DeleteFolder(t.Context(), rows.Folder{Path: "s/a"}),
 		"DeleteOrphan": d.DeleteOrphan(t.Context(), "s/a"),
 	} {
 		if !errors.Is(err, ErrDeletionOnHold) {
@@ -63,14 +63,14 @@ func TestDeleterOnHoldLeavesUpstreamAlone(t *testing.T) {
 		}
 	}
 
-	if err := d.OnRequest().Hold(t.Context()); err != nil {
+	if err := d.ForOperatorRequest().CheckAllowed(t.Context()); err != nil {
 		t.Errorf("the operator's erase is held back: %v", err)
 	}
 }
 
-func TestDeleterReportsFailureOfStore(t *testing.T) {
+func TestDeleterReturnsStoreErrorFromPermissionCheck(t *testing.T) {
 	d := NewDeleter(func(context.Context) error { return storage.ErrUnavailable }, nil, nil, nil)
-	err := d.DeleteFolder(t.Context(), rows.Place{Path: "s/a"})
+	err := d.DeleteFolder(t.Context(), rows.Folder{Path: "s/a"})
 	if !errors.Is(err, storage.ErrUnavailable) || errors.Is(err, ErrDeletionOnHold) {
 		t.Errorf("got %v, want the store's error, and no hold", err)
 	}

@@ -34,8 +34,8 @@ type AppendLimits struct{ Files, Bytes int64 }
 // Locate returns the file or subfolder that a route names in one of the holder's own folders.
 func (fs *Set) Locate(ctx context.Context, holder registry.ID, route string) (at rows.Target, _ error) {
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
-		for path := range rows.PathsIn(route) {
-			if _, ok := t.PlaceOf(holder, path); ok {
+		for path := range rows.PathPrefixes(route) {
+			if _, ok := t.FolderOf(holder, path); ok {
 				at, err = rows.TargetOf(holder, path, route)
 				return err
 			}
@@ -55,7 +55,7 @@ func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
 	if a.Row.Appended.Files >= limits.Files {
 		return at, "", usedUp
 	}
-	if err := body.Limit(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
+	if err := body.LimitSize(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
 	body.Watch(fs.Access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
@@ -64,12 +64,12 @@ func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
 		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.Extension()
 	}
 	at = rows.Target{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
-	if err := fs.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) }); err != nil {
+	if err := fs.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) }); err != nil {
 		return at, "", err
 	}
 
 	receipt, err := fs.addWithReceipt(ctx, a, at, body, usedUp)
-	err = body.Result(err)
+	err = body.UnderlyingError(err)
 
 	// The company must not learn how much the holder stores, or the names of the holder's other files.
 	switch reason := grant.ReasonOf(err); {
@@ -94,21 +94,21 @@ func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Tar
 	}
 
 	commit := func(t *rows.Txn) error {
-		if err := t.Writable(at); err != nil {
+		if err := t.CheckWritable(at); err != nil {
 			return err
 		}
 		if err := fs.Access.Recheck(t, a); err != nil {
 			return err
 		}
 
-		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.Received()})
+		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.BytesReceived()})
 		if a.Row.Appended.Files > fs.Limits.Files || a.Row.Appended.Bytes > fs.Limits.Bytes {
 			return usedUp
 		}
 
 		if signErr == nil {
 			t.Presigned = presigned
-			receipt, signErr = fs.Access.Record(t, a, content)
+			receipt, signErr = fs.Access.RecordAccess(t, a, content)
 		}
 		if errors.Is(signErr, jws.ErrExternalSigner) {
 			return grants.ErrCannotSign // a *grant.Error makes the backend remove the file
@@ -126,8 +126,8 @@ func (fs *Set) Remove(ctx context.Context, route string) error {
 	route = strings.TrimPrefix(route, "/")
 
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
-		for path := range rows.PathsIn(route) {
-			if p := (rows.Place{}); t.Get(rows.PrefixPlace+path, &p) {
+		for path := range rows.PathPrefixes(route) {
+			if p := (rows.Folder{}); t.Get(rows.PrefixStrandFolder+path, &p) {
 				at, err = rows.TargetOf(p.Holder, path, route)
 				return err
 			}
@@ -137,7 +137,7 @@ func (fs *Set) Remove(ctx context.Context, route string) error {
 	if err != nil {
 		return err
 	}
-	if at.Folder() { // also true if the route is in no customer's folder
+	if at.IsFolder() { // also true if the route is in no customer's folder
 		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
 			"a slash and a file name", route)
 	}

@@ -47,17 +47,17 @@ func (o *Orphans) List(ctx context.Context, position string, fn func(name, posit
 	if err := o.Upstream.verify(ctx); err != nil {
 		return err
 	}
-	items, err := o.Upstream.Vault.List(ctx, rows.PlacePrefix)
+	items, err := o.Upstream.Vault.List(ctx, rows.GeneratedPathPrefix)
 	if err != nil {
 		// The gate may have permissions only inside its customers' folders. It then cannot see their parent, or list it.
-		if visible, failure := o.Upstream.Vault.HasFolder(ctx, rows.PlacePrefix); !visible && failure == nil {
+		if visible, failure := o.Upstream.Vault.HasFolder(ctx, rows.GeneratedPathPrefix); !visible && failure == nil {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 		}
 	}
 
 	for _, item := range items {
 		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
-			if err := fn(rows.PlacePrefix+"/"+name, ""); err != nil {
+			if err := fn(rows.GeneratedPathPrefix+"/"+name, ""); err != nil {
 				return err
 			}
 		}
@@ -69,12 +69,12 @@ func (o *Orphans) List(ctx context.Context, position string, fn func(name, posit
 func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error {
 	add := func(key string, value []byte) bool {
 		name := path.Base(key) // a job's subject, such as the blob of a running upload
-		if v, ok := damage.DecodeVersion(key, value); ok {
+		if v, ok := damage.DecodeFileVersion(key, value); ok {
 			name = v.File.Blob
-		} else if rest, ok := strings.CutPrefix(key, rows.PrefixPlace+rows.PlacePrefix+"/"); ok {
+		} else if rest, ok := strings.CutPrefix(key, rows.PrefixStrandFolder+rows.GeneratedPathPrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")
-		} else if strings.HasPrefix(key, rows.PrefixRemains) {
-			var cause rows.Remains
+		} else if strings.HasPrefix(key, rows.PrefixLeftovers) {
+			var cause rows.Leftovers
 			if rows.DecodeRow(key, value, &cause) == nil && cause == rows.FailedDeletion {
 				return true // leave it an orphan, so that its deletion is retried
 			}
@@ -86,7 +86,7 @@ func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error
 	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
 	return o.Store.Rows.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
-		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixPlace, rows.PrefixTrash, rows.PrefixRemains} {
+		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixStrandFolder, rows.PrefixTrash, rows.PrefixLeftovers} {
 			errs = append(errs, r.Scan(prefix, "", add))
 		}
 		return errors.Join(errs...)
@@ -144,7 +144,7 @@ func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ 
 }
 
 // FindByPassport returns the orphans of a passport, or all orphans if passport is empty.
-func (o *Orphans) Of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+func (o *Orphans) FindByPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	if passport != "" {
 		return o.ofPassport(ctx, passport)
 	}
@@ -170,7 +170,7 @@ func (o *Orphans) ofPassport(ctx context.Context, passport registry.ID) ([]Orpha
 
 	err = o.Store.View(ctx, func(t *rows.Txn) error {
 		for _, folder := range folders {
-			if orphan := (Orphan{Name: folder, Traceable: true}); !t.FolderInUse(folder) && !slices.Contains(found, orphan) {
+			if orphan := (Orphan{Name: folder, Traceable: true}); !t.UpstreamFolderInUse(folder) && !slices.Contains(found, orphan) {
 				found = append(found, orphan)
 			}
 		}
@@ -180,14 +180,14 @@ func (o *Orphans) ofPassport(ctx context.Context, passport registry.ID) ([]Orpha
 }
 
 // SmallStoreLimit is the number of rows, and of blobs, below which a full scan takes no noticeable time.
-const SmallStore = 2 * rows.PageSize
+const SmallStoreLimit = 2 * rows.PageSize
 
 // IsSmall reports whether the store and the file storage both have fewer than SmallStoreLimit entries.
 func (o *Orphans) IsSmall(ctx context.Context) (bool, error) {
 	count := 0
 	next := func() error {
 		count++
-		if count == SmallStore {
+		if count == SmallStoreLimit {
 			return rows.ErrStopIteration
 		}
 		return nil

@@ -54,7 +54,7 @@ func validatorOf(t *rows.Txn, f upstream.File) string {
 func recordRevision(ctx context.Context, s rows.Store, at rows.Target, replaced, written upstream.File, sum []byte) {
 	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Leave no row behind if the file's folder was deleted meanwhile, or its holder is being erased.
-		if _, live := t.PlaceOf(at.Holder, at.Path); !live || t.Account(at.Holder).Erasing {
+		if _, live := t.FolderOf(at.Holder, at.Path); !live || t.Account(at.Holder).Erasing {
 			return nil
 		}
 
@@ -74,7 +74,7 @@ func dropRevision(ctx context.Context, s rows.Store, at rows.Target) {
 }
 
 // SetRevisionHeader sets the revision header of a response, if the file has a revision.
-func ShowRevision(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
+func SetRevisionHeader(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
 	var last revisionRow
 	if found, _ := s.Read(ctx, revisionKey(at), &last); found {
 		h.Set(vault.HeaderRevision, last.Revision.String())

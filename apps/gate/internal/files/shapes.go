@@ -22,7 +22,7 @@ import (
 // appears not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
 func ReadFiltered(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target, p grant.Permission) error {
 	ctx := r.Context()
-	if !at.Folder() {
+	if !at.IsFolder() {
 		if !p.Shows(at.Name) {
 			return rows.ErrNoFile
 		}
@@ -97,7 +97,7 @@ func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Pe
 
 // NewRecordsFileName returns a new file name for appended records, built from the shape (record type) and month in the request's
 // query. It returns "" if neither the query nor the grant has a shape.
-func RecordsName(query url.Values, p grant.Permission) (string, error) {
+func NewRecordsFileName(query url.Values, p grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")
 	name := shape + "/" + month + ".added-" + rows.RandomName() + ".ndjson"

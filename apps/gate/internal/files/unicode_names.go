@@ -89,14 +89,14 @@ func normalizeMixed(name string) string {
 }
 
 func (s *BlobBackend) has(ctx context.Context, at rows.Target) (bool, error) {
-	if at.Folder() {
+	if at.IsFolder() {
 		return s.Store.HasRows(ctx, rows.PrefixFile+at.Route())
 	}
 	return s.Store.Read(ctx, rows.PrefixFile+at.Route(), new(rows.Raw))
 }
 
 func (p UpstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
-	if at.Folder() {
+	if at.IsFolder() {
 		items, err := p.listAll(ctx, at)
 		if errors.Is(err, errors.ErrUnsupported) { // without listings, only the exact name sent can be found
 			return false, nil

@@ -21,10 +21,10 @@ import (
 // of these folders, the gate refuses to use it. A provider whose files are really lost sets gate.Config.AcceptLoss to a time, and
 // the gate then ignores folders seen before that time.
 type UpstreamFolders struct {
-	Vault *upstream.Vault
-	Store rows.Store
-	Now   func() time.Time
-	Trial *UpstreamTrial
+	Vault  *upstream.Client
+	Store  rows.Store
+	Now    func() time.Time
+	Tester *UpstreamTester
 }
 
 // maxFolders limits how many folders one data-loss check requests from the upstream. Usually the first folder exists, which ends
@@ -48,10 +48,10 @@ func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 			for _, e := range next {
 				// e records when the folder at the path e.Key was seen at the upstream. Expect the folder only if the customer
 				// still has it: earlier releases delete a folder's row and leave e behind.
-				var p rows.Place
+				var p rows.Folder
 				after = e.Key
-				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixPlace+e.Key, &p) && p.Deleted == "" {
-					known = append(known, t.Folder(e.Key))
+				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixStrandFolder+e.Key, &p) && p.Deleted == "" {
+					known = append(known, t.UpstreamFolder(e.Key))
 				}
 			}
 		}
@@ -83,7 +83,7 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 			return err
 		}
 		if slices.Equal(still, known) {
-			return wrapUpstreamError(rollback.WrongStore(u.Now(), rollback.Loss{Part: rollback.PartFiles, Cause: lostFolders}))
+			return wrapUpstreamError(rollback.WrongStoreError(u.Now(), rollback.Loss{Part: rollback.PartFiles, Cause: lostFolders}))
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expec
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		var seen int64
 		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.AcceptedLoss()
-		folder = t.Folder(at.Path)
+		folder = t.UpstreamFolder(at.Path)
 		return nil
 	})
 	if err != nil || known == expected {
@@ -115,7 +115,7 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expec
 
 	_ = u.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Add no row if the folder was deleted meanwhile, or its customer is being erased.
-		_, live := t.PlaceOf(at.Holder, at.Path)
+		_, live := t.FolderOf(at.Holder, at.Path)
 		if !found {
 			t.Delete(rows.PrefixFolderSeen + at.Path)
 		} else if live && !t.Account(at.Holder).Erasing {
@@ -130,7 +130,7 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expec
 // RecordFirstFolders calls RecordFolder for the first few customers' folders. It initialises the stores of earlier releases,
 // which recorded no upstream folders.
 func (u UpstreamFolders) RecordFirstFolders(ctx context.Context) {
-	first, _ := rows.Page[rows.Place](ctx, u.Store, rows.PrefixPlace, "", maxFolders) // a failure is ignored, as in RecordFolder
+	first, _ := rows.Page[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolder
 	for _, e := range first {
 		const expected = true
 		u.RecordFolder(ctx, rows.Target{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
@@ -150,8 +150,8 @@ func (u UpstreamFolders) Check(ctx context.Context) ([]string, error) {
 	if errors.Is(err, rollback.ErrWrongStore) {
 		return []string{lostFolders + ". If the folders are lost, start the gate once with --accept-loss TIME/files"}, nil
 	}
-	if err == nil && u.Trial.failed.Load() {
-		return []string{errFailedTrial.Error() + ", so moves are refused and erasures may leave files: run dcann gate check"}, nil
+	if err == nil && u.Tester.failed.Load() {
+		return []string{errFailedTest.Error() + ", so moves are refused and erasures may leave files: run dcann gate check"}, nil
 	}
 	return nil, err
 }

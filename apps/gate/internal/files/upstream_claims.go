@@ -17,10 +17,10 @@ import (
 
 // IsOwnerInDoubt reports whether a claimed upstream folder may belong to another customer by now. That is possible if the store
 // lost a revocation journal after the claim was last recorded. created is the folder's creation time, or 0.
-func IsInDoubt(t *rows.Txn, c rows.Claim, created int64) bool {
+func IsOwnerInDoubt(t *rows.Txn, c rows.Claim, created int64) bool {
 	journalMissed := rollback.ReadHistory(t).PurgeHoldStart()
 	lastRecord := max(created, time.UnixMicro(c.Counter).Unix())
-	return c.State == rows.Doubted || journalMissed != 0 && lastRecord <= journalMissed
+	return c.State == rows.ClaimUncertain || journalMissed != 0 && lastRecord <= journalMissed
 }
 
 // reservedClaims returns the claims that reserve a folder for a passport.
@@ -51,12 +51,12 @@ func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.
 // parents.
 func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
 	dir := ""
-	for wanted := range rows.PathsIn(alias + "/") {
-		matches := func(path string) bool { return rows.FolderAlias(strings.TrimSuffix(path, "/")) == wanted }
+	for wanted := range rows.PathPrefixes(alias + "/") {
+		matches := func(path string) bool { return rows.UpstreamFolderAlias(strings.TrimSuffix(path, "/")) == wanted }
 		var err error
 		dir, err = u.Vault.FindFolder(ctx, dir, matches)
 		if err != nil { // the gate may lack permission to list dir
-			u.Trial.log.Warn("cannot search the upstream for a folder that a restore has lost", "error", err)
+			u.Tester.log.Warn("cannot search the upstream for a folder that a restore has lost", "error", err)
 		}
 		if dir == "" {
 			return ""

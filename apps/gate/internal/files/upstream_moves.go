@@ -13,8 +13,8 @@ import (
 // file behind, but cannot destroy it.
 
 // RemoveCopied deletes the named files, which a move has copied to another vault, from a folder at the upstream.
-func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Place, names []string) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.Folder(p.Path) })
+func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Folder, names []string) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
 	if err != nil {
 		return err
 	}
@@ -36,8 +36,8 @@ func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Place, names [
 
 // CheckLeftovers checks whether a folder still has files at the end of its move. It returns an error if it does, the wallet
 // reports that it copied everything, and the folder is not yet deleted. Otherwise it only logs any remaining files.
-func (u UpstreamFolders) CheckLeftovers(ctx context.Context, p rows.Place, copied vault.Copied) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.Folder(p.Path) })
+func (u UpstreamFolders) CheckLeftovers(ctx context.Context, p rows.Folder, copied vault.Copied) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (u UpstreamFolders) CheckLeftovers(ctx context.Context, p rows.Place, copie
 			"repeat this step")
 	}
 
-	u.Trial.log.Warn("a move has left files at the upstream: they stay until the customer is erased",
+	u.Tester.log.Warn("a move has left files at the upstream: they stay until the customer is erased",
 		"place", p.Path, "customer", rows.PassportAlias(p.Holder))
 	return nil
 }

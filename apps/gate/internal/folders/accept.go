@@ -37,8 +37,8 @@ type Acceptor struct {
 //
 // A private strand gets no acceptance. The holder's record hides which provider has such a strand, and an acceptance logged
 // seconds after the strand was added would give the provider away.
-func (ar *Acceptor) accept(ctx context.Context, holder *lookups.Resolved, p *rows.Place) error {
-	listed := p.InRecord(holder.Record)
+func (ar *Acceptor) accept(ctx context.Context, holder *lookups.Resolved, p *rows.Folder) error {
+	listed := p.StrandInRecord(holder.Record)
 	if listed == nil || !listed.Public {
 		return nil
 	}

@@ -40,7 +40,7 @@ type Info struct {
 }
 
 // Assignment is the result of assigning a folder to a customer.
-type Mapped struct {
+type Assignment struct {
 	Path, Folder string
 	Warning      string // set if the upstream may lack the folder
 }
@@ -56,23 +56,23 @@ type Filter struct {
 
 // Each calls fn for each folder that the filter selects, ordered by passport.
 func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
-	prefix := rows.PrefixHolderPlace
+	prefix := rows.PrefixHolderFolder
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
 	}
 
 	var unproved error
 	err := rows.Each(ctx, ps.Store, prefix, func(key string, _ rows.Raw) error {
-		// The row's full key is rows.PrefixHolderPlace + passport + "/" + path.
-		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderPlace):], "/")
-		var p rows.Place
+		// The row's full key is rows.PrefixHolderFolder + passport + "/" + path.
+		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderFolder):], "/")
+		var p rows.Folder
 		var a rows.Account
 		var folder string
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
-			if t.Get(rows.PrefixPlace+path, &p) {
+			if t.Get(rows.PrefixStrandFolder+path, &p) {
 				a = t.Account(p.Holder)
 			}
-			if mapped := t.Folder(path); mapped != path {
+			if mapped := t.UpstreamFolder(path); mapped != path {
 				folder = mapped
 			}
 			return nil
@@ -82,7 +82,7 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 		}
 
 		if filter.Gone {
-			holder := ps.Parties.Get(ctx, p.Holder)
+			holder := ps.Lookups.Get(ctx, p.Holder)
 			if holder.Unproved != nil {
 				unproved = holder.Unproved
 			}
@@ -109,11 +109,11 @@ func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
 	}
 
-	holder := ps.Parties.GetFresh(ctx, id)
+	holder := ps.Lookups.GetFresh(ctx, id)
 	switch err := lookups.RequireProved(holder.Party); {
 	case err != nil:
 		return grant.Errorf(grant.ReasonOf(err), "no folder was assigned, because the passport cannot be verified: %v",
-			ps.Parties.WithCause(id, err))
+			ps.Lookups.WithCause(id, err))
 	case holder.Closed:
 		return grant.Errorf(vault.NotFound, "no folder was assigned, because the passport %s is closed", id)
 	case holder.Gone():
@@ -127,10 +127,10 @@ func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
 const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
 
 // AddAt gives a passport a folder at a location that the provider chooses. It is idempotent.
-func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Mapped, error) {
+func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Assignment, error) {
 	folder = strings.Trim(folder, "/")
 	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
-		return Mapped{}, err
+		return Assignment{}, err
 	}
 
 	var path string
@@ -138,21 +138,21 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 		path, err = ps.assign(t, passport, id, folder)
 		return err
 	})
-	return Mapped{Path: path, Folder: folder}, err
+	return Assignment{Path: path, Folder: folder}, err
 }
 
 // assign is AddAt within a transaction that holds the passport's lock. It returns the folder's path at the gate.
 func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
-	t.Lock(rows.PrefixPlace) // so that two passports cannot get overlapping folders at the same time
-	for _, p := range t.PlacesOf(passport) {
+	t.Lock(rows.PrefixStrandFolder) // so that two passports cannot get overlapping folders at the same time
+	for _, p := range t.FoldersOf(passport) {
 		if p.ID != id || p.Deleted != "" {
 			continue
 		}
-		if t.Folder(p.Path) != folder {
+		if t.UpstreamFolder(p.Path) != folder {
 			return "", grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
-				"choose another id"+orUnassign, id, t.Folder(p.Path))
+				"choose another id"+orUnassign, id, t.UpstreamFolder(p.Path))
 		}
-		if files.IsInDoubt(t, t.ClaimOn(passport, folder), p.Created) {
+		if files.IsOwnerInDoubt(t, t.ClaimOn(passport, folder), p.Created) {
 			return p.Path, ps.claim(t, passport, folder)
 		}
 		return p.Path, nil
@@ -164,24 +164,24 @@ func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (pat
 	if err := ps.claim(t, passport, folder); err != nil {
 		return "", err
 	}
-	t.ForgetRemains(passport, folder)
+	t.DeleteLeftovers(passport, folder)
 
 	path = folder
 	if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
-		path = rows.MappedPrefix + rows.RandomName()
-		t.Put(rows.PrefixFolder+path, folder)
+		path = rows.MappedPathPrefix + rows.RandomName()
+		t.Put(rows.PrefixUpstreamFolder+path, folder)
 		t.Put(rows.PrefixFolderPath+folder, path)
 	}
-	return path, ps.add(t, t.Account(passport), rows.Place{Holder: passport, ID: id, Path: path, Used: true})
+	return path, ps.add(t, t.Account(passport), rows.Folder{Holder: passport, ID: id, Path: path, Used: true})
 }
 
-// checkFree returns an error unless the folder can be assigned to the passport. The caller holds the lock rows.PrefixPlace.
+// checkFree returns an error unless the folder can be assigned to the passport. The caller holds the lock rows.PrefixStrandFolder.
 func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
-	if alias, left := t.RemainsIn(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
+	if alias, left := t.OverlappingLeftovers(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
 		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the server log is %s: "+
 			`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
 	}
-	if t.FolderInUse(folder) {
+	if t.UpstreamFolderInUse(folder) {
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
 			folder)
 	}
@@ -198,16 +198,16 @@ func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
 	if err := checkUnclaimed(t, passport, folder); err != nil {
 		return err
 	}
-	journal.RecordClaim(t, t.ClaimOn(passport, folder), rows.Assigned, ps.Now())
+	journal.RecordClaim(t, t.ClaimOn(passport, folder), rows.ClaimAssigned, ps.Now())
 	return nil
 }
 
 // checkUnclaimed returns an error if the revocation journal assigns an overlapping folder to another passport.
 func checkUnclaimed(t *rows.Txn, passport registry.ID, folder string) error {
-	switch rival, found := t.RivalClaim(passport, folder); {
+	switch rival, found := t.ConflictingClaim(passport, folder); {
 	case !found:
 		return nil
-	case rival.State == rows.Assigned:
+	case rival.State == rows.ClaimAssigned:
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with a folder whose assignment a restore has lost, and that stays "+
 			`reserved for the customer whose alias in the server log is %s: repeat "dcann gate place add" for that customer, `+
 			`or release the folder with "dcann gate place remove --keep-files"`, folder, rival.Customer)
@@ -226,20 +226,20 @@ func checkFolder(folder string) error {
 	switch {
 	case strings.Count(folder, "/") > 3 || !validName || !usable:
 		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 folder names, such as accounts/4711", folder)
-	case folder == rows.PlacePrefix || first+"/" == vault.PathReserved || first == ".well-known":
+	case folder == rows.GeneratedPathPrefix || first+"/" == vault.PathReserved || first == ".well-known":
 		return grant.Errorf(vault.Conflict, "the gate reserves the path %s: choose another", first)
 	}
 	return nil
 }
 
 // folderAt returns the folder with this path or upstream location, whichever holder owns it.
-func (ps *Set) placeAt(ctx context.Context, path string) (p rows.Place, _ error) {
+func (ps *Set) folderAt(ctx context.Context, path string) (p rows.Folder, _ error) {
 	path = strings.Trim(path, "/")
 	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // maps an upstream location to its path
 		return p, err
 	}
 
-	found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p)
+	found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p)
 	if err == nil && !found {
 		err = grant.Errorf(vault.NotFound, `there is no folder at %.80q: "dcann gate place list" shows the paths`, path)
 	}
@@ -248,7 +248,7 @@ func (ps *Set) placeAt(ctx context.Context, path string) (p rows.Place, _ error)
 
 // RemoveAt removes the folder with this path or upstream location, together with its files.
 func (ps *Set) RemoveAt(ctx context.Context, path string) error {
-	p, err := ps.placeAt(ctx, path)
+	p, err := ps.folderAt(ctx, path)
 	if err != nil {
 		return err
 	}
@@ -268,7 +268,7 @@ const notRemoved = `the folder has live grants, and was not removed: %v. To stop
 //
 // It records a deletion and a purge in the revocation journal, which every release replays without contacting the upstream.
 func (ps *Set) UnassignAt(ctx context.Context, path string) error {
-	p, err := ps.placeAt(ctx, path)
+	p, err := ps.folderAt(ctx, path)
 	if errors.Is(err, vault.NotFound) {
 		return ps.releaseClaims(ctx, strings.Trim(path, "/"), err)
 	}
@@ -278,7 +278,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 
 	err = ps.Store.View(ctx, func(t *rows.Txn) error {
 		if t.IsLeftByMove(p) {
-			return errLeftovers(t.Folder(p.Path))
+			return errLeftovers(t.UpstreamFolder(p.Path))
 		}
 		return nil
 	})
@@ -299,13 +299,13 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 	// Purge the row directly, because Bin.Purge would wait for days after a restore without the whole journal.
 	for done := false; !done; {
 		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-			var current rows.Place
-			if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Holder != p.Holder || current.Deleted == "" {
+			var current rows.Folder
+			if !t.Get(rows.PrefixStrandFolder+p.Path, &current) || current.Holder != p.Holder || current.Deleted == "" {
 				return grant.Errorf(vault.Conflict, "the folder has changed meanwhile: run the command again")
 			}
 
-			journal.ReleaseFolder(t, p.Holder, t.Folder(p.Path), ps.Now())
-			done = ps.Trash.DropPlace(t, current)
+			journal.ReleaseFolder(t, p.Holder, t.UpstreamFolder(p.Path), ps.Now())
+			done = ps.Trash.DropFolder(t, current)
 			if done {
 				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
 				journal.RecordEntry(t, p.Holder, ps.Now(), journal.NewEntry(current, journal.EntryPurge, ""))
@@ -327,16 +327,16 @@ func errLeftovers(folder string) error {
 // releaseClaims is UnassignAt for an upstream folder that has no row in the store. It returns notFound if no claim reserves the
 // folder.
 func (ps *Set) releaseClaims(ctx context.Context, folder string, notFound error) error {
-	return ps.Store.Update(ctx, rows.PrefixPlace, func(t *rows.Txn) error {
+	return ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		result := notFound
-		for _, c := range t.ReservedClaimsIn(folder) {
-			if c.Folder != rows.FolderAlias(folder) || checkFolder(folder) != nil {
+		for _, c := range t.OverlappingReservedClaims(folder) {
+			if c.Folder != rows.UpstreamFolderAlias(folder) || checkFolder(folder) != nil {
 				continue
 			}
-			if c.State == rows.Left {
+			if c.State == rows.ClaimLeftovers {
 				return errLeftovers(folder)
 			}
-			journal.RecordClaim(t, c, rows.Released, ps.Now())
+			journal.RecordClaim(t, c, rows.ClaimReleased, ps.Now())
 			result = nil
 		}
 		return result

@@ -30,7 +30,7 @@ const maxDisclosures = 64 // per folder
 type Set struct {
 	Store       rows.Store
 	Guard       *rollback.Guard
-	Parties     *lookups.Resolver
+	Lookups     *lookups.Resolver
 	Provider    *lookups.Provider
 	Grants      *grants.Set
 	Trash       *trash.Bin
@@ -65,10 +65,10 @@ func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 		return vault.Place{}, false, err
 	}
 
-	p := rows.Place{Holder: holder.ID, ID: id, Path: rows.PlacePrefix + "/" + rows.RandomName()}
+	p := rows.Folder{Holder: holder.ID, ID: id, Path: rows.GeneratedPathPrefix + "/" + rows.RandomName()}
 	created = true
 	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
-		for _, old := range t.PlacesOf(holder.ID) {
+		for _, old := range t.FoldersOf(holder.ID) {
 			if old.ID == id && old.Deleted == "" {
 				p = old
 				created = false
@@ -79,7 +79,7 @@ func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 		// The folder will be at the upstream. Encode the customer in its name, so that erasing the customer finds the folder even
 		// if the store loses this row.
 		if ps.Moves.Upstream {
-			p.Path = rows.PlacePrefix + "/" + files.OriginFor(t, ps.Provider.ID, holder.ID).NewName()
+			p.Path = rows.GeneratedPathPrefix + "/" + files.OriginFor(t, ps.Provider.ID, holder.ID).NewName()
 		}
 		a := t.Account(holder.ID)
 		if err := ps.Invitations.Admit(t, holder.ID, a, r.Invitation); err != nil {
@@ -97,7 +97,7 @@ func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 }
 
 // add stores a new folder if the quota allows it, and makes its holder a customer. a is the holder's account.
-func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
+func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
@@ -109,7 +109,7 @@ func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	if a.Erasing {
 		return rows.ErrBlocked
 	}
-	if err := accounts.QuotaOf(t, ps.Limits, p.Holder, now).Admit(t, a, p.Usage); err != nil {
+	if err := accounts.QuotaOf(t, ps.Limits, p.Holder, now).CheckGrowth(t, a, p.Usage); err != nil {
 		return err
 	}
 
@@ -125,8 +125,8 @@ func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 	a.Held.Add(1, p.Usage) // Held is Live plus the trash
 	t.PutAccount(p.Holder, a)
 
-	t.Put(rows.PrefixPlace+p.Path, p)
-	t.Put(rows.PrefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
+	t.Put(rows.PrefixStrandFolder+p.Path, p)
+	t.Put(rows.PrefixHolderFolder+string(p.Holder)+"/"+p.Path, p.ID)
 	return nil
 }
 
@@ -134,18 +134,18 @@ func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Place) error {
 // text.
 func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
-	var p rows.Place
+	var p rows.Folder
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
 	err := ps.Store.Update(ctx, holder.ID, func(t *rows.Txn) (err error) {
 		var ok bool
-		p, ok = t.PlaceOf(holder.ID, d.Strand.Path)
+		p, ok = t.FolderOf(holder.ID, d.Strand.Path)
 		if !ok || p.ID != id {
 			return rows.ErrNotYours
 		}
 
 		// A move to another vault freezes the folder. A disclosure unfreezes it if the record still points to it, as when a
 		// recovery has undone the move.
-		if p.InRecord(holder.Record) != nil || strand.In(holder.Record) {
+		if p.StrandInRecord(holder.Record) != nil || strand.In(holder.Record) {
 			p.Frozen = false
 		}
 
@@ -166,7 +166,7 @@ func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string
 //
 // A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a recovery.
 // So an old disclosure is kept until the record has lacked its strand for accounts.TrashRetention, and that change is final.
-func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *lookups.Resolved, strand grant.Strand, text string) error {
+func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.Resolved, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
 		t.Put(rows.PrefixDisclosure+p.Path+" "+string(strand.Digest), text)
@@ -181,7 +181,7 @@ func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *lookups.Resolve
 			p.Used = true
 		case s.Missing == 0 || s.Digest == strand.Digest: // start the retention period
 			s.Missing = now.Unix()
-		case now.Sub(time.Unix(s.Missing, 0)) > accounts.KeepDeleted && holder.IsFinal(now):
+		case now.Sub(time.Unix(s.Missing, 0)) > accounts.TrashRetention && holder.IsFinal(now):
 			t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 			continue
 		}
@@ -194,28 +194,28 @@ func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Place, holder *lookups.Resolve
 			"the vault keeps at most %d versions of a strand's description. Try again in four days",
 			maxDisclosures)
 	}
-	t.Put(rows.PrefixPlace+p.Path, p)
+	t.Put(rows.PrefixStrandFolder+p.Path, p)
 	return nil
 }
 
 // AcceptAt submits the acceptance for the folder at path, if the holder's record lists its public strand by now.
 func (ps *Set) AcceptAt(ctx context.Context, path string) error {
-	var p rows.Place
-	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+	var p rows.Folder
+	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	return ps.Acceptor.accept(ctx, ps.Parties.GetFresh(ctx, p.Holder), &p)
+	return ps.Acceptor.accept(ctx, ps.Lookups.GetFresh(ctx, p.Holder), &p)
 }
 
 // Delete deletes a holder's folder. It also succeeds if the holder has no such folder, and so reveals nothing about other
 // holders' folders. copied is set only if the deletion ends a move. Such a deletion removes no file at an upstream: see
 // RemoveCopied.
 func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
-	var p rows.Place
+	var p rows.Folder
 	var keepFolder bool
 	err := ps.Store.View(ctx, func(t *rows.Txn) error {
-		if t.Get(rows.PrefixPlace+path, &p) && p.Deleted != "" {
-			_, hasNewOwner := t.RivalClaim(p.Holder, t.Folder(p.Path))
+		if t.Get(rows.PrefixStrandFolder+path, &p) && p.Deleted != "" {
+			_, hasNewOwner := t.ConflictingClaim(p.Holder, t.UpstreamFolder(p.Path))
 			keepFolder = hasNewOwner || t.IsLeftByMove(p)
 		}
 		return nil
@@ -223,7 +223,7 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, 
 	if err != nil || p.Holder != holder || p.ID != id || keepFolder {
 		return err
 	}
-	if err := ps.Moves.Folders.AllowDeletion(ctx, p); err != nil {
+	if err := ps.Moves.Folders.CheckDeletionAllowed(ctx, p); err != nil {
 		return err
 	}
 
@@ -248,7 +248,7 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, 
 
 // remove ends a folder's grants, and moves the folder to the trash. by is journal.ByProvider, journal.ByMove, or empty for the
 // holder's own request.
-func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
+func (ps *Set) remove(ctx context.Context, p rows.Folder, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
 		if err != nil {
@@ -258,14 +258,14 @@ func (ps *Set) remove(ctx context.Context, p rows.Place, by string) error {
 			return nil
 		}
 		if done {
-			return ps.Backend.ClearPlace(ctx, p)
+			return ps.Backend.ClearFolder(ctx, p)
 		}
 	}
 }
 
 // tryRemove is one attempt of remove. It keeps the folder and returns false if the holder deposited a grant during the attempt,
 // because that grant may not have ended.
-func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done bool, _ error) {
+func (ps *Set) tryRemove(ctx context.Context, p rows.Folder, by string) (done bool, _ error) {
 	var before rows.Account
 	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
 		return false, err
@@ -282,21 +282,21 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done boo
 	err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		a := t.Account(p.Holder)
 		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
-		if current, ok := t.PlaceOf(p.Holder, p.Path); ok && done {
+		if current, ok := t.FolderOf(p.Holder, p.Path); ok && done {
 			entry := journal.NewEntry(current, journal.EntryDelete, "")
 			entry.Version = by // for a folder, this field records who deleted it
 			current.Act = journal.RecordEntry(t, p.Holder, ps.Now(), entry)
-			ps.Trash.DeletePlace(t, current, by)
+			ps.Trash.DeleteFolder(t, current, by)
 		} else if p.Deleted != "" && by == journal.ByMove && !a.Erasing {
 			// An earlier deletion of the folder may have failed at the upstream.
-			t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
+			t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
 		}
 
 		if done && by == journal.ByMove && t.IsLeftByMove(p) {
-			journal.RecordClaim(t, t.ClaimOn(p.Holder, t.Folder(p.Path)), rows.Left, ps.Now())
+			journal.RecordClaim(t, t.ClaimOn(p.Holder, t.UpstreamFolder(p.Path)), rows.ClaimLeftovers, ps.Now())
 		}
 		if by == journal.ByProvider {
-			trash.MarkRemoved(t, p.Holder)
+			trash.MarkCustomerRemoved(t, p.Holder)
 		}
 		return nil
 	})
@@ -305,8 +305,8 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Place, by string) (done boo
 
 // DropUnused permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a move.
 func (ps *Set) DropUnused(ctx context.Context, path string) error {
-	var p rows.Place
-	if found, err := ps.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+	var p rows.Folder
+	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
 	}
 
@@ -314,34 +314,34 @@ func (ps *Set) DropUnused(ctx context.Context, path string) error {
 		return err
 	}
 	if len(p.Strands) > 0 { // the record may list its strand by now
-		holder := ps.Parties.Get(ctx, p.Holder)
+		holder := ps.Lookups.Get(ctx, p.Holder)
 		err := lookups.RequireProved(holder.WithMaxAge(lookups.MaxProofAge, ps.Now()))
-		if err != nil || p.InRecord(holder.Record) != nil {
+		if err != nil || p.StrandInRecord(holder.Record) != nil {
 			return err
 		}
 	}
 
 	return ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-		current, ok := t.PlaceOf(p.Holder, p.Path)
+		current, ok := t.FolderOf(p.Holder, p.Path)
 		inUse := current.Used || current.From != nil || current.Usage.Files != 0
 		newDisclosure := len(current.Strands) != len(p.Strands)
 		if !ok || inUse || newDisclosure {
 			return nil
 		}
 
-		if !trash.HasDeleted(t, current) { // none of its files is in the trash
-			ps.Trash.DropPlace(t, current)
-			accounts.MarkAwayIfNoPlaces(t, p.Holder, ps.Now())
+		if !trash.HasTrashedFiles(t, current) { // none of its files is in the trash
+			ps.Trash.DropFolder(t, current)
+			accounts.SetAwayIfNoFolders(t, p.Holder, ps.Now())
 		}
 		return nil
 	})
 }
 
 // ListFoldersAndGrants returns a holder's folders and a page of their grants, from one consistent view of the store.
-func (ps *Set) Holdings(ctx context.Context, holder *lookups.Resolved, after string) (vault.Holder, error) {
+func (ps *Set) ListFoldersAndGrants(ctx context.Context, holder *lookups.Resolved, after string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows.Txn) error {
-		ownFolders := t.PlacesOf(holder.ID)
+		ownFolders := t.FoldersOf(holder.ID)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
 		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownFolders, ps.Now())}
@@ -353,7 +353,7 @@ func (ps *Set) Holdings(ctx context.Context, holder *lookups.Resolved, after str
 			shown := holderView(&p, holder.Party)
 
 			// Show the disclosure of the strand that is in the record, or else the newest disclosure.
-			s := p.InRecord(holder.Record)
+			s := p.StrandInRecord(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
 				s = &p.Strands[len(p.Strands)-1]
 			}

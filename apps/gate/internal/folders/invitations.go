@@ -31,8 +31,8 @@ import (
 const MaxInvitedFolders = 16
 
 // InvitationBatch is a request for several invitations, which are stored in one transaction.
-type Batch struct {
-	Requests []accounts.Request
+type InvitationBatch struct {
+	Requests []accounts.InvitationRequest
 	Valid    time.Duration
 
 	// Run is a random ID that all batches from one run of a bulk invitation list share. If it is set, each request's label
@@ -44,14 +44,14 @@ type Batch struct {
 }
 
 // InvitationResult is the result of one request in an InvitationBatch.
-type Invited struct {
+type InvitationResult struct {
 	accounts.Invitation
 	Code    string // empty if the invitation was issued with a secret other than the request's
 	Refusal error
 }
 
 // Invite issues a batch of invitations, and returns a result for each request. A rejected request does not affect the others.
-func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
+func (ps *Set) Invite(ctx context.Context, b InvitationBatch) ([]InvitationResult, error) {
 	if b.Valid <= 0 {
 		return nil, grant.Errorf(vault.Invalid,
 			"the invitation would be valid for %s: expected a positive duration, such as 48h", b.Valid)
@@ -60,7 +60,7 @@ func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 	requests := make([]checkedRequest, len(b.Requests))
 	classes := classNames{}
 	for i, r := range b.Requests {
-		requests[i].Request, requests[i].invalid = ps.normalise(r, classes)
+		requests[i].InvitationRequest, requests[i].invalid = ps.normalise(r, classes)
 	}
 	if !b.Recover {
 		if err := ps.checkFolders(ctx, b, requests); err != nil {
@@ -68,8 +68,8 @@ func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 		}
 	}
 
-	results := make([]Invited, len(requests))
-	err := ps.Store.Update(ctx, rows.PrefixPlace, func(t *rows.Txn) error {
+	results := make([]InvitationResult, len(requests))
+	err := ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		for i, r := range requests {
 			results[i] = ps.invite(t, b, r)
 		}
@@ -80,7 +80,7 @@ func (ps *Set) Invite(ctx context.Context, b Batch) ([]Invited, error) {
 
 // checkedRequest is a request plus the results of the checks that run before the transaction.
 type checkedRequest struct {
-	accounts.Request
+	accounts.InvitationRequest
 	invalid error
 	missing string // a requested folder that the upstream lacks
 
@@ -89,7 +89,7 @@ type checkedRequest struct {
 
 // checkFolders sets the field missing of each request that names a folder which the upstream lacks. It skips the accounts that
 // will get no new invitation.
-func (ps *Set) checkFolders(ctx context.Context, b Batch, requests []checkedRequest) error {
+func (ps *Set) checkFolders(ctx context.Context, b InvitationBatch, requests []checkedRequest) error {
 	if b.Run != "" {
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
 			for i, r := range requests {
@@ -113,45 +113,45 @@ func (ps *Set) checkFolders(ctx context.Context, b Batch, requests []checkedRequ
 	return checks.Wait()
 }
 
-func (ps *Set) invite(t *rows.Txn, b Batch, r checkedRequest) Invited {
+func (ps *Set) invite(t *rows.Txn, b InvitationBatch, r checkedRequest) InvitationResult {
 	if r.invalid != nil {
-		return Invited{Refusal: r.invalid}
+		return InvitationResult{Refusal: r.invalid}
 	}
 
 	code := r.Code(ps.Provider.ID)
-	switch same, found, err := ps.Invitations.Repeated(t, code, r.Request); {
+	switch same, found, err := ps.Invitations.FindByCode(t, code, r.InvitationRequest); {
 	case err != nil:
-		return Invited{Refusal: err}
+		return InvitationResult{Refusal: err}
 	case found:
-		return Invited{Invitation: same, Code: code}
+		return InvitationResult{Invitation: same, Code: code}
 	case b.Recover:
-		return Invited{}
+		return InvitationResult{}
 	}
 	if b.Run != "" {
-		if earlier, found, err := ps.Invitations.OfAccount(t, r.Request, b.Run); found {
-			return Invited{Invitation: earlier, Refusal: err}
+		if earlier, found, err := ps.Invitations.FindByAccount(t, r.InvitationRequest, b.Run); found {
+			return InvitationResult{Invitation: earlier, Refusal: err}
 		}
 	}
 
 	if r.wasInvited {
-		return Invited{Refusal: grant.Errorf(vault.Conflict, "the account's earlier invitation has just ended: run the command again")}
+		return InvitationResult{Refusal: grant.Errorf(vault.Conflict, "the account's earlier invitation has just ended: run the command again")}
 	}
 	if r.missing != "" {
-		return Invited{Refusal: grant.Errorf(vault.NotFound, "the upstream has no folder %s: check its spelling", r.missing)}
+		return InvitationResult{Refusal: grant.Errorf(vault.NotFound, "the upstream has no folder %s: check its spelling", r.missing)}
 	}
 	for _, folder := range r.Folders {
 		const anyPassport = ""
 		if err := cmp.Or(ps.checkFree(t, anyPassport, folder.Path), checkUnclaimed(t, anyPassport, folder.Path)); err != nil {
-			return Invited{Refusal: err}
+			return InvitationResult{Refusal: err}
 		}
 	}
-	return Invited{Invitation: ps.Invitations.Issue(t, code, r.Request, b.Valid, b.Run), Code: code}
+	return InvitationResult{Invitation: ps.Invitations.Issue(t, code, r.InvitationRequest, b.Valid, b.Run), Code: code}
 }
 
 var secretForm = regexp.MustCompile(`^[a-z0-9]{26,64}$`)
 
 // normalise validates a request, fills in its defaults, and converts its folders to their stored form.
-func (ps *Set) normalise(r accounts.Request, classes classNames) (accounts.Request, error) {
+func (ps *Set) normalise(r accounts.InvitationRequest, classes classNames) (accounts.InvitationRequest, error) {
 	r.Secret = cmp.Or(r.Secret, rows.RandomName())
 	switch {
 	case !secretForm.MatchString(r.Secret):
@@ -218,7 +218,7 @@ func (ps *Set) normaliseFolder(typed accounts.Folder, classes classNames) (accou
 	f.Class = slices.Compact(f.Class)
 
 	// Check now that the strand will be valid, because a wallet learns of the folder only after it has used up the code.
-	strand := registry.Strand{ID: f.Strand, Provider: ps.Provider.ID, Path: rows.PlacePrefix,
+	strand := registry.Strand{ID: f.Strand, Provider: ps.Provider.ID, Path: rows.GeneratedPathPrefix,
 		Visibility: registry.Granted, Class: f.Class}
 	if _, err := registry.NewDisclosure(strand); err != nil {
 		return f, grant.Errorf(vault.Invalid, "%v", err)
@@ -261,7 +261,7 @@ func (ps *Set) Redeem(ctx context.Context, holder *lookups.Resolved, r vault.Red
 			return err
 		}
 
-		redeemed.Places = invitedPlaces(t, holder.ID, folders)
+		redeemed.Places = invitedFolders(t, holder.ID, folders)
 		if len(redeemed.Places) == 0 {
 			return accounts.ErrBadCode
 		}
@@ -284,7 +284,7 @@ func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []ac
 	holder.CopyKeysTo(&a)
 	t.PutAccount(holder.ID, a)
 
-	for _, p := range t.PlacesOf(holder.ID) {
+	for _, p := range t.FoldersOf(holder.ID) {
 		taken = append(taken, p.ID)
 	}
 	for _, folder := range folders {
@@ -306,11 +306,11 @@ func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []ac
 }
 
 // invitedFolders returns those of an invitation's folders that the holder currently has.
-func invitedPlaces(t *rows.Txn, holder registry.ID, folders []accounts.Folder) (all []vault.InvitedPlace) {
+func invitedFolders(t *rows.Txn, holder registry.ID, folders []accounts.Folder) (all []vault.InvitedPlace) {
 	for _, folder := range folders {
 		path := folder.Path
 		t.Get(rows.PrefixFolderPath+folder.Path, &path) // maps an upstream location to its path
-		if p, ok := t.PlaceOf(holder, path); ok {
+		if p, ok := t.FolderOf(holder, path); ok {
 			all = append(all, vault.InvitedPlace{ID: p.ID, Path: p.Path, Class: folder.Class})
 		}
 	}

@@ -74,7 +74,7 @@ func CheckMove(r vault.PlaceRequest) error {
 // applyRequest applies a holder's create-folder request to p, and stores p. If r.From is set, the folder becomes the destination
 // of a move, provided that the holder's quota has room. Any such request unfreezes the folder, because the holder is about to
 // write to it.
-func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) error {
+func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Folder, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {
 			return err
@@ -94,12 +94,12 @@ func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Place, r vault.PlaceRequest) 
 	}
 
 	p.Frozen = false
-	t.Put(rows.PrefixPlace+p.Path, p)
+	t.Put(rows.PrefixStrandFolder+p.Path, p)
 	return nil
 }
 
 // checkRoom checks that a folder can grow to the size of room. It reserves nothing.
-func (ms *Moves) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
+func (ms *Moves) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) error {
 	if room.Largest > ms.MaxFileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
 			ms.MaxFileBytes, room.Largest)
@@ -109,7 +109,7 @@ func (ms *Moves) checkRoom(t *rows.Txn, p rows.Place, room vault.Room) error {
 	}
 
 	growth := rows.Usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
-	err := accounts.QuotaOf(t, ms.Limits, p.Holder, ms.Now()).Admit(t, t.Account(p.Holder), growth)
+	err := accounts.QuotaOf(t, ms.Limits, p.Holder, ms.Now()).CheckGrowth(t, t.Account(p.Holder), growth)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
 		refusal.Detail = fmt.Sprintf("the move needs room for %d files with %d bytes: %v", room.Files, room.Bytes, err)
 	}
@@ -123,10 +123,10 @@ func (ms *Moves) Step(ctx context.Context, holder *lookups.Resolved, id string, 
 		return vault.Place{}, err
 	}
 
-	var p rows.Place
+	var p rows.Folder
 	err := ms.Store.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		var ok bool
-		p, ok = t.PlaceOf(holder.ID, r.Path)
+		p, ok = t.FolderOf(holder.ID, r.Path)
 		if !ok || p.ID != id {
 			return rows.ErrNotYours
 		}
@@ -141,7 +141,7 @@ func (ms *Moves) Step(ctx context.Context, holder *lookups.Resolved, id string, 
 			p.To = &r.To
 			p.Frozen = r.Freeze
 		}
-		t.Put(rows.PrefixPlace+p.Path, p)
+		t.Put(rows.PrefixStrandFolder+p.Path, p)
 		return nil
 	})
 	return holderView(&p, holder.Party), err
@@ -155,9 +155,9 @@ func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vau
 		return nil
 	}
 
-	var folder rows.Place
+	var folder rows.Folder
 	err := ms.Store.View(ctx, func(t *rows.Txn) error {
-		for _, p := range t.PlacesOf(holder) {
+		for _, p := range t.FoldersOf(holder) {
 			if p.ID == id && p.Deleted == "" {
 				folder = p
 			}
@@ -168,7 +168,7 @@ func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vau
 	if err != nil || unfreezes {
 		return err
 	}
-	return ms.Folders.AllowMove(ctx, folder.Path)
+	return ms.Folders.CheckMoveAllowed(ctx, folder.Path)
 }
 
 // RemoveCopied deletes files that the holder's wallet has copied to another vault, even from a frozen folder, and returns their
@@ -178,8 +178,8 @@ func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string
 		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)
 	}
 
-	var p rows.Place
-	if _, err := ms.Store.Read(ctx, rows.PrefixPlace+r.Path, &p); err != nil {
+	var p rows.Folder
+	if _, err := ms.Store.Read(ctx, rows.PrefixStrandFolder+r.Path, &p); err != nil {
 		return nil, err
 	}
 	if !p.BelongsTo(holder) || p.ID != id {
@@ -189,23 +189,23 @@ func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string
 		return nil, nil
 	}
 
-	if err := ms.Folders.AllowDeletion(ctx, p); err != nil {
+	if err := ms.Folders.CheckDeletionAllowed(ctx, p); err != nil {
 		return nil, err
 	}
 	return r.Names, ms.Folders.RemoveCopied(ctx, p, r.Names)
 }
 
 // CheckWritable returns an error if a target's folder does not exist or is frozen.
-func (ms *Moves) Writable(ctx context.Context, at rows.Target) error {
-	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.Writable(at) })
+func (ms *Moves) CheckWritable(ctx context.Context, at rows.Target) error {
+	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) })
 }
 
 // holderView returns the holder's view of a folder. The folder is ready once the holder's registry record lists its strand.
-func holderView(p *rows.Place, holder grant.Party) vault.Place {
+func holderView(p *rows.Folder, holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {
 		state = vault.Unknown
-	} else if p.InRecord(holder.Record) != nil {
+	} else if p.StrandInRecord(holder.Record) != nil {
 		state = vault.Ready
 	}
 

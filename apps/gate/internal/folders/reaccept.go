@@ -24,7 +24,7 @@ import (
 // rows.PrefixUnaccepted, and a second pass retries those rows.
 type Reacceptor struct {
 	Store     rows.Store
-	Parties   *lookups.Resolver
+	Lookups   *lookups.Resolver
 	Provider  *lookups.Provider
 	Acceptor  *Acceptor
 	Ownership *ownership.Claim
@@ -53,10 +53,10 @@ func theftsOf(ring registry.Keyring) string {
 func (r *Reacceptor) Passes() []storewalk.Pass {
 	all := storewalk.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
 	all.Stages = func(string) []storewalk.Stage {
-		return []storewalk.Stage{storewalk.Walk(r.Store, rows.PrefixHolderPlace, r.visit)}
+		return []storewalk.Stage{storewalk.Walk(r.Store, rows.PrefixHolderFolder, r.visit)}
 	}
 	all.Due = func(ctx context.Context, last storewalk.Row) (string, error) {
-		if thefts := theftsOf(r.Parties.Get(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
+		if thefts := theftsOf(r.Lookups.Get(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
 			return thefts, nil
 		}
 		return "", nil
@@ -77,7 +77,7 @@ func (r *Reacceptor) Passes() []storewalk.Pass {
 
 // hold returns the reason why the gate may not sign acceptances now, or nil. One reason is that it still uses the stolen key.
 func (r *Reacceptor) hold(ctx context.Context) error {
-	if err := r.Ownership.Hold(ctx); err != nil {
+	if err := r.Ownership.CheckMayDelete(ctx); err != nil {
 		return err
 	}
 	return r.Provider.RequireActive(ctx)
@@ -88,12 +88,12 @@ func (r *Reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) 
 	var workers errgroup.Group
 	workers.SetLimit(reacceptWorkers)
 	for _, e := range page {
-		workers.Go(func() error { return r.visitPlace(ctx, e.Key) })
+		workers.Go(func() error { return r.visitFolder(ctx, e.Key) })
 	}
 	return workers.Wait()
 }
 
-func (r *Reacceptor) visitPlace(ctx context.Context, key string) error {
+func (r *Reacceptor) visitFolder(ctx context.Context, key string) error {
 	passport, path, _ := strings.Cut(key, "/")
 	failure := r.accept(ctx, path)
 	failedBefore, err := r.Store.Read(ctx, rows.PrefixUnaccepted+key, new(rows.Raw))
@@ -107,7 +107,7 @@ func (r *Reacceptor) visitPlace(ctx context.Context, key string) error {
 	return r.Store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
 		if failure == nil {
 			t.Delete(rows.PrefixUnaccepted + key)
-		} else if t.Get(rows.PrefixHolderPlace+key, new(rows.Raw)) { // otherwise the folder was erased meanwhile
+		} else if t.Get(rows.PrefixHolderFolder+key, new(rows.Raw)) { // otherwise the folder was erased meanwhile
 			t.Put(rows.PrefixUnaccepted+key, true)
 		}
 		return nil
@@ -116,15 +116,15 @@ func (r *Reacceptor) visitPlace(ctx context.Context, key string) error {
 
 // accept submits an acceptance for the folder at path, if its strand is public and has no valid acceptance.
 func (r *Reacceptor) accept(ctx context.Context, path string) error {
-	var p rows.Place
-	if found, err := r.Store.Read(ctx, rows.PrefixPlace+path, &p); !found || p.Deleted != "" {
+	var p rows.Folder
+	if found, err := r.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
 	}
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Public }) {
 		return nil
 	}
 
-	holder := *r.Parties.FindInPass(ctx, p.Holder)
+	holder := *r.Lookups.FindForWalk(ctx, p.Holder)
 	if err := lookups.RequireProved(holder.Party); err != nil || holder.Gone() {
 		return err
 	}
@@ -132,7 +132,7 @@ func (r *Reacceptor) accept(ctx context.Context, path string) error {
 	// A registry in another country does not know the provider's keys, so only a lookup in both countries shows which acceptances
 	// are void.
 	if holder.Home != r.Provider.ID.Country() {
-		both, err := r.Parties.FindWithProviders(ctx, p.Holder)
+		both, err := r.Lookups.FindWithProviders(ctx, p.Holder)
 		if err != nil {
 			return err
 		}

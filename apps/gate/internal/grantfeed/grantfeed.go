@@ -33,7 +33,7 @@ type Feed struct {
 
 // CountPending is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure the row is
 // kept, and CountAllPending retries it.
-func (nf *Feed) CountMarked(ctx context.Context, key string, _ <-chan struct{}) {
+func (nf *Feed) CountPending(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
@@ -41,7 +41,7 @@ func (nf *Feed) CountMarked(ctx context.Context, key string, _ <-chan struct{}) 
 }
 
 // CountAllPending counts the pending changes that a crash, an outage or a repair of the store has left behind.
-func (nf *Feed) CountAll(ctx context.Context) error {
+func (nf *Feed) CountAllPending(ctx context.Context) error {
 	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.Raw) error { return nf.count(ctx, key) })
 }
 
@@ -81,7 +81,7 @@ func (nf *Feed) count(ctx context.Context, key string) error {
 // addChanges adds n to a grant's total, and moves the grant to the end of its company's list of changes.
 func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n int64) {
 	t.Lock(string(company))
-	list := rows.PrefixChangeList + string(company)
+	list := rows.PrefixGrantFeed + string(company)
 	var row rows.ChangeCount
 	if t.Get(rows.PrefixChangeCount+string(name), &row) {
 		t.Delete(list + "/" + row.Cursor)
@@ -97,11 +97,11 @@ func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n 
 // was issued. A cursor from GET dcann/receipts is valid too, and has only the receipt position.
 type Cursor struct{ receipt, change, restored string }
 
-var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
+var cursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
 
 // ParseCursor parses the query parameter "after", which may be empty.
 func ParseCursor(text string) (Cursor, error) {
-	m := newsCursorPattern.FindStringSubmatch(text)
+	m := cursorPattern.FindStringSubmatch(text)
 	if m == nil {
 		return Cursor{}, grant.Errorf(vault.Invalid,
 			"the query parameter 'after' is invalid: expected the value of the field 'next' from the previous page")
@@ -118,7 +118,7 @@ const maxChanges = 100
 // start of the lost period, if that is known.
 func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
-	changed := rows.PrefixChangeList + string(company)
+	changed := rows.PrefixGrantFeed + string(company)
 	read := func(t *rows.Txn) error {
 		cursor := after
 		restored := strconv.FormatInt(nf.Guard.LastRestore(), 10)
@@ -176,7 +176,7 @@ const clockMargin = time.Minute
 // an existing receipt, or the next page would be a Reset too.
 func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor {
 	known, _ := strconv.ParseInt(c.restored, 10, 64)
-	from, lost := rollback.ReadHistory(t).LostAfter(known)
+	from, lost := rollback.ReadHistory(t).FirstLossAfter(known)
 	if !lost && !receiptLost {
 		return c
 	}

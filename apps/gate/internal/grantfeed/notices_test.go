@@ -139,7 +139,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 
 // A company chooses its own domain, so the gate posts no notice to a local address, or to a domain that no accreditation has
 // verified.
-func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
+func TestNoticesGoOnlyToAccreditedPublicDomains(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("got a notice, want none") }))
 	defer server.Close()

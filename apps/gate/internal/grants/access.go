@@ -27,13 +27,13 @@ import (
 type Checker struct {
 	Store    rows.Store
 	Guard    *rollback.Guard
-	Parties  *lookups.Resolver
+	Lookups  *lookups.Resolver
 	Provider *lookups.Provider
 	Receipts *Receipts
 	Now      func() time.Time
 	Outage   time.Duration // gate.Config.Outage
 	ReadOnly rows.ReadOnly
-	Held     atomic.Pointer[error] // if set, every access fails with this error
+	BlockErr atomic.Pointer[error] // if set, every access fails with this error
 
 	reads singleflight.Group // keyed by grant, so that parallel reads share one signature
 }
@@ -49,7 +49,7 @@ type Access struct {
 // checks only that the grant is valid. key is the public key with which the client obtained its token.
 func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*Access, error) {
-	if held := ac.Held.Load(); held != nil {
+	if held := ac.BlockErr.Load(); held != nil {
 		return nil, *held
 	}
 
@@ -74,12 +74,12 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 
 		// Collect the strands that the holder has disclosed to this vault. grant.Check requires the holder's record to list
 		// one of them.
-		switch p := (rows.Place{}); {
+		switch p := (rows.Folder{}); {
 		case holder.Blocked: // no strands, so the check fails
 		case content.LinksAlone(): // the grant names no path, so any of the holder's strands qualifies
-			p = t.AllPlaces(content.Iss)
+			p = t.MergedFolder(content.Iss)
 			f.Strands = p.GrantStrands()
-		case rows.GetCached(t, rows.PrefixPlace+f.Path, &p) && p.BelongsTo(content.Iss):
+		case rows.GetCached(t, rows.PrefixStrandFolder+f.Path, &p) && p.BelongsTo(content.Iss):
 			f.Strands = p.GrantStrands()
 		}
 
@@ -98,10 +98,10 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 
 	provider, _ := ac.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
 	f.Provider = provider.WithMaxAge(maxAge, f.Now)
-	f.Holder = ac.Parties.GetAtLeast(ctx, content.Iss, holder).WithMaxAge(maxAge, f.Now)
+	f.Holder = ac.Lookups.GetAtLeast(ctx, content.Iss, holder).WithMaxAge(maxAge, f.Now)
 	if !content.Open() {
-		company := ac.Parties.Get(ctx, content.Grantee.ID)
-		f.Grantee = ac.Parties.AtEpoch(ctx, company, content.Grantee.Epoch).WithMaxAge(maxAge, f.Now)
+		company := ac.Lookups.Get(ctx, content.Grantee.ID)
+		f.Grantee = ac.Lookups.AtEpoch(ctx, company, content.Grantee.Epoch).WithMaxAge(maxAge, f.Now)
 	}
 
 	return a, grant.Check(content, f)
@@ -135,7 +135,7 @@ const maxOpenGrants = 8
 func (ac *Checker) AuthorizeOpen(ctx context.Context, route string) (*Access, error) {
 	var open []rows.KeyValue[rows.Raw]
 	err := ac.Store.View(ctx, func(t *rows.Txn) error {
-		for path := range rows.PathsIn(route) {
+		for path := range rows.PathPrefixes(route) {
 			if len(open) == 0 && registry.ValidPath(path) {
 				open = rows.Scan[rows.Raw](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)
 			}
@@ -177,7 +177,7 @@ func (ac *Checker) Presign(a *Access, c grant.ReceiptContent) (*grant.Receipt, e
 }
 
 // RecordAccess counts a new access under the grant, and stores and returns its receipt.
-func (ac *Checker) Record(t *rows.Txn, a *Access, c grant.ReceiptContent) (string, error) {
+func (ac *Checker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptContent) (string, error) {
 	accesses := a.Facts.Accesses.Add(a.Facts.Action, a.Row.Content.Frequency, a.Facts.Now)
 	t.Put(a.accessesKey(), accesses)
 	c.Path = a.Facts.Path
@@ -242,7 +242,7 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 			return err
 		}
 		t.Presigned = signed
-		_, err := ac.Record(t, a, receipt)
+		_, err := ac.RecordAccess(t, a, receipt)
 		return err
 	})
 }

@@ -25,7 +25,7 @@ type Set struct {
 	Store     rows.Store
 	Exclusive bool // true if no other gate can share the store
 	Guard     *rollback.Guard
-	Parties   *lookups.Resolver
+	Lookups   *lookups.Resolver
 	Provider  *lookups.Provider
 	Receipts  *Receipts
 	Now       func() time.Time
@@ -103,7 +103,7 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *look
 		return d, nil, err
 	}
 
-	all, err := gs.grantedPlaces(ctx, holder, g)
+	all, err := gs.grantedFolders(ctx, holder, g)
 	if err != nil {
 		return d, nil, err
 	}
@@ -115,7 +115,7 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *look
 	// check runs grant.Check for each folder, and uses resolve to get the company's record.
 	check := func(resolve func(context.Context, registry.ID) *lookups.Resolved) error {
 		if !g.Open() {
-			company = gs.Parties.AtEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
+			company = gs.Lookups.AtEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
 			f.Grantee = company.WithMaxAge(lookups.MaxProofAge, now)
 		}
 		for _, p := range all {
@@ -128,9 +128,9 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *look
 		return nil
 	}
 
-	err = check(gs.Parties.Get)
-	if err != nil && gs.Parties.MayLookUp(from) { // the wallet may have seen a newer record of the company
-		err = check(gs.Parties.GetFresh)
+	err = check(gs.Lookups.Get)
+	if err != nil && gs.Lookups.MayLookUp(from) { // the wallet may have seen a newer record of the company
+		err = check(gs.Lookups.GetFresh)
 	}
 	return f.Deposit, company, err
 }
@@ -149,18 +149,18 @@ func (gs *Set) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 }
 
 // grantedFolders returns the folders that a grant covers. Each must be the holder's, and have a strand in the holder's record.
-func (gs *Set) grantedPlaces(ctx context.Context, holder *lookups.Resolved, g *grant.Grant) (all []rows.Place, _ error) {
+func (gs *Set) grantedFolders(ctx context.Context, holder *lookups.Resolved, g *grant.Grant) (all []rows.Folder, _ error) {
 	err := gs.Store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
-			all = []rows.Place{t.AllPlaces(holder.ID)}
-			if all[0].InRecord(holder.Record) == nil {
+			all = []rows.Folder{t.MergedFolder(holder.ID)}
+			if all[0].StrandInRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
 			}
 		}
 
 		for _, path := range g.Paths {
-			p, ok := t.PlaceOf(holder.ID, path)
-			if !ok || p.InRecord(holder.Record) == nil {
+			p, ok := t.FolderOf(holder.ID, path)
+			if !ok || p.StrandInRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours,
 					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
 			}
@@ -186,7 +186,7 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company
 	switch {
 	case a.Blocked:
 		return "", rows.ErrBlocked
-	case g.LinksAlone() && len(t.PlacesOf(holder.ID)) == 0: // the holder was erased since checkDeposit
+	case g.LinksAlone() && len(t.FoldersOf(holder.ID)) == 0: // the holder was erased since checkDeposit
 		return "", rows.ErrNotYours
 	case t.Get(rows.PrefixGrantTexts+name, new(rows.Raw)):
 		// The grant's text is stored, but its state row is lost. That row may have recorded a revocation.
@@ -200,7 +200,7 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company
 
 	// Update the folders, and add the grant to the indexes.
 	for _, path := range g.Paths {
-		p, ok := t.PlaceOf(holder.ID, path)
+		p, ok := t.FolderOf(holder.ID, path)
 		if !ok {
 			return "", rows.ErrNotYours
 		}
@@ -208,7 +208,7 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company
 		// Mark the folder as used, because unused folders are removed automatically.
 		if !p.Used {
 			p.Used = true
-			t.Put(rows.PrefixPlace+path, p)
+			t.Put(rows.PrefixStrandFolder+path, p)
 		}
 
 		if !g.Open() {

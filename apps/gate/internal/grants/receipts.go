@@ -146,7 +146,7 @@ func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) ([
 }
 
 // MaxTimeKey is the greatest possible result of rows.TimeKey.
-const AfterAllTimes = "ffffffffffffff"
+const MaxTimeKey = "ffffffffffffff"
 
 // ReceiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
 //

@@ -24,7 +24,7 @@ import (
 const removalLookupTimeout = 5 * time.Second
 
 // AllFolders is a pseudo path that selects all of a holder's folders.
-const AllPlaces = ""
+const AllFolders = ""
 
 var (
 	// ErrUndecided means that no grant was ended, because the registry gave no fresh proof of the holder's passport. Without that
@@ -32,7 +32,7 @@ var (
 	ErrUndecided = errors.New("only a fresh proof of the passport shows whether the customer has moved their grants to another vault")
 
 	// ErrRegistryTimeout is an ErrUndecided for a lookup that timed out.
-	ErrSilentRegistry = fmt.Errorf("%w, and its registry does not respond", ErrUndecided)
+	ErrRegistryTimeout = fmt.Errorf("%w, and its registry does not respond", ErrUndecided)
 
 	// errUnusableResponse is an ErrUndecided caused by a bad response rather than an outage, so a retry may never succeed.
 	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
@@ -49,7 +49,7 @@ func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path stri
 	}
 
 	record, err := gs.proveHolder(ctx, holder)
-	if errors.Is(err, errUnusableResponse) && path == AllPlaces {
+	if errors.Is(err, errUnusableResponse) && path == AllFolders {
 		record = new(registry.Record) // an erasure must finish, so stop the grants as if the holder had moved
 	} else if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (gs *Set) RevokeAll(ctx context.Context, holder registry.ID, path string) e
 
 // revokeOne revokes a grant, and leaves its receipt to a job if the signer is down.
 func (gs *Set) revokeOne(ctx context.Context, name grant.Name) error {
-	_, err := gs.End(ctx, journal.Ending{Grant: name})
+	_, err := gs.End(ctx, journal.GrantEnding{Grant: name})
 	if errors.Is(err, errEndedUnsigned) {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (gs *Set) revokeOne(ctx context.Context, name grant.Name) error {
 // HasLive reports whether a holder has a live grant that is unexpired at now. It checks the expiry itself, because the revocation
 // journal does not record expiries.
 func HasLive(ctx context.Context, s rows.Store, holder registry.ID, now time.Time) (bool, error) {
-	live, err := liveOn(ctx, s, holder, AllPlaces)
+	live, err := liveOn(ctx, s, holder, AllFolders)
 	return slices.ContainsFunc(live, func(g liveGrant) bool { return now.Unix() < g.exp }), err
 }
 
@@ -113,7 +113,7 @@ func liveOn(ctx context.Context, s rows.Store, holder registry.ID, path string) 
 		if _, err := s.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 			return err
 		}
-		if row.IsLive() && (path == AllPlaces || slices.Contains(row.Content.Paths, path)) {
+		if row.IsLive() && (path == AllFolders || slices.Contains(row.Content.Paths, path)) {
 			live = append(live, liveGrant{grant.Name(name), row.Content.Exp})
 		}
 		return nil
@@ -126,7 +126,7 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 	lookup, cancel := context.WithTimeout(ctx, removalLookupTimeout)
 	defer cancel()
 	const fresh = true
-	p := gs.Parties.Find(lookup, holder, fresh)
+	p := gs.Lookups.Find(lookup, holder, fresh)
 
 	var a rows.Account
 	if _, err := gs.Store.Read(ctx, rows.PrefixAccount+string(holder), &a); err != nil {
@@ -137,11 +137,11 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 	case p.Missing: // an up-to-date node proves the passport absent, as after a registry restore
 		return nil, nil
 	case err != nil && lookup.Err() != nil:
-		return nil, ErrSilentRegistry
+		return nil, ErrRegistryTimeout
 	case p.Unreachable() && p.Unproved != lookups.ErrUnknownLog:
-		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Parties.WithCause(holder, err))
+		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Lookups.WithCause(holder, err))
 	case err != nil:
-		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Parties.WithCause(holder, err))
+		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Lookups.WithCause(holder, err))
 	case (p.Record != nil || p.Closed) && p.OlderThan(a):
 		return nil, fmt.Errorf("%w, and its registry shows an older version than this gate has seen", errUnusableResponse)
 	}
@@ -161,13 +161,13 @@ func (gs *Set) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Na
 		key := rows.PrefixGrant + string(name)
 		t.Get(key, &row)
 
-		listsAny := listsStrand(t, record, &row.Content, AllPlaces)
+		listsAny := listsStrand(t, record, &row.Content, AllFolders)
 		hasLeft = !listsStrand(t, record, &row.Content, removed)
 		if listsAny || !row.IsLive() {
 			return nil
 		}
 
-		ending := journal.Ending{Grant: name, StrandGone: true}
+		ending := journal.GrantEnding{Grant: name, StrandGone: true}
 		journal.QueueEntry(t, journal.Entry{Ending: ending})
 		journal.ApplyEnding(t, ending, &row)
 		t.Put(key, row)
@@ -180,11 +180,11 @@ func (gs *Set) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Na
 // qualifies.
 func listsStrand(t *rows.Txn, record *registry.Record, g *grant.Content, path string) bool {
 	if g.LinksAlone() {
-		all := t.AllPlaces(g.Iss)
-		return all.InRecord(record) != nil
+		all := t.MergedFolder(g.Iss)
+		return all.StrandInRecord(record) != nil
 	}
 	return slices.ContainsFunc(g.Paths, func(granted string) bool {
-		p, ok := t.PlaceOf(g.Iss, granted)
-		return ok && (path == AllPlaces || path == granted) && p.InRecord(record) != nil
+		p, ok := t.FolderOf(g.Iss, granted)
+		return ok && (path == AllFolders || path == granted) && p.StrandInRecord(record) != nil
 	})
 }

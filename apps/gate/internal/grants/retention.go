@@ -32,7 +32,7 @@ const retentionBatch = 20_000
 
 // oldGrant holds the fields of a grant that drop needs.
 type oldGrant struct {
-	holder, grantee registry.ID // either may be empty
+	holder, company registry.ID // either may be empty
 	expires         int64
 }
 
@@ -112,7 +112,7 @@ func (rt *Retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 	parties := map[registry.ID]bool{}
 	for name, g := range old {
 		parties[g.holder] = true
-		parties[g.grantee] = true
+		parties[g.company] = true
 		unlisted = append(unlisted, rows.PrefixHolderGrant+string(g.holder)+"/"+string(name))
 	}
 	if err := rt.Store.DeleteAll(ctx, unlisted); err != nil {
@@ -164,7 +164,7 @@ func (rt *Retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
 	// Delete the grant's count of file changes from the company's grant feed.
 	if c := (rows.ChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {
-		t.Delete(rows.PrefixChangeList + string(g.grantee) + "/" + c.Cursor)
+		t.Delete(rows.PrefixGrantFeed + string(g.company) + "/" + c.Cursor)
 		t.Delete(rows.PrefixChangeCount + name)
 	}
 

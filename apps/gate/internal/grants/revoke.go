@@ -20,7 +20,7 @@ import (
 
 // Revoke ends a grant at the request of its holder or its company, and returns the receipt. If replace is set, ending must name a
 // successor. asHolder means that the client has a holder's token.
-func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.Ending,
+func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.GrantEnding,
 	replace bool) (receipt string, _ error) {
 	var row rows.Grant
 	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
@@ -64,7 +64,7 @@ func (gs *Set) commitAgain(ctx context.Context, name grant.Name, holder registry
 }
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the company to check.
-func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.Ending, old *rows.Grant) error {
+func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.GrantEnding, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
@@ -101,13 +101,13 @@ func checkInTime(next, old *grant.Content) error {
 
 // End permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless the receipt was
 // signed with a key that is no longer valid.
-func (gs *Set) End(ctx context.Context, ending journal.Ending) (receipt string, _ error) {
+func (gs *Set) End(ctx context.Context, ending journal.GrantEnding) (receipt string, _ error) {
 	return gs.endFor(ctx, "", ending)
 }
 
 // endFor is like End. actor is the client that requested the ending, or empty. If actor is the grant's company, the gate sends it
 // no notice of the ending.
-func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.Ending) (receipt string, _ error) {
+func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.GrantEnding) (receipt string, _ error) {
 	var row rows.Grant
 	var signed rows.GrantTexts
 	key := string(ending.Grant)
@@ -139,7 +139,7 @@ func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.End
 	}
 
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
-	if err != nil && wasInForce && gs.Guard.AddPending(ending) {
+	if err != nil && wasInForce && gs.Guard.AddPendingEnding(ending) {
 		gs.Log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
 		if errors.Is(err, storage.ErrFull) {
@@ -158,7 +158,7 @@ var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
 // the receipt to sign again. If the signer is down, the grant still ends, and a job signs the receipt later.
-func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.Ending, row rows.Grant,
+func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.GrantEnding, row rows.Grant,
 	staleReceipt string) (string, error) {
 	final := row.Deposit
 	wasInForce := !row.Ended()
@@ -192,7 +192,7 @@ func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journa
 		case signErr == nil:
 			t.Put(rows.PrefixGrantTexts+key, signed)
 		case endsNow:
-			t.Schedule(rows.AtOnce, rows.JobReceipt, key)
+			t.Schedule(rows.DueImmediately, rows.JobReceipt, key)
 		}
 		return nil
 	})
@@ -231,7 +231,7 @@ func (gs *Set) ResignEndings(ctx context.Context, list []vault.Held) {
 		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.Provider.Identity().KeyID {
 			continue
 		}
-		receipt, err := gs.End(ctx, journal.Ending{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
+		receipt, err := gs.End(ctx, journal.GrantEnding{Grant: held.Name, Provider: held.Provider, Successor: held.Successor})
 		if err != nil {
 			return
 		}

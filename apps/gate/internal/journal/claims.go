@@ -15,7 +15,7 @@ import (
 func (e Entry) Claim() (_ rows.Claim, ok bool) {
 	c := rows.Claim{Customer: e.Name, Folder: e.Subject, State: rows.ClaimState(e.Version), Counter: e.Counter}
 	switch c.State {
-	case rows.Assigned, rows.Left, rows.Doubted, rows.Released:
+	case rows.ClaimAssigned, rows.ClaimLeftovers, rows.ClaimUncertain, rows.ClaimReleased:
 		return c, e.Kind == EntryCancel
 	}
 	return c, false
@@ -26,7 +26,7 @@ func (e Entry) Claim() (_ rows.Claim, ok bool) {
 func RecordClaim(t *rows.Txn, c rows.Claim, state rows.ClaimState, now time.Time) {
 	c.Counter = max(lockClaim(t, c).Counter+1, now.UnixMicro())
 	c.State = state
-	c.Reserved = state == rows.Doubted
+	c.Reserved = state == rows.ClaimUncertain
 	if !c.Reserved {
 		c.Name = ""
 	}
@@ -37,9 +37,9 @@ func RecordClaim(t *rows.Txn, c rows.Claim, state rows.ClaimState, now time.Time
 
 // ReleaseFolder records that an upstream folder no longer holds any of a passport's files.
 func ReleaseFolder(t *rows.Txn, passport registry.ID, folder string, now time.Time) {
-	t.ForgetRemains(passport, folder)
+	t.DeleteLeftovers(passport, folder)
 	if c := t.ClaimOn(passport, folder); c.IsHeld() {
-		RecordClaim(t, c, rows.Released, now)
+		RecordClaim(t, c, rows.ClaimReleased, now)
 	}
 }
 

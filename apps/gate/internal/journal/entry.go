@@ -31,7 +31,7 @@ import (
 // names appear only as aliases (hashes), because the journal outlives an erased customer.
 type Entry struct {
 	Kind   EntryKind
-	Ending Ending // only for EntryEndGrant, which is final and so needs no counter
+	Ending GrantEnding // only for EntryEndGrant, which is final and so needs no counter
 
 	Counter int64  // from the holder's account; of two entries for one object, the greater counter wins
 	Subject string // the alias of a folder, a passport, a customer or an invitation
@@ -62,10 +62,10 @@ const ByMove = "move"
 
 // InvitationRedeemed is the Entry.Version of an EntryCancel whose invitation was redeemed. The entry keeps a store that has lost
 // the redemption from reopening the invitation. A 0.21.0 gate replays it as a cancellation.
-const Redeemed = "redeemed"
+const InvitationRedeemed = "redeemed"
 
 // GrantEnding is the revocation of a grant, or its replacement if Successor is set.
-type Ending struct {
+type GrantEnding struct {
 	Grant     grant.Name
 	Provider  registry.ID
 	Successor grant.Name
@@ -92,11 +92,11 @@ func ParseEntry(f []string) (Entry, error) {
 	kinds := []EntryKind{EntryDelete, EntryUndelete, EntryRemove, EntryPurge, EntryBlock, EntryUnblock, EntryErase, EntryCancel}
 	switch {
 	case len(f) == 1: // a revocation
-		return Entry{Ending: Ending{Grant: grant.Name(f[0])}}, nil
+		return Entry{Ending: GrantEnding{Grant: grant.Name(f[0])}}, nil
 	case len(f) == 3: // a replacement
-		return Entry{Ending: Ending{Grant: grant.Name(f[0]), Provider: registry.ID(f[1]), Successor: grant.Name(f[2])}}, nil
+		return Entry{Ending: GrantEnding{Grant: grant.Name(f[0]), Provider: registry.ID(f[1]), Successor: grant.Name(f[2])}}, nil
 	case len(f) == 5 && EntryKind(f[0]) == EntryCancel && grant.Reason(f[4]) == grant.StrandGone:
-		return Entry{Ending: Ending{Grant: grant.Name(f[2]), StrandGone: true}}, nil
+		return Entry{Ending: GrantEnding{Grant: grant.Name(f[2]), StrandGone: true}}, nil
 	case len(f) == 5 && slices.Contains(kinds, EntryKind(f[0])):
 		if n, err := strconv.ParseInt(f[1], 10, 64); err == nil {
 			return Entry{Kind: EntryKind(f[0]), Counter: n, Subject: f[2],
@@ -107,7 +107,7 @@ func ParseEntry(f []string) (Entry, error) {
 }
 
 // NewEntry returns an entry for the named file in the folder p, or for the folder itself if name is empty.
-func NewEntry(p rows.Place, kind EntryKind, name string) Entry {
+func NewEntry(p rows.Folder, kind EntryKind, name string) Entry {
 	e := Entry{Kind: kind, Subject: p.Alias()}
 	if name != "" {
 		e.Name = rows.Alias(e.Subject, name)
@@ -149,6 +149,6 @@ func QueueEntry(t *rows.Txn, e Entry) {
 	}
 
 	// This scheduled job appends the entry after a crash, or if the journal cannot be written now.
-	key := t.Schedule(rows.AtOnce, rows.JobJournal, e.String())
+	key := t.Schedule(rows.DueImmediately, rows.JobJournal, e.String())
 	tx.Collect(e.String(), key)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // FuzzEntryRoundTrip checks that each journal entry which parses survives a round trip through its text.
-func FuzzRevocations(f *testing.F) {
+func FuzzEntryRoundTrip(f *testing.F) {
 	f.Add(fmt.Sprintf("\na %s ;\n\nb c d %s ;\r\ne", Checksum("a"), Checksum("b c d")))
 	f.Add("undelete 7 a b c " + Checksum("undelete 7 a b c") + " ;")
 	f.Fuzz(func(t *testing.T, text string) {

@@ -11,7 +11,7 @@ import (
 // revocation journal use it.
 
 // ApplyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
-func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
+func (ending GrantEnding) ApplyTo(d grant.Deposit) grant.Deposit {
 	d.Stopped = grant.Revoked
 	if ending.StrandGone {
 		d.Stopped = grant.StrandGone
@@ -25,7 +25,7 @@ func (ending Ending) ApplyTo(d grant.Deposit) grant.Deposit {
 }
 
 // Affects reports whether applying the ending would change a grant's row.
-func (ending Ending) Changes(row *rows.Grant) bool {
+func (ending GrantEnding) Affects(row *rows.Grant) bool {
 	if ending.StrandGone {
 		return row.IsLive()
 	}
@@ -33,8 +33,8 @@ func (ending Ending) Changes(row *rows.Grant) bool {
 }
 
 // ApplyEnding records an ending in a grant's row, unless the grant has ended already. The caller stores the row.
-func ApplyEnding(t *rows.Txn, ending Ending, row *rows.Grant) {
-	if ending.Changes(row) {
+func ApplyEnding(t *rows.Txn, ending GrantEnding, row *rows.Grant) {
+	if ending.Affects(row) {
 		ReleaseGrant(t, ending.Grant, row)
 		row.Deposit = ending.ApplyTo(row.Deposit)
 	}
@@ -63,16 +63,16 @@ func ReleaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
 
 // ReplayEnding applies an ending from the journal, and schedules a job that signs its receipt. A grant that is not in the
 // store gets a row too, so that nobody can upload that grant again and revive it.
-func ReplayEnding(ctx context.Context, s rows.Store, ending Ending) (changed bool, _ error) {
+func ReplayEnding(ctx context.Context, s rows.Store, ending GrantEnding) (changed bool, _ error) {
 	var row rows.Grant
 	key := rows.PrefixGrant + string(ending.Grant)
-	if _, err := s.Read(ctx, key, &row); err != nil || !ending.Changes(&row) {
+	if _, err := s.Read(ctx, key, &row); err != nil || !ending.Affects(&row) {
 		return false, err
 	}
 
 	err := s.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
 		known := t.Get(key, &row)
-		changed = ending.Changes(&row)
+		changed = ending.Affects(&row)
 		if !changed {
 			return nil
 		}
@@ -80,7 +80,7 @@ func ReplayEnding(ctx context.Context, s rows.Store, ending Ending) (changed boo
 		ApplyEnding(t, ending, &row)
 		t.Put(key, row)
 		if known && row.Ended() {
-			t.Schedule(rows.AtOnce, rows.JobReceipt, string(ending.Grant))
+			t.Schedule(rows.DueImmediately, rows.JobReceipt, string(ending.Grant))
 		}
 		return nil
 	})

@@ -67,8 +67,8 @@ func Open(path string, log *slog.Logger) (*File, error) {
 	}
 
 	// When running as root, chown the files to the owner of their directory.
-	fileowner.Give(path)
-	fileowner.Give(lock.Path())
+	fileowner.ChownToDirOwner(path)
+	fileowner.ChownToDirOwner(lock.Path())
 	return &File{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
 }
 
@@ -134,7 +134,7 @@ func (j *File) Size() (int64, error) {
 
 // LinesAfter returns a reader of the lines after the line that contains the byte at offset. With offset 0, it skips just the
 // header.
-func (j *File) After(offset int64) io.Reader {
+func (j *File) LinesAfter(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
 	_, _ = r.ReadString('\n') // after an error, the caller's first read fails in the same way
 	return r

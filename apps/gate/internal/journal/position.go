@@ -45,7 +45,7 @@ func (r *PositionReader) Position() Position {
 
 // ResumeOffset returns the offset for File.LinesAfter at which a replay resumes from p. It returns 0 if p does not match this
 // file.
-func (j *File) ResumeAt(p Position) int64 {
+func (j *File) ResumeOffset(p Position) int64 {
 	if p.Offset <= 0 {
 		return 0
 	}

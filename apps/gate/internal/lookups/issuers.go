@@ -95,7 +95,7 @@ func chooseIssuer(served []Issuer, host, path string) Issuer {
 // suggestsLongerBase reports whether a route has extra segments before one of the gate's own routes, as in v2/dcann/token. The
 // client may then know a newer issuer with a longer base path.
 func suggestsLongerBase(route string) bool {
-	const folders = rows.PlacePrefix + "/"
+	const folders = rows.GeneratedPathPrefix + "/"
 	if strings.HasPrefix(route, vault.PathReserved) || strings.HasPrefix(route, folders) {
 		return false
 	}
@@ -120,7 +120,7 @@ func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
 // lookups are at least a second apart, and waiting requests share one lookup.
 func (s *Issuers) recheck(ctx context.Context, cause string) {
 	pv := s.provider
-	failure := pv.Parties.lastFailure(pv.ID.Country())
+	failure := pv.Lookups.lastFailure(pv.ID.Country())
 	if failure != nil && failure.Kind == resolver.Unreachable { // Provider.Watch notices when the registry is back
 		return
 	}
@@ -147,5 +147,5 @@ func (s *Issuers) recheck(ctx context.Context, cause string) {
 	s.cause = cause
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), issuerRecheckTimeout)
 	defer cancel()
-	_ = pv.updateIdentity(ctx, pv.Parties.GetFresh(ctx, pv.ID)) // on failure, keep the known issuers
+	_ = pv.updateIdentity(ctx, pv.Lookups.GetFresh(ctx, pv.ID)) // on failure, keep the known issuers
 }

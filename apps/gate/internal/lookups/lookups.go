@@ -130,8 +130,8 @@ type Resolver struct {
 // erasedSeq is the version given to an erased record, which has no version of its own and must compare as newer than any other.
 const erasedSeq = 1 << 62
 
-// parsedParties is the capacity of the cache of parsed records.
-const parsedParties = 20_000
+// parsedCacheSize is the capacity of the cache of parsed records.
+const parsedCacheSize = 20_000
 
 // lookupBurstSeconds sets the burst size of a client address's registry queries, in seconds' worth of its rate limit. For
 // example, with a limit of 5 lookups a second, an idle address may make 5 * 20 = 100 lookups at once.
@@ -152,11 +152,11 @@ const (
 // Close.
 func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookupsPerSecond float64, log *slog.Logger) *Resolver {
 	ps := &Resolver{store: s,
-		lookups:  Rates(lookupsPerSecond, lookupBurstSeconds),
-		rechecks: Rates(lookupsPerSecond, lookupBurstSeconds),
+		lookups:  NewRateLimiter(lookupsPerSecond, lookupBurstSeconds),
+		rechecks: NewRateLimiter(lookupsPerSecond, lookupBurstSeconds),
 		turns:    time.Tick(time.Second / passLookupsPerSecond),
 		timeout:  cmp.Or(o.Silence, o.Timeout), now: o.Now, log: log,
-		parsed: bounded.NewMap[registry.ID, *Resolved](parsedParties),
+		parsed: bounded.NewMap[registry.ID, *Resolved](parsedCacheSize),
 		warned: bounded.NewMap[registry.Country, time.Time](1000)}
 
 	options := o
@@ -176,7 +176,7 @@ func (ps *Resolver) Close() {
 
 // NewRateLimiter returns a rate limiter that allows perSecond on average, and bursts of perSecond * burstSeconds. A negative rate
 // means no limit.
-func Rates(perSecond, burstSeconds float64) *limit.Rates {
+func NewRateLimiter(perSecond, burstSeconds float64) *limit.Rates {
 	if perSecond < 0 {
 		return nil
 	}
@@ -185,12 +185,12 @@ func Rates(perSecond, burstSeconds float64) *limit.Rates {
 
 // ChargeLookup charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or else how
 // long the address must wait.
-func (ps *Resolver) TakeLookup(from limit.Source) time.Duration {
+func (ps *Resolver) ChargeLookup(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
 
 // MayLookUp charges the address like ChargeLookup, and reports whether the query is allowed.
-func (ps *Resolver) MayLookUp(from limit.Source) bool { return ps.TakeLookup(from) == 0 }
+func (ps *Resolver) MayLookUp(from limit.Source) bool { return ps.ChargeLookup(from) == 0 }
 
 // Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
 func (ps *Resolver) Get(ctx context.Context, id registry.ID) *Resolved {
@@ -340,7 +340,7 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 
 // FindForWalk looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
 // does not write an unchanged record to the store, and does not add the record to the cache that requests use.
-func (ps *Resolver) FindInPass(ctx context.Context, id registry.ID) *Resolved {
+func (ps *Resolver) FindForWalk(ctx context.Context, id registry.ID) *Resolved {
 	select {
 	case <-ps.turns:
 	case <-ctx.Done():

@@ -18,7 +18,7 @@ import (
 // registry has sent a valid proof of it. A provider is active once the registry has accredited it.
 type Provider struct {
 	Store   rows.Store
-	Parties *Resolver
+	Lookups *Resolver
 	Now     func() time.Time
 	Log     *slog.Logger
 
@@ -63,13 +63,13 @@ func (pv *Provider) ResumeIdentity(last rows.Identity) {
 // LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
 func (pv *Provider) LastRecord() *Resolved { return pv.lastProved.Load() }
 
-// EarliestNow returns the earlier of the gate's clock and the time of the provider's last registry proof, or rows.AtOnce before
+// EarliestNow returns the earlier of the gate's clock and the time of the provider's last registry proof, or rows.DueImmediately before
 // the first proof. Everything that the gate deletes on expiry uses this time, so a single wrong clock cannot delete anything
 // early. It does not wait for a registry.
 func (pv *Provider) EarliestNow() time.Time {
 	p := pv.LastRecord()
 	if p == nil || p.asOf.IsZero() {
-		return rows.AtOnce
+		return rows.DueImmediately
 	}
 	if now := pv.Now(); now.Before(p.asOf) {
 		return now
@@ -98,7 +98,7 @@ func (pv *Provider) RequireIdentity(ctx context.Context) error {
 // Record returns the provider's record, and updates the identity from it. An error says why the gate may not act for the
 // provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
 func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
-	p := pv.Parties.Get(ctx, pv.ID)
+	p := pv.Lookups.Get(ctx, pv.ID)
 	if p.Unproved != nil {
 		return p, p.Unproved
 	}
@@ -120,8 +120,8 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 // gate starts serving within seconds of the accreditation, and while the record does not yet list a reloaded key. It logs the
 // provider's first status, and each change. Only one goroutine may call it.
 func (pv *Provider) Watch(ctx context.Context) {
-	if pv.Parties.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
-		pv.Parties.GetFresh(ctx, pv.ID)
+	if pv.Lookups.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
+		pv.Lookups.GetFresh(ctx, pv.ID)
 	}
 	_, _ = pv.Record(ctx)
 

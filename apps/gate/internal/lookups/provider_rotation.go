@@ -50,7 +50,7 @@ func (pv *Provider) checkRotationKeys(ctx context.Context, p *Resolved) {
 
 	check := &rotationCheck{seq: p.seq, at: now}
 	if then := now.Add(-rotationWatch); p.seq > 0 && p.Updated.After(then) {
-		earlier, err := pv.Parties.rotationKeysAt(ctx, pv.ID, then)
+		earlier, err := pv.Lookups.rotationKeysAt(ctx, pv.ID, then)
 		if err != nil {
 			return
 		}

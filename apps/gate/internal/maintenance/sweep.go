@@ -34,7 +34,7 @@ type Sweeper struct {
 	Provider  *lookups.Provider
 	Grants    *grants.Set
 	Trash     *trash.Bin
-	Places    *folders.Set
+	Folders   *folders.Set
 	Eraser    *erase.Eraser
 	Meter     *accounts.Meter
 	Cleanup   *erase.Cleanup
@@ -51,18 +51,18 @@ const retryJobAfter = 10 * time.Minute
 func (m *Sweeper) Sweep(ctx context.Context) error {
 	_, _ = m.Provider.Record(ctx) // refreshes the proven time; if that fails, some jobs just wait
 
-	month, err := m.Meter.NewMonth(ctx)
+	month, err := m.Meter.DueMonth(ctx)
 	if month != "" {
 		err = storewalk.RunStages(ctx, m.Meter.Stages(month))
 	}
 
 	failures := []error{err}
 	failures = append(failures, m.RunJobs(ctx))
-	if m.Deleter.Hold(ctx) == nil {
+	if m.Deleter.CheckAllowed(ctx) == nil {
 		failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedFiles))
 	}
 	failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedRows))
-	failures = append(failures, m.DropAssertions(ctx))
+	failures = append(failures, m.DropExpiredAssertions(ctx))
 	failures = append(failures, storewalk.RunStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
 }
@@ -72,12 +72,12 @@ func (m *Sweeper) Passes() []storewalk.Pass {
 	expiry := storewalk.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []storewalk.Stage { return m.expiryStages() }}
 	expiry.Due = func(_ context.Context, last storewalk.Row) (string, error) {
 		now := m.Provider.EarliestNow()
-		if today := now.UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal && now.After(rows.AtOnce) {
+		if today := now.UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal && now.After(rows.DueImmediately) {
 			return today, nil
 		}
 		return "", nil
 	}
-	return append(m.Cleanup.Passes(), m.Meter.Pass(), expiry)
+	return append(m.Cleanup.Passes(), m.Meter.MonthlyPass(), expiry)
 }
 
 func (m *Sweeper) expiryStages() []storewalk.Stage {
@@ -86,7 +86,7 @@ func (m *Sweeper) expiryStages() []storewalk.Stage {
 
 // DropExpiredAssertions deletes the rows of expired sign-in assertions. It is cheap, because the store holds only the assertions
 // of the last few minutes.
-func (m *Sweeper) DropAssertions(ctx context.Context) error {
+func (m *Sweeper) DropExpiredAssertions(ctx context.Context) error {
 	return storewalk.RunStages(ctx, []storewalk.Stage{m.dropExpired(rows.PrefixAssertion)})
 }
 
@@ -95,7 +95,7 @@ func (m *Sweeper) RunJobs(ctx context.Context) error {
 	m.forgetOldFailures()
 
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
-	run := &sweepRun{failure: m.Meter.Save(ctx), postponed: map[string]bool{}, silent: map[registry.Country]bool{}}
+	run := &sweepRun{failure: m.Meter.Save(ctx), postponed: map[string]bool{}, timedOut: map[registry.Country]bool{}}
 
 	// A job can schedule further jobs, so repeat until none is due.
 	for {
@@ -149,7 +149,7 @@ type sweepRun struct {
 	// postponed holds the keys of failed receipt jobs, and of erase jobs that returned grants.ErrUndecided. The next sweep
 	// retries them without the usual delay, because a company is waiting for each.
 	postponed map[string]bool
-	silent    map[registry.Country]bool // registries that timed out during an erase; further erases for these countries are skipped
+	timedOut  map[registry.Country]bool // registries that timed out during an erase; further erases for these countries are skipped
 }
 
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
@@ -157,13 +157,13 @@ type sweepRun struct {
 func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
 	provedDue := rows.TimeKey(m.Provider.EarliestNow())
-	filesOnHold := m.Deleter.Hold(ctx) != nil // the gate's readiness checks report the reason
+	filesOnHold := m.Deleter.CheckAllowed(ctx) != nil // the gate's readiness checks report the reason
 	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
 		j := rows.ParseJob(key)
 		if j.Due >= notYetDue {
 			return rows.ErrStopIteration // keys sort by time
 		}
-		if j.Kind.Destroys() && j.Due > provedDue {
+		if j.Kind.IsDestructive() && j.Due > provedDue {
 			return nil
 		}
 		if j.Kind == rows.JobPurge && run.purgesOnHold {
@@ -175,14 +175,14 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 		if filesOnHold && m.deletesFiles(j.Kind) {
 			return nil
 		}
-		if j.Kind == rows.JobErase && run.silent[registry.ID(j.Subject).Country()] {
+		if j.Kind == rows.JobErase && run.timedOut[registry.ID(j.Subject).Country()] {
 			return nil
 		}
 
 		jobErr := m.runJob(ctx, j.Kind, j.Subject)
 		if errors.Is(jobErr, grants.ErrUndecided) { // the lookup has logged why
 			run.postponed[j.Key] = true
-			run.silent[registry.ID(j.Subject).Country()] = errors.Is(jobErr, grants.ErrSilentRegistry)
+			run.timedOut[registry.ID(j.Subject).Country()] = errors.Is(jobErr, grants.ErrRegistryTimeout)
 			return nil
 		}
 		if errors.Is(jobErr, files.ErrDeletionOnHold) {
@@ -240,17 +240,17 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 		const requested = false // the item has expired; nobody asked for the purge
 		return m.Trash.Purge(ctx, subject, requested)
 	case rows.JobDropUnused: // remove a strand's folder that was created but never used
-		return m.Places.DropUnused(ctx, subject)
+		return m.Folders.DropUnused(ctx, subject)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
-		return m.Places.AcceptAt(ctx, subject)
+		return m.Folders.AcceptAt(ctx, subject)
 	case rows.JobErase:
 		return m.Eraser.Resume(ctx, registry.ID(subject))
 	case rows.JobOrphans:
-		var w erase.Waiting
+		var w erase.QueuedErasure
 		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
 		return m.queueErasure(ctx, rows.PrefixErasedFiles, w)
 	case rows.JobWipe:
-		return m.queueErasure(ctx, rows.PrefixErasedRows, erase.Waiting{})
+		return m.queueErasure(ctx, rows.PrefixErasedRows, erase.QueuedErasure{})
 	}
 
 	return m.runGrantJob(ctx, kind, subject)
@@ -263,7 +263,7 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 		return err
 	}
 
-	ending := journal.Ending{Grant: grant.Name(subject), Provider: row.Deposit.Provider, Successor: row.Deposit.Successor}
+	ending := journal.GrantEnding{Grant: grant.Name(subject), Provider: row.Deposit.Provider, Successor: row.Deposit.Successor}
 	switch kind {
 	case rows.JobExpire:
 		return m.Grants.Expire(ctx, ending.Grant, row.Content.Iss)
@@ -280,9 +280,9 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 }
 
 // queueErasure moves an erasure job that an earlier release scheduled into the queue of erase.Cleanup.
-func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Waiting) error {
+func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.QueuedErasure) error {
 	return m.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
-		erase.Queue(t, queue, w, m.Now())
+		erase.Enqueue(t, queue, w, m.Now())
 		return nil
 	})
 }

@@ -18,10 +18,10 @@ import (
 // stores, but may have the same bucket or upstream. A file that is garbage in one store can be live in the other.
 
 const (
-	markInterval = 10 * time.Second // between two renewals of the bucket's heartbeat
-	markWatch    = 25 * time.Second // the gates are considered stopped once their heartbeat is unchanged for this long
-	rivalMemory  = 5 * time.Minute  // how long deletions are suspended after seeing another store's heartbeat
-	listingWait  = 3 * time.Second  // how long a new gate waits to be added to the store's owners
+	heartbeatInterval = 10 * time.Second // between two renewals of the bucket's heartbeat
+	heartbeatWatch    = 25 * time.Second // the gates are considered stopped once their heartbeat is unchanged for this long
+	rivalMemory       = 5 * time.Minute  // how long deletions are suspended after seeing another store's heartbeat
+	listingWait       = 3 * time.Second  // how long a new gate waits to be added to the store's owners
 )
 
 // ErrBucketInUse means that a running gate with a different store uses the bucket.
@@ -32,15 +32,15 @@ var errNeedsPromotion = errors.New("its jobs delete nothing in the bucket or the
 
 // The reasons why a gate needs a promotion.
 var (
-	errUnpromoted = fmt.Errorf("this gate was restored from a backup, and %w", errNeedsPromotion)
-	errBehindMark = fmt.Errorf("this gate's database lacks writes of the last gate that used the bucket, so %w", errNeedsPromotion)
-	errNotOwner   = fmt.Errorf("this gate has a new journal, and none of the database's earlier gates has seen it. "+
+	errUnpromoted      = fmt.Errorf("this gate was restored from a backup, and %w", errNeedsPromotion)
+	errBehindHeartbeat = fmt.Errorf("this gate's database lacks writes of the last gate that used the bucket, so %w", errNeedsPromotion)
+	errNotOwner        = fmt.Errorf("this gate has a new journal, and none of the database's earlier gates has seen it. "+
 		"It may run on a copy of the database, so %w", errNeedsPromotion)
 )
 
 // IsDeletionBlocked reports whether an error from Claim.CheckMayDelete is a deliberate refusal, as opposed to a failure to read
 // the store or the bucket.
-func IsHold(err error) bool {
+func IsDeletionBlocked(err error) bool {
 	return errors.Is(err, errNeedsPromotion) || errors.Is(err, ErrBucketInUse)
 }
 
@@ -65,21 +65,21 @@ type Claim struct {
 
 	listing sync.Once // runs awaitListing
 
-	mu         sync.Mutex
-	marked     bool      // this gate has written a heartbeat to the bucket
-	rivalUntil time.Time // deletions are suspended until then (monotonic clock)
-	failure    error     // result of the last heartbeat renewal
+	mu             sync.Mutex
+	wroteHeartbeat bool      // this gate has written a heartbeat to the bucket
+	rivalUntil     time.Time // deletions are suspended until then (monotonic clock)
+	failure        error     // result of the last heartbeat renewal
 }
 
 // CheckMayDelete returns an error if the gate's jobs must not delete files now. Deletion from a local directory is always
 // allowed, because no other gate shares it.
-func (o *Claim) Hold(ctx context.Context) error {
-	if err := o.knownHold(ctx); err != nil {
+func (o *Claim) CheckMayDelete(ctx context.Context) error {
+	if err := o.checkMayDeleteLocally(ctx); err != nil {
 		return err
 	}
 
-	bucket, ok := o.Blobs.(storage.Marker)
-	if !ok || o.hasMarked() {
+	bucket, ok := o.Blobs.(storage.HeartbeatStore)
+	if !ok || o.hasWrittenHeartbeat() {
 		return nil
 	}
 
@@ -87,12 +87,12 @@ func (o *Claim) Hold(ctx context.Context) error {
 	if err := o.lookForRival(ctx, bucket); err != nil {
 		return err
 	}
-	return o.knownHold(ctx)
+	return o.checkMayDeleteLocally(ctx)
 }
 
 // checkMayDeleteLocally is like CheckMayDelete, but does not contact the bucket.
-func (o *Claim) knownHold(ctx context.Context) error {
-	if _, inBucket := o.Blobs.(storage.Marker); !inBucket && o.Blobs != nil {
+func (o *Claim) checkMayDeleteLocally(ctx context.Context) error {
+	if _, inBucket := o.Blobs.(storage.HeartbeatStore); !inBucket && o.Blobs != nil {
 		return nil
 	}
 
@@ -115,7 +115,7 @@ func (o *Claim) requireOriginal(ctx context.Context) error {
 		isCopy := t.Get(rows.KeyCopy, &row)
 		switch {
 		case isCopy && row.Behind:
-			return errBehindMark
+			return errBehindHeartbeat
 		case isCopy:
 			return errUnpromoted
 		case !rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID()):
@@ -166,15 +166,15 @@ func (o *Claim) Promote(ctx context.Context) error {
 
 	// A copied database has the original's ID, so the ID in the heartbeat proves nothing. But if the gate that writes the
 	// heartbeat runs on this store, it will add this gate to the owners, which ends the watch.
-	err := WatchMark(ctx, o.Blobs, o.Provider, func(Mark) bool { return o.requireOriginal(ctx) == nil })
+	err := WatchHeartbeat(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
 	} else if err != nil {
 		return err
 	}
 
-	if bucket, ok := o.Blobs.(storage.Marker); ok {
-		if err := o.writeMark(ctx, bucket); err != nil {
+	if bucket, ok := o.Blobs.(storage.HeartbeatStore); ok {
+		if err := o.writeHeartbeat(ctx, bucket); err != nil {
 			return err
 		}
 	}
@@ -193,7 +193,7 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 // DemoteIfBehind flags the store as a copy if the starting gate is an owner, but the store lacks the commit named in the bucket's
 // heartbeat m. This detects a database that was copied together with its journal. Call it before the gate writes its first
 // heartbeat to the store, because that raises a stamp.
-func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Mark) {
+func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Heartbeat) {
 	if m.store != storeID || !rollback.IsOwner(t, storeID, journal) {
 		return
 	}
@@ -206,7 +206,7 @@ func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Mark) {
 }
 
 // PromoteIfMigrated promotes a migrated store if journal is the one with which it was migrated.
-func Inherit(t *rows.Txn, storeID, journal string) {
+func PromoteIfMigrated(t *rows.Txn, storeID, journal string) {
 	var row CopyRow
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {
 		promoteStore(t, storeID, journal)
@@ -214,8 +214,8 @@ func Inherit(t *rows.Txn, storeID, journal string) {
 }
 
 // RenewHeartbeats renews the bucket's heartbeat until ctx is cancelled. A copy writes no heartbeat.
-func (o *Claim) KeepMarking(ctx context.Context) {
-	bucket, ok := o.Blobs.(storage.Marker)
+func (o *Claim) RenewHeartbeats(ctx context.Context) {
+	bucket, ok := o.Blobs.(storage.HeartbeatStore)
 	if !ok {
 		return
 	}
@@ -224,7 +224,7 @@ func (o *Claim) KeepMarking(ctx context.Context) {
 	for {
 		// If the store cannot be read, keep the previous result, so that an original renews its heartbeat during a database
 		// outage too.
-		limited, cancel := context.WithTimeout(ctx, markInterval/2)
+		limited, cancel := context.WithTimeout(ctx, heartbeatInterval/2)
 		err := o.requireOriginal(limited)
 		cancel()
 		if err == nil || errors.Is(err, errNeedsPromotion) {
@@ -234,44 +234,44 @@ func (o *Claim) KeepMarking(ctx context.Context) {
 		if isOriginal {
 			o.renew(ctx, bucket)
 		}
-		if !timeutil.Sleep(ctx, markInterval) {
+		if !timeutil.Sleep(ctx, heartbeatInterval) {
 			return
 		}
 	}
 }
 
 // renew writes the heartbeat, after checking whether a gate with a different store has overwritten the previous one.
-func (o *Claim) renew(ctx context.Context, bucket storage.Marker) {
-	ctx, cancel := context.WithTimeout(ctx, markInterval)
+func (o *Claim) renew(ctx context.Context, bucket storage.HeartbeatStore) {
+	ctx, cancel := context.WithTimeout(ctx, heartbeatInterval)
 	defer cancel()
 	err := o.lookForRival(ctx, bucket)
 	if err == nil {
-		err = o.writeMark(ctx, bucket)
+		err = o.writeHeartbeat(ctx, bucket)
 	}
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if err == nil {
-		o.marked = true
+		o.wroteHeartbeat = true
 	}
 	o.failure = err
 }
 
-func (o *Claim) writeMark(ctx context.Context, bucket storage.Marker) error {
+func (o *Claim) writeHeartbeat(ctx context.Context, bucket storage.HeartbeatStore) error {
 	text := fmt.Sprintln(o.Guard.StoreID(), rows.RandomName(), o.ReadOnly, o.Guard.JournalID(), o.Guard.OwnStamp())
-	return bucket.WriteMark(ctx, rows.PassportAlias(o.Provider), text)
+	return bucket.WriteHeartbeat(ctx, rows.PassportAlias(o.Provider), text)
 }
 
-func (o *Claim) hasMarked() bool {
+func (o *Claim) hasWrittenHeartbeat() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.marked
+	return o.wroteHeartbeat
 }
 
 // lookForRival suspends deletions for rivalMemory if the bucket's heartbeat was written by a gate with a different store.
-func (o *Claim) lookForRival(ctx context.Context, bucket storage.Marker) error {
-	marked := o.hasMarked()
-	found, err := ReadMark(ctx, bucket, o.Provider)
+func (o *Claim) lookForRival(ctx context.Context, bucket storage.HeartbeatStore) error {
+	marked := o.hasWrittenHeartbeat()
+	found, err := ReadHeartbeat(ctx, bucket, o.Provider)
 	predecessor := !marked && (found.ReadOnly || o.TakesOver) // after a migration, or an accepted loss
 	if found.store == "" || found.store == o.Guard.StoreID() || predecessor {
 		return err
@@ -285,7 +285,7 @@ func (o *Claim) lookForRival(ctx context.Context, bucket storage.Marker) error {
 
 // Warnings returns the ownership warnings that gate.Gate.Checks reports.
 func (o *Claim) Warnings(ctx context.Context) (all []string) {
-	if err := o.knownHold(ctx); err != nil {
+	if err := o.checkMayDeleteLocally(ctx); err != nil {
 		all = append(all, err.Error())
 	}
 

@@ -42,40 +42,42 @@ func storeWith(t *testing.T, content map[string]any) rows.Store {
 }
 
 // heartbeatBucket is a fake bucket that stores only a heartbeat: "STORE NONCE READ-ONLY [JOURNAL STAMP]".
-type markedBucket struct {
+type heartbeatBucket struct {
 	storage.Blobs
-	mark string
+	heartbeat string
 }
 
-func (b *markedBucket) ReadMark(context.Context, string) (string, error) { return b.mark, nil }
+func (b *heartbeatBucket) ReadHeartbeat(context.Context, string) (string, error) {
+	return b.heartbeat, nil
+}
 
-func (b *markedBucket) WriteMark(_ context.Context, _, text string) error {
-	b.mark = text
+func (b *heartbeatBucket) WriteHeartbeat(_ context.Context, _, text string) error {
+	b.heartbeat = text
 	return nil
 }
 
 // startGate runs the ownership steps of gate startup. The store's ID is "own", and the journal's ID is "none".
-func startGate(t *testing.T, content map[string]any, bucket *markedBucket) *Claim {
+func startGate(t *testing.T, content map[string]any, bucket *heartbeatBucket) *Claim {
 	store := storeWith(t, content)
 	path := filepath.Join(t.TempDir(), "journal")
 	check(t, os.WriteFile(path, []byte("dcann-revocations 1 none\n"), 0o600))
 	own, err := journal.Open(path, nil)
 	check(t, err)
-	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, own, rows.Gate{ID: "own"}, rollback.Marker{})
+	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, own, rows.Gate{ID: "own"}, rollback.MarkerFile{})
 	check(t, err)
 	t.Cleanup(func() { check(t, guard.CloseFiles()) })
 
-	mark, err := ReadMark(t.Context(), bucket, "")
+	mark, err := ReadHeartbeat(t.Context(), bucket, "")
 	check(t, err)
 	check(t, store.Update(t.Context(), rows.KeyGate, func(txn *rows.Txn) error {
-		Inherit(txn, guard.StoreID(), guard.JournalID())
+		PromoteIfMigrated(txn, guard.StoreID(), guard.JournalID())
 		DemoteIfBehind(txn, guard.StoreID(), guard.JournalID(), mark)
 		return nil
 	}))
 	return &Claim{Store: store, Guard: guard, Blobs: bucket}
 }
 
-func TestOnlyOriginalDeletes(t *testing.T) {
+func TestOnlyOriginalGateMayDeleteFiles(t *testing.T) {
 	stamped := map[string]any{rows.PrefixJournalOffset + "writer/0": 5}
 	for name, test := range map[string]struct {
 		rows      map[string]any
@@ -89,28 +91,28 @@ func TestOnlyOriginalDeletes(t *testing.T) {
 		"migrated with another":      {rows: map[string]any{rows.KeyCopy: CopyRow{Heir: "other"}}, want: errUnpromoted},
 		"another gate's database":    {rows: map[string]any{rows.PrefixHeartbeat + "other": 1}, want: errNotOwner},
 		"as far as the mark":         {rows: stamped, mark: "own x false writer 5"},
-		"behind the mark":            {rows: stamped, mark: "own x false writer 6", want: errBehindMark},
+		"behind the mark":            {rows: stamped, mark: "own x false writer 6", want: errBehindHeartbeat},
 		"an earlier release's mark":  {mark: "own x false"},
 		"another store's mark":       {mark: "other x false writer 6", want: ErrBucketInUse},
 		"a read-only predecessor":    {mark: "other x true"},
 		"an accepted loss":           {mark: "other x false", takesOver: true},
 	} {
-		claim := startGate(t, test.rows, &markedBucket{mark: test.mark})
+		claim := startGate(t, test.rows, &heartbeatBucket{heartbeat: test.mark})
 		claim.TakesOver = test.takesOver
-		if err := claim.Hold(t.Context()); !errors.Is(err, test.want) {
+		if err := claim.CheckMayDelete(t.Context()); !errors.Is(err, test.want) {
 			t.Errorf("%s: got %v, want %v", name, err, test.want)
 		}
 	}
 }
 
 // renewedBucket simulates a bucket whose heartbeat another gate keeps renewing.
-type renewedBucket struct{ *markedBucket }
+type renewedBucket struct{ *heartbeatBucket }
 
-func (renewedBucket) ReadMark(context.Context, string) (string, error) {
-	return fmt.Sprintf("other %d false", time.Now().Truncate(markInterval).Unix()), nil
+func (renewedBucket) ReadHeartbeat(context.Context, string) (string, error) {
+	return fmt.Sprintf("other %d false", time.Now().Truncate(heartbeatInterval).Unix()), nil
 }
 
-func TestPromoteNeedsOriginalStopped(t *testing.T) {
+func TestPromoteFailsWhileOriginalGateRuns(t *testing.T) {
 	for _, test := range []struct {
 		running       bool
 		promote, hold error
@@ -119,14 +121,14 @@ func TestPromoteNeedsOriginalStopped(t *testing.T) {
 		{running: true, promote: ErrBucketInUse, hold: errUnpromoted},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			bucket := &markedBucket{mark: "other x false"}
+			bucket := &heartbeatBucket{heartbeat: "other x false"}
 			claim := startGate(t, map[string]any{rows.KeyCopy: CopyRow{}}, bucket)
 			if test.running {
 				claim.Blobs = renewedBucket{bucket}
 			}
 
 			promote := claim.Promote(t.Context())
-			hold := claim.Hold(t.Context())
+			hold := claim.CheckMayDelete(t.Context())
 			if !errors.Is(promote, test.promote) || !errors.Is(hold, test.hold) {
 				t.Errorf("got %v from Promote and %v from Hold, want %v and %v", promote, hold, test.promote, test.hold)
 			}

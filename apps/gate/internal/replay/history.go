@@ -113,7 +113,7 @@ func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash.Bin) (changed
 	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
 	live := current.wanted && !lostDeleteIsNewest
 	switch {
-	case live && current.key != "" && t.CheckFolders(at) == nil: // bring the current version back from the trash
+	case live && current.key != "" && t.CheckNameConflict(at) == nil: // bring the current version back from the trash
 		t.Delete(current.key)
 		tr.Swap(t, at, &current.row.File, rows.Usage{}, 0)
 		return true

@@ -50,7 +50,7 @@ func (m *matcher) addEntry(e journal.Entry) error {
 
 	hash := crc32.ChecksumIEEE([]byte(e.Subject))
 	m.named[hash%namedSlots] = true
-	return m.entries.Add(hash%spool.Parts, e.String())
+	return m.entries.Add(hash%spool.NumParts, e.String())
 }
 
 func (m *matcher) addRow(subject, key string) error {
@@ -58,7 +58,7 @@ func (m *matcher) addRow(subject, key string) error {
 	if !m.named[hash%namedSlots] {
 		return nil
 	}
-	return m.rows.Add(hash%spool.Parts, subject+" "+key)
+	return m.rows.Add(hash%spool.NumParts, subject+" "+key)
 }
 
 // addRows adds every account, customer, invitation and folder in the store.
@@ -92,8 +92,8 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 		}
 	}
 
-	return rows.EachReadable(ctx, s, rows.PrefixPlace, func(path string, p rows.Place) error {
-		return m.addRow(p.Alias(), rows.PrefixPlace+path)
+	return rows.EachReadable(ctx, s, rows.PrefixStrandFolder, func(path string, p rows.Folder) error {
+		return m.addRow(p.Alias(), rows.PrefixStrandFolder+path)
 	})
 }
 
@@ -107,7 +107,7 @@ func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string
 		return err
 	}
 
-	for part := range spool.Parts {
+	for part := range spool.NumParts {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -33,13 +33,13 @@ import (
 // Entries that end a grant (by revoking or replacing it) or claim a folder are applied immediately. Other entries name their
 // subject (a folder, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
 type Replayer struct {
-	store   rows.Store
-	trash   *trash.Bin
-	now     func() time.Time
-	tempDir string
-	Stored  map[string]bool // entries to skip, in text form, because the store already has them
+	store         rows.Store
+	trash         *trash.Bin
+	now           func() time.Time
+	tempDir       string
+	AlreadyStored map[string]bool // entries to skip, in text form, because the store already has them
 
-	Endings, Others int // how many grant endings, and how many other entries, changed the store
+	AppliedEndings, AppliedOthers int // how many grant endings, and how many other entries, changed the store
 }
 
 // New returns a Replayer for a store. A long journal needs a temporary file in tempDir.
@@ -71,13 +71,13 @@ func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error 
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if len(r.Stored) > 0 && r.Stored[e.String()] {
+	if len(r.AlreadyStored) > 0 && r.AlreadyStored[e.String()] {
 		return nil
 	}
 	if claim, ok := e.Claim(); ok {
 		changed, err := journal.ReplayClaim(ctx, r.store, claim)
 		if changed {
-			r.Others++
+			r.AppliedOthers++
 		}
 		return err
 	}
@@ -87,7 +87,7 @@ func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error 
 
 	changed, err := journal.ReplayEnding(ctx, r.store, e.Ending)
 	if changed {
-		r.Endings++
+		r.AppliedEndings++
 	}
 	return err
 }
@@ -104,15 +104,15 @@ func (r *Replayer) apply(ctx context.Context, key string, entries []journal.Entr
 		return r.cancel(ctx, key, name, entries)
 	}
 
-	var p rows.Place
+	var p rows.Folder
 	if found, err := r.store.Read(ctx, key, &p); !found || p.Alias() != entries[0].Subject {
 		return err
 	}
-	return r.placeAndFiles(ctx, p, entries)
+	return r.folderAndFiles(ctx, p, entries)
 }
 
 // folderAndFiles applies the entries for a folder, and then the entries for its files.
-func (r *Replayer) placeAndFiles(ctx context.Context, p rows.Place, all []journal.Entry) error {
+func (r *Replayer) folderAndFiles(ctx context.Context, p rows.Folder, all []journal.Entry) error {
 	byName := map[string][]journal.Entry{}
 	for _, a := range all {
 		byName[a.Name] = append(byName[a.Name], a)
@@ -121,12 +121,12 @@ func (r *Replayer) placeAndFiles(ctx context.Context, p rows.Place, all []journa
 	entries := byName[""] // for the folder itself
 	// Apply the folder's newest delete or undelete. Then purge the folder if its newest entry is a purge.
 	if i := slices.IndexFunc(entries, func(a journal.Entry) bool { return a.Kind != journal.EntryPurge }); i >= 0 {
-		if err := r.place(ctx, p, entries[i]); err != nil {
+		if err := r.folder(ctx, p, entries[i]); err != nil {
 			return err
 		}
 	}
 	if len(entries) > 0 && entries[0].Kind == journal.EntryPurge && p.Act < entries[0].Counter {
-		return r.purgePlace(ctx, p, entries[0])
+		return r.purgeFolder(ctx, p, entries[0])
 	}
 
 	delete(byName, "")
@@ -145,7 +145,7 @@ func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal
 			a.BlockAct = last.Counter
 			a.Counter = max(a.Counter, last.Counter)
 			t.PutAccount(passport, a)
-			r.Others++
+			r.AppliedOthers++
 		}
 		return nil
 	})
@@ -166,7 +166,7 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case, a folder
 		// that is newer than the erase shows that the customer has returned.
 		erasedAt := entry.Counter / 1e6 // in seconds, like Created
-		hasNewerPlace := slices.ContainsFunc(t.PlacesOf(passport), func(p rows.Place) bool { return p.Created > erasedAt })
+		hasNewerPlace := slices.ContainsFunc(t.FoldersOf(passport), func(p rows.Folder) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
 		return nil
 	})
@@ -174,29 +174,29 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 		return err
 	}
 
-	r.Others++
-	return erase.Repeat(ctx, r.store, r.now, passport)
+	r.AppliedOthers++
+	return erase.Replay(ctx, r.store, r.now, passport)
 }
 
 // cancel removes an invitation that was cancelled, whose customer was erased, or whose redemption the store has lost. key
 // identifies one of the invitation's rows.
 func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
-	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.Redeemed })
+	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.InvitationRedeemed })
 	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
 		unredeemed := t.Get(rows.PrefixInvitation+hash, new(rows.Raw))
 		if unredeemed || cancelled && t.Get(key, new(rows.Raw)) {
 			accounts.DropInvitation(t, hash)
-			r.Others++
+			r.AppliedOthers++
 		}
 		return nil
 	})
 }
 
 // folder applies a folder's newest delete or undelete, unless the stored row is newer.
-func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) error {
+func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry) error {
 	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-		var current rows.Place
-		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != last.Subject || current.Act >= last.Counter {
+		var current rows.Folder
+		if !t.Get(rows.PrefixStrandFolder+p.Path, &current) || current.Alias() != last.Subject || current.Act >= last.Counter {
 			return nil
 		}
 
@@ -204,25 +204,25 @@ func (r *Replayer) place(ctx context.Context, p rows.Place, last journal.Entry) 
 		current.Act = last.Counter
 		switch {
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
-			r.trash.DeletePlace(t, current, last.Version)
+			r.trash.DeleteFolder(t, current, last.Version)
 			if last.Version == journal.ByProvider { // the provider deleted the folder, not its holder
-				trash.MarkRemoved(t, current.Holder)
+				trash.MarkCustomerRemoved(t, current.Holder)
 			}
 		case last.Kind == journal.EntryUndelete && current.Deleted != "":
-			r.trash.UndeletePlace(t, current)
+			r.trash.UndeleteFolder(t, current)
 		default:
-			t.Put(rows.PrefixPlace+p.Path, current)
+			t.Put(rows.PrefixStrandFolder+p.Path, current)
 		}
 
-		r.Others++
+		r.AppliedOthers++
 		return nil
 	})
 }
 
 // purgeFolder permanently removes a folder, including its files in the trash. It removes the folder's row last, so that the next
 // replay can finish an interrupted purge.
-func (r *Replayer) purgePlace(ctx context.Context, p rows.Place, purge journal.Entry) error {
-	r.Others++
+func (r *Replayer) purgeFolder(ctx context.Context, p rows.Folder, purge journal.Entry) error {
+	r.AppliedOthers++
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 	err := rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
 		if d.Path != p.Path || d.Name == "" {
@@ -242,7 +242,7 @@ func (r *Replayer) purgePlace(ctx context.Context, p rows.Place, purge journal.E
 	}
 
 	for {
-		done, err := r.purgePlaceBatch(ctx, p, purge)
+		done, err := r.purgeFolderBatch(ctx, p, purge)
 		if done || err != nil {
 			return err
 		}
@@ -250,18 +250,18 @@ func (r *Replayer) purgePlace(ctx context.Context, p rows.Place, purge journal.E
 }
 
 // purgeFolderBatch removes one batch of a folder's files, and reports whether the folder is gone.
-func (r *Replayer) purgePlaceBatch(ctx context.Context, p rows.Place, purge journal.Entry) (done bool, _ error) {
+func (r *Replayer) purgeFolderBatch(ctx context.Context, p rows.Folder, purge journal.Entry) (done bool, _ error) {
 	err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-		var current rows.Place
-		if !t.Get(rows.PrefixPlace+p.Path, &current) || current.Alias() != purge.Subject {
+		var current rows.Folder
+		if !t.Get(rows.PrefixStrandFolder+p.Path, &current) || current.Alias() != purge.Subject {
 			done = true
 			return nil
 		}
 
-		done = r.trash.DropPlace(t, current)
+		done = r.trash.DropFolder(t, current)
 		if done {
 			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
-			accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(purge.Counter))
+			accounts.SetAwayIfNoFolders(t, p.Holder, time.UnixMicro(purge.Counter))
 		}
 		return nil
 	})
@@ -269,7 +269,7 @@ func (r *Replayer) purgePlaceBatch(ctx context.Context, p rows.Place, purge jour
 }
 
 // files applies the entries for the files in a folder. byName is keyed by the alias of the file name.
-func (r *Replayer) files(ctx context.Context, p rows.Place, byName map[string][]journal.Entry) error {
+func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][]journal.Entry) error {
 	subject := p.Alias()
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 
@@ -310,7 +310,7 @@ func (r *Replayer) files(ctx context.Context, p rows.Place, byName map[string][]
 // trash.
 func (r *Replayer) file(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) {
 	if r.remove(t, at, versions, entries) {
-		r.Others++
+		r.AppliedOthers++
 	}
 
 	h := readHistory(t, at, versions)
@@ -320,7 +320,7 @@ func (r *Replayer) file(t *rows.Txn, at rows.Target, versions []string, entries 
 		}
 	}
 	if h.store(t, at, r.trash) {
-		r.Others++
+		r.AppliedOthers++
 	}
 }
 

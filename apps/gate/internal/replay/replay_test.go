@@ -38,7 +38,7 @@ func storeWith(t *testing.T, content map[string]any) rows.Store {
 }
 
 var (
-	place  = rows.Place{Holder: "holder", ID: "place", Path: "folder", Act: 10}
+	place  = rows.Folder{Holder: "holder", ID: "place", Path: "folder", Act: 10}
 	target = rows.Target{Holder: place.Holder, Path: place.Path, Name: "file"}
 )
 
@@ -62,11 +62,11 @@ func lineOf(t *testing.T, text string) string {
 
 // fileStatus says whether the holder can read the file, or why not.
 func fileStatus(txn *rows.Txn) string {
-	var stored rows.Place
+	var stored rows.Folder
 	switch {
 	case txn.Account(place.Holder).Blocked:
 		return "blocked"
-	case !txn.Get(rows.PrefixPlace+place.Path, &stored):
+	case !txn.Get(rows.PrefixStrandFolder+place.Path, &stored):
 		return "place gone"
 	case stored.Deleted != "":
 		return "place in trash"
@@ -80,7 +80,7 @@ func fileStatus(txn *rows.Txn) string {
 
 // The store has an account, a folder and version v1 of a file, all at counter 10. It has lost v2. The entries may be in one
 // journal, or in the journals of several gates, which replay them in any order and more than once.
-func TestReplayInAnyOrder(t *testing.T) {
+func TestReplayIsIdempotentAndOrderIndependent(t *testing.T) {
 	for entries, want := range map[string]string{
 		"9 delete v1":                  "live",
 		"11 delete v1":                 "in trash",
@@ -113,7 +113,7 @@ func TestReplayInAnyOrder(t *testing.T) {
 			t.Run(entries+"/"+order, func(t *testing.T) {
 				store := storeWith(t, map[string]any{
 					rows.PrefixAccount + string(place.Holder): rows.Account{Customer: true, Counter: 10, BlockAct: 10},
-					rows.PrefixPlace + place.Path:             place,
+					rows.PrefixStrandFolder + place.Path:      place,
 					rows.PrefixFile + target.Route():          rows.File{Blob: "v1", Counter: 10},
 				})
 				replayer := New(store, time.Now, t.TempDir())

@@ -75,7 +75,7 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 	err := s.View(ctx, func(t *rows.Txn) error {
 		var restored journal.Position
 		if offset == 0 && t.Get(rows.PrefixReplayed+gd.journal.ID(), &restored) {
-			offset = gd.journal.ResumeAt(restored)
+			offset = gd.journal.ResumeOffset(restored)
 		}
 		if rolledBack {
 			return nil
@@ -83,7 +83,7 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 
 		// After a crash, each entry since the last heartbeat still has its journal job, which was committed together with the
 		// change. So a pending job proves that the store has the entry.
-		jobs := rows.PrefixJob + rows.TimeKey(rows.AtOnce) + "/" + string(rows.JobJournal) + "/"
+		jobs := rows.PrefixJob + rows.TimeKey(rows.DueImmediately) + "/" + string(rows.JobJournal) + "/"
 		for _, e := range rows.Scan[rows.Raw](t, jobs, "", 100*rows.PageSize) {
 			stored[e.Key] = true
 		}
@@ -92,5 +92,5 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 	if err != nil {
 		return 0, err
 	}
-	return gd.replay(ctx, s, gd.journal.After(offset), stored)
+	return gd.replay(ctx, s, gd.journal.LinesAfter(offset), stored)
 }

@@ -43,7 +43,7 @@ type Guard struct {
 	state atomic.Pointer[RestoreState] // replaced by a new pointer whenever earlier reads may be wrong
 
 	// pending holds the grant revocations and replacements that are in the journal, but that the store failed to save. It maps a
-	// grant.Name to a journal.Ending.
+	// grant.Name to a journal.GrantEnding.
 	pending sync.Map
 
 	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a periodic write to the store. It
@@ -90,7 +90,7 @@ type Options struct {
 
 // NewGuard returns a guard that owns the journal j. last is the content of the marker file, in which the gate's previous run
 // saved its stamps. That run may have used a different store.
-func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.Gate, last Marker) (*Guard, error) {
+func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.Gate, last MarkerFile) (*Guard, error) {
 	gd := &Guard{
 		Rows:    s.Rows,
 		journal: j,
@@ -107,7 +107,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	gd.state.Store(&RestoreState{restored: storeRow.Restored})
 	gd.invalidations.Store(1) // the store starts out unverified
 
-	hasCustomers, err := s.HasRows(ctx, rows.PrefixPlace)
+	hasCustomers, err := s.HasRows(ctx, rows.PrefixStrandFolder)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	case !hasCustomers: // another store, without customers
 		gd.stampsMissing = true
 		last.LastWrite = 0
-	case last.MissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
+	case last.DataMissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
 		gd.stamps.resume(last.stamps)
 	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
@@ -135,7 +135,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 }
 
 // SaveMarkerFileLoop keeps the marker file up to date until ctx is cancelled.
-func (gd *Guard) KeepSavingMarker(ctx context.Context) { gd.stamps.saveLoop(ctx) }
+func (gd *Guard) SaveMarkerFileLoop(ctx context.Context) { gd.stamps.saveLoop(ctx) }
 
 // Stop writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
 // replay.
@@ -160,7 +160,7 @@ func (gd *Guard) generation() uint64 {
 	if gd.reconnect == nil {
 		return gd.invalidations.Load()
 	}
-	return gd.invalidations.Load() + gd.reconnect.Epoch()
+	return gd.invalidations.Load() + gd.reconnect.Generation()
 }
 
 var errVerifying = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
@@ -215,7 +215,7 @@ func (gd *Guard) ReadVerified(ctx context.Context, read func() error) error {
 func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
 	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
-		return ending.(journal.Ending).ApplyTo(d)
+		return ending.(journal.GrantEnding).ApplyTo(d)
 	}
 	if d.Stopped == "" && row.Restored < gd.state.Load().paused {
 		d.Stopped = grant.Paused
@@ -225,7 +225,7 @@ func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposi
 
 // AddPendingEnding enforces a grant's revocation or replacement at this gate although the store failed to save it. It reports
 // whether the entry was written to the journal.
-func (gd *Guard) AddPending(ending journal.Ending) bool {
+func (gd *Guard) AddPendingEnding(ending journal.GrantEnding) bool {
 	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
 	err := gd.journal.Append(journal.Entry{Ending: ending}.String())
 	if err != nil && !known {

@@ -31,7 +31,7 @@ type Loss struct {
 
 // WrongStoreError wraps ErrWrongStore in a message that lists each loss's cause, and the --accept-loss argument that accepts
 // exactly these losses.
-func WrongStore(now time.Time, losses ...Loss) error {
+func WrongStoreError(now time.Time, losses ...Loss) error {
 	var causes, parts []string
 	for _, l := range losses {
 		causes = append(causes, l.Cause)

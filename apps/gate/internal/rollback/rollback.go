@@ -29,7 +29,7 @@ const (
 	// revocation.
 	heartbeatInterval = 10 * time.Second
 	// JournalActivePeriod is how long a journal is considered in use after its gate's last heartbeat.
-	JournalInUse = time.Hour
+	JournalActivePeriod = time.Hour
 	// maxLost is the number of lost time spans that a store keeps. Beyond it, the two oldest are merged.
 	maxLost = 16
 	// showLost is how long holders are told about a time span in which writes were lost.
@@ -63,7 +63,7 @@ func (r *History) AddLostSpan(from, to int64) {
 }
 
 // FirstLossAfter returns the start of the first span that was lost in a restore or rollback after the one at time restored.
-func (r History) LostAfter(restored int64) (from int64, found bool) {
+func (r History) FirstLossAfter(restored int64) (from int64, found bool) {
 	for _, span := range r.Lost {
 		if span[1] > restored+1 { // a span ends at most a second after its restore
 			return span[0], true
@@ -88,17 +88,17 @@ func (r History) waitingSince() (last int64) {
 
 // PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal may
 // record the undelete of a file that the store still has in the trash. So nothing is purged from the trash for
-// accounts.KeepDeleted after that time.
+// accounts.TrashRetention after that time.
 func (r History) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // LostSpansFor returns the recent spans in which a holder may have lost writes. ownFolders are the holder's folders. A span is
 // omitted if all the folders were created after it. A holder without folders gets all spans, since the folders themselves may
 // have been lost.
-func (r History) LostSpansFor(ownFolders []rows.Place, now time.Time) (all []vault.Span) {
+func (r History) LostSpansFor(ownFolders []rows.Folder, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
-		concerned := len(ownFolders) == 0 || slices.ContainsFunc(ownFolders, func(p rows.Place) bool { return p.Created <= span[1] })
+		concerned := len(ownFolders) == 0 || slices.ContainsFunc(ownFolders, func(p rows.Folder) bool { return p.Created <= span[1] })
 		if concerned && now.Sub(to) <= showLost {
 			all = append(all, vault.Span{From: from, To: to})
 		}
@@ -262,7 +262,7 @@ func (gd *Guard) awaitJournals(t *rows.Txn, past *History, restored int64) (lost
 	}
 
 	for _, h := range heartbeats {
-		inUse := lostSince-h.Value <= int64(JournalInUse/time.Second)
+		inUse := lostSince-h.Value <= int64(JournalActivePeriod/time.Second)
 		if inUse && !gd.hasWholeJournal(t, h.Key) {
 			past.Waiting[h.Key] = restored
 		}
@@ -274,7 +274,7 @@ func (gd *Guard) awaitJournals(t *rows.Txn, past *History, restored int64) (lost
 // to save.
 func (gd *Guard) flushPending(ctx context.Context) error {
 	for name, ending := range gd.pending.Range {
-		if _, err := journal.ReplayEnding(ctx, gd.internalStore(), ending.(journal.Ending)); err != nil {
+		if _, err := journal.ReplayEnding(ctx, gd.internalStore(), ending.(journal.GrantEnding)); err != nil {
 			return err
 		}
 		gd.state.Store(new(*gd.state.Load())) // a concurrent request may have read the old row, and must retry

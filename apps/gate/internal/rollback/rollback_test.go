@@ -38,33 +38,33 @@ func storeWith(t *testing.T, content map[string]any) rows.Store {
 	return store
 }
 
-func TestMarkerDetectsWrongStore(t *testing.T) {
+func TestMarkerFileDetectsWrongStore(t *testing.T) {
 	const written = 100_000_000 // Unix time 100, in microseconds
-	marker := Marker{store: "own", LastWrite: written}
+	marker := MarkerFile{store: "own", LastWrite: written}
 
 	for name, test := range map[string]struct {
-		marker Marker
+		marker MarkerFile
 		store  rows.Gate
 		wrong  bool
 	}{
 		"the same store":            {marker, rows.Gate{ID: "own"}, false},
 		"another store":             {marker, rows.Gate{ID: "other"}, true},
-		"nothing was written":       {Marker{store: "own"}, rows.Gate{ID: "other"}, false},
-		"an unknown time":           {Marker{store: "own", LastWrite: UnknownTime}, rows.Gate{ID: "other"}, true},
+		"nothing was written":       {MarkerFile{store: "own"}, rows.Gate{ID: "other"}, false},
+		"an unknown time":           {MarkerFile{store: "own", LastWrite: UnknownTime}, rows.Gate{ID: "other"}, true},
 		"restored after the write":  {marker, rows.Gate{ID: "other", Restored: 100}, false},
 		"restored before the write": {marker, rows.Gate{ID: "other", Restored: 99}, true},
 		"migrated with the write":   {marker, rows.Gate{ID: "other", Migrated: written}, false},
 		"migrated without it":       {marker, rows.Gate{ID: "other", Migrated: written - 1, Restored: 200}, true},
-		"no file, an empty store":   {Marker{LastWrite: UnknownTime}, rows.Gate{}, true},
-		"no file, a used store":     {Marker{LastWrite: UnknownTime}, rows.Gate{Secret: []byte("used")}, false},
+		"no file, an empty store":   {MarkerFile{LastWrite: UnknownTime}, rows.Gate{}, true},
+		"no file, a used store":     {MarkerFile{LastWrite: UnknownTime}, rows.Gate{Secret: []byte("used")}, false},
 	} {
-		if got := test.marker.MissingFrom(test.store); got != test.wrong {
-			t.Errorf("%s: MissingFrom is %t, want %t", name, got, test.wrong)
+		if got := test.marker.DataMissingFrom(test.store); got != test.wrong {
+			t.Errorf("%s: DataMissingFrom is %t, want %t", name, got, test.wrong)
 		}
 	}
 }
 
-func TestLostSpansMerge(t *testing.T) {
+func TestAddLostSpanMergesOverlappingSpans(t *testing.T) {
 	for from, want := range map[int64][][2]int64{
 		41: {{10, 20}, {30, 40}, {41, 50}},
 		40: {{10, 20}, {30, 50}},
@@ -110,7 +110,7 @@ func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 
 			noEntries := func(context.Context, rows.Store, io.Reader, map[string]bool) (int, error) { return 0, nil }
 			options := Options{Replay: noEntries, Now: func() time.Time { return now }, Log: log}
-			guard, err := NewGuard(t.Context(), store, options, own, storeRow, Marker{store: "store", stamps: []int64{5}})
+			guard, err := NewGuard(t.Context(), store, options, own, storeRow, MarkerFile{store: "store", stamps: []int64{5}})
 			check(t, err)
 			defer func() { check(t, guard.CloseFiles()) }()
 			guard.stopped = test.stopped

@@ -58,7 +58,7 @@ func (s *stamps) open(path string) (err error) {
 	if s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
-	fileowner.Give(path) // when run as root, hand the file to the directory's owner
+	fileowner.ChownToDirOwner(path) // when run as root, hand the file to the directory's owner
 	return errors.Join(s.save(), s.file.Sync(), durable.SyncDir(filepath.Dir(path)))
 }
 
@@ -67,7 +67,7 @@ func (s *stamps) save() error {
 		return nil
 	}
 	seen, restored := s.snapshot()
-	_, err := s.file.WriteAt(Marker{s.storeID, restored, seen, s.lastWrite.Load()}.encode(s.journal), 0)
+	_, err := s.file.WriteAt(MarkerFile{s.storeID, restored, seen, s.lastWrite.Load()}.encode(s.journal), 0)
 	return err
 }
 
@@ -79,7 +79,7 @@ func (s *stamps) recordWrite() {
 // recordHasCustomers makes lastWrite non-zero if the store contains any folder, even if only other gates have written to it. The
 // gate then refuses to start on an empty store.
 func (s *stamps) recordHasCustomers(t *rows.Txn) {
-	if s.lastWrite.Load() == 0 && t.HasPlaces() {
+	if s.lastWrite.Load() == 0 && t.HasFolders() {
 		s.change(func() { s.lastWrite.CompareAndSwap(0, UnknownTime) })
 	}
 }
@@ -236,7 +236,7 @@ func (tx *stampedTx) Collect(entry, jobKey string) {
 }
 
 // customerData are the key prefixes of the rows whose loss a customer, a company or the provider would notice.
-var customerData = []string{rows.PrefixFile, rows.PrefixPlace, rows.PrefixReceipt, rows.PrefixCustomer, rows.PrefixInvitation}
+var customerData = []string{rows.PrefixFile, rows.PrefixStrandFolder, rows.PrefixReceipt, rows.PrefixCustomer, rows.PrefixInvitation}
 
 func (tx *stampedTx) Put(key string, value []byte) error {
 	if !tx.wroteCustomerData {

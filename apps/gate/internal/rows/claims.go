@@ -27,20 +27,20 @@ type ClaimState string
 
 // The states of a claim.
 const (
-	Assigned ClaimState = "assigned" // the provider has given the folder to the customer
-	Left     ClaimState = "left"     // the Folder row is deleted, but the upstream folder has Leftovers
-	Doubted  ClaimState = "doubted"  // an erasure has kept the folder, because it may belong to another customer
-	Released ClaimState = "released" // the folder is deleted or unassigned. The row stays, so that a replay skips older entries
+	ClaimAssigned  ClaimState = "assigned" // the provider has given the folder to the customer
+	ClaimLeftovers ClaimState = "left"     // the Folder row is deleted, but the upstream folder has Leftovers
+	ClaimUncertain ClaimState = "doubted"  // an erasure has kept the folder, because it may belong to another customer
+	ClaimReleased  ClaimState = "released" // the folder is deleted or unassigned. The row stays, so that a replay skips older entries
 )
 
 // IsHeld reports whether the claim was recorded, and not released.
-func (c Claim) IsHeld() bool { return c.State != "" && c.State != Released }
+func (c Claim) IsHeld() bool { return c.State != "" && c.State != ClaimReleased }
 
 // UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. It consists of the hash of
 // each parent followed by the folder's own hash, so one alias is a prefix of another exactly when the folders are nested.
-func FolderAlias(folder string) string {
+func UpstreamFolderAlias(folder string) string {
 	var hashes []string
-	for above := range PathsIn(folder + "/") {
+	for above := range PathPrefixes(folder + "/") {
 		hashes = append(hashes, Alias("folder", above))
 	}
 	return strings.Join(hashes, "/")
@@ -48,7 +48,7 @@ func FolderAlias(folder string) string {
 
 // ClaimOn returns a passport's claim on an upstream folder. Its State is empty if none is stored.
 func (t *Txn) ClaimOn(passport registry.ID, folder string) Claim {
-	c := Claim{Customer: PassportAlias(passport), Folder: FolderAlias(folder)}
+	c := Claim{Customer: PassportAlias(passport), Folder: UpstreamFolderAlias(folder)}
 	t.Get(c.Key(), &c)
 	return c
 }
@@ -76,10 +76,10 @@ func (t *Txn) ClaimsOf(passport registry.ID) (held []Claim) {
 }
 
 // OverlappingReservedClaims returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
-func (t *Txn) ReservedClaimsIn(folder string) (all []Claim) {
-	alias := FolderAlias(folder)
+func (t *Txn) OverlappingReservedClaims(folder string) (all []Claim) {
+	alias := UpstreamFolderAlias(folder)
 	prefixes := []string{alias + "/"}
-	for above := range PathsIn(alias) {
+	for above := range PathPrefixes(alias) {
 		prefixes = append(prefixes, above+"//")
 	}
 
@@ -93,9 +93,9 @@ func (t *Txn) ReservedClaimsIn(folder string) (all []Claim) {
 
 // ConflictingClaim returns a reserved claim that overlaps an upstream folder. It ignores the passport's own claim on exactly that
 // folder.
-func (t *Txn) RivalClaim(passport registry.ID, folder string) (_ Claim, found bool) {
-	for _, c := range t.ReservedClaimsIn(folder) {
-		if c.Customer != PassportAlias(passport) || c.Folder != FolderAlias(folder) {
+func (t *Txn) ConflictingClaim(passport registry.ID, folder string) (_ Claim, found bool) {
+	for _, c := range t.OverlappingReservedClaims(folder) {
+		if c.Customer != PassportAlias(passport) || c.Folder != UpstreamFolderAlias(folder) {
 			return c, true
 		}
 	}

@@ -49,10 +49,10 @@ func ParseJob(key string) Job {
 
 // DueImmediately is the due time of a job that need not wait. Unlike the current time, it is still in the past after a fast clock
 // has been corrected.
-var AtOnce = time.Unix(1, 0)
+var DueImmediately = time.Unix(1, 0)
 
 // IsDestructive reports whether a job of this kind expires or deletes something once its due time has passed.
-func (k JobKind) Destroys() bool {
+func (k JobKind) IsDestructive() bool {
 	return k == JobExpire || k == JobPurge || k == JobDropUnused || k == JobDeleteBlob
 }
 
@@ -64,7 +64,7 @@ func (t *Txn) Schedule(at time.Time, kind JobKind, subject string) string {
 }
 
 // LeaseTTL is how long a lease stays valid after its last renewal.
-const LeaseLife = 10 * time.Minute
+const LeaseTTL = 10 * time.Minute
 
 // Lease records which gate is running a background task. It only prevents duplicate work, so a wrong clock does no harm.
 type Lease struct {
@@ -73,6 +73,6 @@ type Lease struct {
 }
 
 // HeldByOther reports whether the lease is unexpired and belongs to a gate other than the one with this journal.
-func (l Lease) Excludes(journal string, now time.Time) bool {
-	return l.Journal != journal && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseLife
+func (l Lease) HeldByOther(journal string, now time.Time) bool {
+	return l.Journal != journal && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseTTL
 }

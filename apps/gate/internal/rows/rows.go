@@ -42,26 +42,26 @@ const (
 // field name, so renaming a field needs a new format. Times are Unix seconds in values, and TimeKey strings in keys. "path" is a
 // folder's path.
 const (
-	KeyGate      = "!gate"      // Gate; sorts first
-	KeyConsents  = "!ok-losses" // gate.usedConsents
-	KeyCopy      = "!is-copy"   // ownership.CopyRow
-	KeyFilesAt   = "!files-at"  // gate.filesLocation
-	KeyIdentity  = "!identity"  // Identity
-	KeyLoss      = "!loss"      // the time of the last accepted loss of files
-	KeyMonth     = "!month"     // the last month for which the usage meter's pass ran
-	KeyOwners    = "!owners"    // rollback.ownersRow
-	KeyScrub     = "!scrub"     // IntegrityCheck
-	KeyRollbacks = "!rollbacks" // rollback.History
-	KeyStopped   = "!stopped"   // map from journal ID to rollback.cleanStop
+	KeyGate           = "!gate"      // Gate; sorts first
+	KeyConsents       = "!ok-losses" // gate.usedConsents
+	KeyCopy           = "!is-copy"   // ownership.CopyRow
+	KeyFilesAt        = "!files-at"  // gate.filesLocation
+	KeyIdentity       = "!identity"  // Identity
+	KeyLoss           = "!loss"      // the time of the last accepted loss of files
+	KeyMonth          = "!month"     // the last month for which the usage meter's pass ran
+	KeyOwners         = "!owners"    // rollback.ownersRow
+	KeyIntegrityCheck = "!scrub"     // IntegrityCheck
+	KeyRollbacks      = "!rollbacks" // rollback.History
+	KeyStopped        = "!stopped"   // map from journal ID to rollback.cleanStop
 
 	PrefixAccount        = "a/"  // + passport or company ID: Account
 	prefixSubscriber     = "b/"  // + path + " " + grant ID: no value; indexes subscribed grants
-	PrefixChangeList     = "c/"  // + company + "/" + time: vault.Change; + company + "~": the newest time in that list
+	PrefixGrantFeed      = "c/"  // + company + "/" + time: vault.Change; + company + "~": the newest time in that list
 	PrefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
 	PrefixUncounted      = "e/"  // + path + " " + grant ID: number of file changes to count once the grant is checked
 	PrefixFile           = "f/"  // + path + "/" + file name: File
 	PrefixGrant          = "g/"  // + grant ID: Grant; + grant ID + "/" + path: grant.Accesses
-	PrefixHolderPlace    = "h/"  // + passport + "/" + path: the folder's ID
+	PrefixHolderFolder   = "h/"  // + passport + "/" + path: the folder's ID
 	PrefixInvitation     = "i/"  // + hash of the code: expiry time, or a string if the invitation has folders
 	PrefixGrantTexts     = "j/"  // + grant ID: GrantTexts
 	PrefixInvitationInfo = "k/"  // + hash of the code: accounts.InvitationRow
@@ -69,7 +69,7 @@ const (
 	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
 	PrefixChangeCount    = "n/"  // + grant ID: ChangeCount
 	PrefixOpenGrant      = "o/"  // + path + " " + grant ID: indexes grants by folder
-	PrefixPlace          = "p/"  // + path: Folder
+	PrefixStrandFolder   = "p/"  // + path: Folder
 	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthRow
 	PrefixReceipt        = "r/"  // + passport or company ID + "/" + time: a receipt; + ID + "~": the newest time in that list
 	PrefixDisclosure     = "s/"  // + path + " " + digest: the encoded disclosure
@@ -77,16 +77,16 @@ const (
 	PrefixAssertion      = "u/"  // + hash of client and jti: when the used assertion expires
 	PrefixHeartbeat      = "v/"  // + journal ID: the time of that gate's last heartbeat
 	PrefixJournalOffset  = "w/"  // + journal ID: the offset up to which the store has its entries; + ID + "/" + slot: a stamp
-	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Mark
+	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Row
 	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when retention next checks it
-	PrefixFolder         = "z/"  // + path: the upstream folder's name, if that name is not a valid path
+	PrefixUpstreamFolder = "z/"  // + path: the upstream folder's name, if that name is not a valid path
 	PrefixUnaccepted     = "za/" // + passport + "/" + path: the folder's strand still needs a new acceptance
 	PrefixClaim          = "zc/" // + alias of a passport + "/" + alias of a folder at the upstream: Claim
 	PrefixReservedClaim  = "zd/" // + alias of a folder + "//" + alias of a passport: the Claim, while it is reserved
 	PrefixFolderPath     = "zf/" // + upstream folder whose name is not a valid path: the path that maps to it
 	PrefixInvitationID   = "zi/" // + invitation ID: the hash of its code; earlier releases store none
 	PrefixReplayed       = "zj/" // + journal ID: journal.Position
-	PrefixRemains        = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: Leftovers
+	PrefixLeftovers      = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: Leftovers
 	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of its passport
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: storewalk.Row
@@ -95,12 +95,12 @@ const (
 	PrefixInvitedFolder  = "zt/" // + upstream folder: the code hash of the latest invitation for it
 	PrefixInvitedAccount = "zu/" // + alias of an account in an imported account list: accounts.listedAccount
 
-	PrefixErasedRows  = "ze/rows/"  // + time + random: erase.Waiting, queued for a scan of the store
-	PrefixErasedFiles = "ze/files/" // + time + random: erase.Waiting, queued for a scan of the file storage
+	PrefixErasedRows  = "ze/rows/"  // + time + random: erase.QueuedErasure, queued for a scan of the store
+	PrefixErasedFiles = "ze/files/" // + time + random: erase.QueuedErasure, queued for a scan of the file storage
 )
 
 // IntegrityCheck records the progress of the background integrity check. All the provider's gates share it.
-type Scrub struct {
+type IntegrityCheck struct {
 	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
 	Finished int64  // when the last pass finished
 
@@ -172,10 +172,10 @@ func (u *Usage) Add(sign int64, o Usage) {
 }
 
 // AnyPositive reports whether any of the amounts is above zero.
-func (u Usage) Positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
+func (u Usage) AnyPositive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
 // Folder is the row for the top-level folder that holds the files of one strand.
-type Place struct {
+type Folder struct {
 	Holder   registry.ID
 	ID, Path string
 	Strands  []DisclosedStrand `cbor:",omitempty"` // oldest first
@@ -191,16 +191,16 @@ type Place struct {
 }
 
 // BelongsTo reports whether the folder belongs to this passport and is not deleted.
-func (p Place) BelongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
+func (p Folder) BelongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
 // Alias returns the hash that identifies the folder in the revocation journal. It includes the creation time, so a later folder
 // at the same path has a different alias.
-func (p Place) Alias() string {
+func (p Folder) Alias() string {
 	return Alias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
 
 // StrandInRecord returns the version of the folder's strand that the record lists, or nil.
-func (p *Place) InRecord(record *registry.Record) *DisclosedStrand {
+func (p *Folder) StrandInRecord(record *registry.Record) *DisclosedStrand {
 	for i := range p.Strands {
 		if p.Strands[i].In(record) {
 			return &p.Strands[i]
@@ -210,7 +210,7 @@ func (p *Place) InRecord(record *registry.Record) *DisclosedStrand {
 }
 
 // GrantStrands returns the disclosed strands in the form that grant.Check expects.
-func (p *Place) GrantStrands() []grant.Strand {
+func (p *Folder) GrantStrands() []grant.Strand {
 	all := make([]grant.Strand, len(p.Strands))
 	for i, s := range p.Strands {
 		all[i] = s.Strand
@@ -355,18 +355,18 @@ func (t *Txn) Account(id registry.ID) (a Account) {
 func (t *Txn) PutAccount(id registry.ID, a Account) { t.Put(PrefixAccount+string(id), a) }
 
 // HasFolders reports whether the store contains any folder.
-func (t *Txn) HasPlaces() bool { return len(Scan[Raw](t, PrefixPlace, "", 1)) > 0 }
+func (t *Txn) HasFolders() bool { return len(Scan[Raw](t, PrefixStrandFolder, "", 1)) > 0 }
 
 // FolderOf returns the folder at a path, if it belongs to this passport and is not deleted.
-func (t *Txn) PlaceOf(holder registry.ID, path string) (p Place, ok bool) {
-	ok = t.Get(PrefixPlace+path, &p) && p.BelongsTo(holder)
+func (t *Txn) FolderOf(holder registry.ID, path string) (p Folder, ok bool) {
+	ok = t.Get(PrefixStrandFolder+path, &p) && p.BelongsTo(holder)
 	return p, ok
 }
 
 // FoldersOf returns all folders of a passport, including deleted ones.
-func (t *Txn) PlacesOf(holder registry.ID) (all []Place) {
-	for _, e := range Scan[Raw](t, PrefixHolderPlace+string(holder)+"/", "", NoLimit) {
-		if p := (Place{}); t.Get(PrefixPlace+e.Key, &p) {
+func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
+	for _, e := range Scan[Raw](t, PrefixHolderFolder+string(holder)+"/", "", NoLimit) {
+		if p := (Folder{}); t.Get(PrefixStrandFolder+e.Key, &p) {
 			all = append(all, p)
 		}
 	}
@@ -376,8 +376,8 @@ func (t *Txn) PlacesOf(holder registry.ID) (all []Place) {
 // MergedFolder merges the disclosed strands of all the holder's folders into one Folder without a path. It is used to check a
 // grant that only shows links (attestations), and so names no folder. Such a grant is valid while the holder's record lists one
 // of these strands.
-func (t *Txn) AllPlaces(holder registry.ID) (all Place) {
-	for _, p := range t.PlacesOf(holder) {
+func (t *Txn) MergedFolder(holder registry.ID) (all Folder) {
+	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {
 			all.Strands = append(all.Strands, p.Strands...)
 		}

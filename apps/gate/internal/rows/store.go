@@ -32,7 +32,7 @@ func NewStore(r storage.Rows) Store {
 }
 
 // SetLogger sets the logger that reports damaged rows, for all copies of s. Call it before the store is used.
-func (s Store) LogTo(log *slog.Logger) { s.cache.log = log }
+func (s Store) SetLogger(log *slog.Logger) { s.cache.log = log }
 
 // LogDamaged logs a row that the caller has found damaged.
 func (s Store) LogDamaged(key string, err error) { s.cache.logDamaged(key, err) }

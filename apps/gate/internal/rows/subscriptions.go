@@ -50,7 +50,7 @@ func (t *Txn) subscribersOf(at Target) (keys []string) {
 
 // RecordChange records a file's write or deletion as a pending change for each subscribed grant. The caller holds the holder's
 // lock.
-func (t *Txn) MarkChange(at Target) {
+func (t *Txn) RecordChange(at Target) {
 	for _, key := range t.subscribersOf(at) {
 		var n int64
 		t.Get(PrefixUncounted+key, &n)
@@ -61,7 +61,7 @@ func (t *Txn) MarkChange(at Target) {
 
 // RecordChange calls Txn.RecordChange in its own transaction. It is used for files at an upstream. The file has already changed
 // there, so the change must be recorded even if ctx is cancelled.
-func (s Store) MarkChange(ctx context.Context, at Target) error {
+func (s Store) RecordChange(ctx context.Context, at Target) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 
@@ -69,7 +69,7 @@ func (s Store) MarkChange(ctx context.Context, at Target) error {
 	if err != nil || keys == nil {
 		return err
 	}
-	return s.Update(ctx, at.Holder, func(t *Txn) error { t.MarkChange(at); return nil })
+	return s.Update(ctx, at.Holder, func(t *Txn) error { t.RecordChange(at); return nil })
 }
 
 // NextCursor returns the key for the next item in a party's list of receipts or changes. list is the list's key prefix, and

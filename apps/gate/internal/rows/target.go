@@ -18,7 +18,7 @@ type Target struct {
 }
 
 // IsFolder reports whether the target is the strand's folder or a subfolder, as opposed to a file.
-func (t Target) Folder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
+func (t Target) IsFolder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
 
 // Route returns the target's URL path, relative to the gate's issuer URL.
 func (t Target) Route() string { return t.Path + "/" + t.Name }
@@ -35,7 +35,7 @@ func TargetOf(holder registry.ID, path, route string) (Target, error) {
 
 // PathPrefixes returns the prefixes of a route that could be the path of a strand's folder, which has at most four segments.
 // These folders are never nested, so at most one of the prefixes matches a folder.
-func PathsIn(route string) iter.Seq[string] {
+func PathPrefixes(route string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		segments := 0
 		for end := 0; end < len(route) && segments < 4; end++ {
@@ -50,25 +50,25 @@ func PathsIn(route string) iter.Seq[string] {
 }
 
 // GeneratedPathPrefix is the first segment of each folder path that the gate chooses.
-const PlacePrefix = "s"
+const GeneratedPathPrefix = "s"
 
 // MappedPathPrefix begins the path of a mapped folder. A provider can map a strand's folder to an existing folder on its
 // upstream. If the upstream folder's name is not a valid path, such as anna@example.org, the strand's folder gets a path with
 // this prefix, and a row under PrefixUpstreamFolder holds the real name.
-const MappedPrefix = "s/~"
+const MappedPathPrefix = "s/~"
 
 // UpstreamFolder returns the upstream's name for the folder at path. It is the path itself, unless the folder is mapped.
-func (t *Txn) Folder(path string) string {
-	if strings.HasPrefix(path, MappedPrefix) {
-		GetCached(t, PrefixFolder+path, &path) // replaces path if the row exists
+func (t *Txn) UpstreamFolder(path string) string {
+	if strings.HasPrefix(path, MappedPathPrefix) {
+		GetCached(t, PrefixUpstreamFolder+path, &path) // replaces path if the row exists
 	}
 	return path
 }
 
 // UpstreamFolderInUse reports whether a strand uses this upstream folder, one of its parents, or a folder inside it.
-func (t *Txn) FolderInUse(folder string) bool {
-	for _, prefix := range []string{PrefixPlace, PrefixFolderPath} {
-		for above := range PathsIn(folder + "/") {
+func (t *Txn) UpstreamFolderInUse(folder string) bool {
+	for _, prefix := range []string{PrefixStrandFolder, PrefixFolderPath} {
+		for above := range PathPrefixes(folder + "/") {
 			if t.Get(prefix+above, new(Raw)) {
 				return true
 			}
@@ -98,8 +98,8 @@ var ErrMoving = grant.Errorf(vault.Moving, "this strand is moving to another vau
 
 // CheckWritable returns an error unless the target's strand folder exists and is not frozen. A folder is frozen while its files
 // move to another vault, or while its passport is being closed.
-func (t *Txn) Writable(at Target) error {
-	switch p, ok := t.PlaceOf(at.Holder, at.Path); {
+func (t *Txn) CheckWritable(at Target) error {
+	switch p, ok := t.FolderOf(at.Holder, at.Path); {
 	case !ok:
 		return ErrNotYours
 	case p.Frozen:
@@ -109,7 +109,7 @@ func (t *Txn) Writable(at Target) error {
 }
 
 // CheckNameConflict rejects a name that would be both a file and a folder. Such a tree could not be copied to a file system.
-func (t *Txn) CheckFolders(at Target) error {
+func (t *Txn) CheckNameConflict(at Target) error {
 	if len(Scan[Raw](t, PrefixFile+at.Route()+"/", "", 1)) > 0 {
 		return grant.Errorf(vault.Conflict, "there is a folder with this name")
 	}

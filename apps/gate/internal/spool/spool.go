@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	Parts       = 256
+	NumParts    = 256
 	spoolMemory = 8 << 20 // bytes
 )
 
@@ -16,11 +16,11 @@ const (
 type Spool struct {
 	Dir string // directory for the temporary file; empty for the system's default
 
-	buffers  [Parts][]byte
+	buffers  [NumParts][]byte
 	buffered int
 
 	file    *os.File
-	extents [Parts][]extent
+	extents [NumParts][]extent
 	written int64
 }
 

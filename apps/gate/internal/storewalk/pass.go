@@ -150,7 +150,7 @@ func (r *Runner) claim(ctx context.Context) (bool, error) {
 		}
 		r.row = Row{Goal: goal, Began: r.Now().Unix()}
 	}
-	if r.row.Lease.Excludes(r.Journal, r.Now()) || r.onHold(ctx) {
+	if r.row.Lease.HeldByOther(r.Journal, r.Now()) || r.onHold(ctx) {
 		return false, nil
 	}
 

@@ -35,7 +35,7 @@ func countingPass(visits *int) Pass {
 }
 
 // A pass saves its position, so that the same gate can resume it at once, and another gate once the lease has expired.
-func TestPassIsPacedAndResumes(t *testing.T) {
+func TestPassIsRateLimitedAndResumesFromSavedPosition(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db, err := boltdb.Open(filepath.Join(t.TempDir(), "rows"))
@@ -57,8 +57,8 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 			{name: "another gate during the lease", journal: "b", pause: 0, life: time.Hour, least: 0, most: 0},
 			{name: "a restart", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
 			// 300 of the 1,000 pages are left, plus those that were visited after a position was last saved.
-			{name: "another gate after the lease", journal: "b", pause: rows.LeaseLife, life: time.Hour, least: 300, most: 410},
-			{name: "after the end", journal: "a", pause: rows.LeaseLife, life: time.Hour, least: 0, most: 0},
+			{name: "another gate after the lease", journal: "b", pause: rows.LeaseTTL, life: time.Hour, least: 300, most: 410},
+			{name: "after the end", journal: "a", pause: rows.LeaseTTL, life: time.Hour, least: 0, most: 0},
 		} {
 			time.Sleep(c.pause)
 			visits := 0

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTasksAreBounded(t *testing.T) {
+func TestQueueDropsKeysBeyondLimit(t *testing.T) {
 	ts := NewQueue()
 	for i := range 2 * maxTasks {
 		ts.Trigger(strconv.Itoa(i))

@@ -14,10 +14,10 @@ import (
 )
 
 // Lifetime is how long an access token is valid.
-const Life = 5 * time.Minute
+const Lifetime = 5 * time.Minute
 
 // GrantIDHint is appended to the errors that a client may get when it uses the wrong value as a grant ID.
-const WhatANameIs = "A grant's name is the parameter 'grant' of the wallet's answer, 56 characters that begin with bciq. " +
+const GrantIDHint = "A grant's name is the parameter 'grant' of the wallet's answer, 56 characters that begin with bciq. " +
 	"It is not the grant's text, its jti, or a hash of its whole text"
 
 // Bearer is the content of an access token. It states that the client has proved possession of the key. The token allows
@@ -41,7 +41,7 @@ func (b Bearer) Grant() (grant.Name, bool) {
 }
 
 // Sign returns the access token: an HMAC followed by the text that it authenticates, in base64. Service.ParseToken verifies it.
-func (b Bearer) Seal(secret []byte) string {
+func (b Bearer) Sign(secret []byte) string {
 	text := fmt.Appendf(nil, "%s %s %s %d", b.Scope, b.client, b.Key, b.Expires)
 	return jws.EncodeBase64(append(mac(secret, text), text...))
 }

@@ -26,7 +26,7 @@ import (
 
 // MaxStaleKeyAge is how long after the last proof of its keys a client may still revoke and list while its registry is
 // unreachable.
-const KeepKeys = 24 * time.Hour
+const MaxStaleKeyAge = 24 * time.Hour
 
 // Caller is the sender of a request, before authentication.
 type Caller struct {
@@ -55,11 +55,11 @@ var errUnknownToken = grant.Errorf(vault.Unauthorised,
 	"this vault did not issue the token, or has replaced its secret since: get a new one")
 
 var errJWTAsToken = grant.Errorf(vault.Unauthorised,
-	"a grant or another JWT is no access token: get one from %s, with the scope 'grant:<name>'. %s", vault.PathToken, WhatANameIs)
+	"a grant or another JWT is no access token: get one from %s, with the scope 'grant:<name>'. %s", vault.PathToken, GrantIDHint)
 
 // ParseToken verifies the token in an Authorization header, and returns its content. The error is grants.ErrNoToken if the header
 // has no bearer token.
-func (tk *Service) Open(ctx context.Context, authorization string) (Bearer, error) {
+func (tk *Service) ParseToken(ctx context.Context, authorization string) (Bearer, error) {
 	scheme, token, _ := strings.Cut(authorization, " ")
 	if !strings.EqualFold(scheme, "Bearer") {
 		return Bearer{}, grants.ErrNoToken
@@ -96,8 +96,8 @@ func (tk *Service) Open(ctx context.Context, authorization string) (Bearer, erro
 }
 
 // Authenticate verifies a request's token, which must have one of the scopes, and returns the client.
-func (tk *Service) Client(ctx context.Context, c Caller, need Freshness, scopes ...vault.Scope) (*Client, error) {
-	b, err := tk.Open(ctx, c.Authorization)
+func (tk *Service) Authenticate(ctx context.Context, c Caller, need Freshness, scopes ...vault.Scope) (*Client, error) {
+	b, err := tk.ParseToken(ctx, c.Authorization)
 	if err != nil {
 		return nil, err
 	}
@@ -115,11 +115,11 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness
 	}
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
-	if need == NewProof && tk.Parties.MayLookUp(from) {
-		who.Resolved = tk.Parties.GetFresh(ctx, b.client)
+	if need == NewProof && tk.Lookups.MayLookUp(from) {
+		who.Resolved = tk.Lookups.GetFresh(ctx, b.client)
 	}
 	if who.Resolved == nil || who.OlderThan(who.Account) {
-		who.Resolved = tk.Parties.GetAtLeast(ctx, b.client, who.Account)
+		who.Resolved = tk.Lookups.GetAtLeast(ctx, b.client, who.Account)
 	}
 
 	keys := who.WithMaxAge(lookups.MaxProofAge, tk.Now())
@@ -149,10 +149,10 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness
 // lastKeys returns the newest keys that any of the provider's gates has verified within MaxStaleKeyAge. It falls back to the keys
 // in the account if this gate's own copy of the record is unproved or older.
 func lastKeys(p *lookups.Resolved, a rows.Account, now time.Time) (grant.Party, error) {
-	keys := p.WithMaxAge(KeepKeys, now)
+	keys := p.WithMaxAge(MaxStaleKeyAge, now)
 	err := lookups.RequireProved(keys)
 
-	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
+	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= MaxStaleKeyAge
 	if storedIsRecent && (err != nil || p.OlderThan(a)) {
 		if a.Keys == nil { // the record was deactivated or erased
 			return grant.Party{}, nil

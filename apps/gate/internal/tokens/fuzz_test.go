@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// FuzzBearer checks that no Authorization header yields a token other than the one that the gate has issued.
-func FuzzBearer(f *testing.F) {
+// FuzzParseToken checks that no Authorization header yields a token other than the one that the gate has issued.
+func FuzzParseToken(f *testing.F) {
 	db, err := boltdb.Open(filepath.Join(f.TempDir(), "rows"))
 	if err != nil {
 		f.Fatal(err)
@@ -32,7 +32,7 @@ func FuzzBearer(f *testing.F) {
 		f.Fatal(err)
 	}
 	replay := func(context.Context, rows.Store, io.Reader, map[string]bool) (int, error) { return 0, nil }
-	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now, Replay: replay}, own, row, rollback.Marker{})
+	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now, Replay: replay}, own, row, rollback.MarkerFile{})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -49,9 +49,9 @@ func FuzzBearer(f *testing.F) {
 
 	// The token expires at Unix time 2, and the clock is fixed at 1.
 	issued := Bearer{vault.ScopeHolder, "did", "key", 2}
-	f.Add("bearer  " + issued.Seal(secret))
+	f.Add("bearer  " + issued.Sign(secret))
 	f.Fuzz(func(t *testing.T, header string) {
-		if got, err := tk.Open(t.Context(), header); err == nil && got != issued {
+		if got, err := tk.ParseToken(t.Context(), header); err == nil && got != issued {
 			t.Errorf("header %q: got the token %+v, want %+v or an error", header, got, issued)
 		}
 	})

@@ -18,7 +18,7 @@ const (
 	// secretSigns is how long one secret signs new tokens.
 	secretSigns = time.Hour
 	// secretVerifies is how long a secret is accepted: until the last token signed with it expires.
-	secretVerifies = secretSigns + Life
+	secretVerifies = secretSigns + Lifetime
 	// secretsCached is how long a gate accepts a secret without reading the store again.
 	secretsCached = time.Second
 )
@@ -114,7 +114,7 @@ func (ts *Secrets) usable(row rows.Gate, maxAge time.Duration) (secrets []rows.T
 }
 
 // SigningKey returns the HMAC key for a new token. It generates a new key if the current one is too old.
-func (ts *Secrets) Signing(ctx context.Context) (key []byte, _ error) {
+func (ts *Secrets) SigningKey(ctx context.Context) (key []byte, _ error) {
 	row, err := ts.load(ctx)
 	if err != nil {
 		return nil, err
@@ -162,7 +162,7 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 // SyncToStore records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at other
 // gates and after a restart. It also upgrades the format of a store that still has a permanent secret, or has it again after a
 // database failover.
-func (ts *Secrets) Share(ctx context.Context) error {
+func (ts *Secrets) SyncToStore(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {
 		return err

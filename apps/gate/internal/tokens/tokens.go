@@ -25,7 +25,7 @@ import (
 // The token's scope specifies the client's role: it acts as a holder, as a company, or under one grant.
 type Service struct {
 	Store   rows.Store
-	Parties *lookups.Resolver
+	Lookups *lookups.Resolver
 	Access  *grants.Checker
 	Now     func() time.Time
 	Secrets *Secrets
@@ -34,8 +34,8 @@ type Service struct {
 
 // errNotGrantedCompany is the only error for a client that fails to prove that a grant was issued to it. It does not reveal
 // whether the grant exists.
-var errNotGrantee = grant.Errorf(vault.Unauthorised,
-	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", WhatANameIs)
+var errNotGrantedCompany = grant.Errorf(vault.Unauthorised,
+	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", GrantIDHint)
 
 // Request is a request for a token. Its assertion is well formed, but its signature is not yet checked.
 type Request struct {
@@ -48,8 +48,8 @@ type Request struct {
 
 // Issue authenticates the client, and returns its token.
 func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, err error) {
-	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Life / time.Second)}
-	b := Bearer{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Life).Unix()}
+	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Lifetime / time.Second)}
+	b := Bearer{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Lifetime).Unix()}
 
 	if name, ok := b.Grant(); ok {
 		b.Key, err = tk.forGrant(ctx, name, req, &answer)
@@ -60,11 +60,11 @@ func (tk *Service) Issue(ctx context.Context, req Request) (answer vault.Token, 
 		return vault.Token{}, err
 	}
 
-	secret, err := tk.Secrets.Signing(ctx)
+	secret, err := tk.Secrets.SigningKey(ctx)
 	if err != nil {
 		return vault.Token{}, err
 	}
-	answer.AccessToken = b.Seal(secret)
+	answer.AccessToken = b.Sign(secret)
 	return answer, nil
 }
 
@@ -83,7 +83,7 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 
 		row.Deposit, isLost = lostEnding(t, name, req.GrantText, req.Assertion.Client)
 		if !isLost {
-			return errNotGrantee
+			return errNotGrantedCompany
 		}
 		return nil
 	})
@@ -175,7 +175,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := lookups.RequireProved(p.WithMaxAge(KeepKeys, tk.Now())); err != nil && unproved != nil && !p.Missing {
+		if unproved := lookups.RequireProved(p.WithMaxAge(MaxStaleKeyAge, tk.Now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -185,15 +185,15 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
 	// at once.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.Parties.GetAtLeast(ctx, a.Client, known)); err == nil {
+		if key, err := verify(tk.Lookups.GetAtLeast(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
 
 	// Query the registry, unless the client's network address has exceeded its rate limit for such lookups.
-	wait := tk.Parties.TakeLookup(from)
+	wait := tk.Lookups.ChargeLookup(from)
 	if wait == 0 {
-		key, err := verify(tk.Parties.GetFresh(ctx, a.Client))
+		key, err := verify(tk.Lookups.GetFresh(ctx, a.Client))
 		if err != nil {
 			return "", notAuthenticated(err, scope)
 		}
@@ -203,7 +203,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// The address is rate-limited, so fall back to the cached record. That works only for a client with an account.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.Parties.GetAtLeast(ctx, a.Client, known))
+		key, err := verify(tk.Lookups.GetAtLeast(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}
@@ -227,7 +227,7 @@ func notAuthenticated(err error, scope vault.Scope) error {
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}
 	case isGrant:
-		return errNotGrantee
+		return errNotGrantedCompany
 	case errors.Is(err, grant.KeyGone) || grant.ReasonOf(err) == "":
 		return grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
 	}

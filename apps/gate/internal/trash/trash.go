@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Bin keeps deleted folders, and deleted or overwritten files, for accounts.KeepDeleted. The holder can undelete them in that
+// Bin keeps deleted folders, and deleted or overwritten files, for accounts.TrashRetention. The holder can undelete them in that
 // time. Then a scheduled job purges them.
 //
 // An account has two totals for its quota: Live without the trash, and Held with it.
@@ -35,7 +35,7 @@ type Bin struct {
 }
 
 // keep moves a file of folder p into the trash, or the folder itself if name is empty. It returns the ID to pass to Undelete.
-func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id string) {
+func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id string) {
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
 	key := string(p.Holder) + "/" + id
@@ -43,7 +43,7 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id str
 		now = tr.Provider.LatestNow()
 	}
 	t.Put(rows.PrefixTrash+key, rows.TrashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
-	t.Schedule(now.Add(accounts.KeepDeleted), rows.JobPurge, key)
+	t.Schedule(now.Add(accounts.TrashRetention), rows.JobPurge, key)
 	return id
 }
 
@@ -52,7 +52,7 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Place, name string, f rows.File) (id str
 // to or from the trash does not.
 func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
 	var counter int64
-	if p := (rows.Place{}); f == nil && t.Get(rows.PrefixPlace+at.Path, &p) {
+	if p := (rows.Folder{}); f == nil && t.Get(rows.PrefixStrandFolder+at.Path, &p) {
 		entry := journal.NewEntry(p, journal.EntryDelete, at.Name)
 		if old := t.File(at); old != nil {
 			entry.Version = old.Blob
@@ -68,9 +68,9 @@ func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange row
 // Swap is like Replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
 // version in the trash.
 func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
-	var p rows.Place
+	var p rows.Folder
 	var change rows.Usage
-	t.Get(rows.PrefixPlace+at.Path, &p)
+	t.Get(rows.PrefixStrandFolder+at.Path, &p)
 
 	if old := t.File(at); old != nil {
 		old.Act = max(old.Act, counter)
@@ -86,16 +86,16 @@ func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.U
 		change.Add(1, rows.Usage{Files: 1, Bytes: f.Size})
 	}
 
-	accounts.AddPlaceUsage(t, p, change, heldChange)
-	t.MarkChange(at) // for the companies that subscribe to changes
+	accounts.AddFolderUsage(t, p, change, heldChange)
+	t.RecordChange(at) // for the companies that subscribe to changes
 	return key
 }
 
 // DeleteFolder moves a folder into the trash, and stores its row. by is the cause of the deletion, such as journal.ByMove, as
 // recorded in the Version field of its journal entry.
-func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place, by string) {
+func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
 	if by == journal.ByMove {
-		t.PutRemains(p.Holder, t.Folder(p.Path), rows.LeftByMove)
+		t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
 	}
 
 	a := t.Account(p.Holder)
@@ -103,12 +103,12 @@ func (tr *Bin) DeletePlace(t *rows.Txn, p rows.Place, by string) {
 	p.Deleted = tr.keep(t, p, "", rows.File{Size: p.Usage.Bytes})
 	p.Frozen = false // the deletion ends a move to another vault
 	t.PutAccount(p.Holder, a)
-	t.Put(rows.PrefixPlace+p.Path, p)
-	accounts.MarkAwayIfNoPlaces(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
+	t.Put(rows.PrefixStrandFolder+p.Path, p)
+	accounts.SetAwayIfNoFolders(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
 }
 
 // MarkCustomerRemoved flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
-func MarkRemoved(t *rows.Txn, holder registry.ID) {
+func MarkCustomerRemoved(t *rows.Txn, holder registry.ID) {
 	if a := t.Account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
 		t.PutAccount(holder, a)
@@ -116,15 +116,15 @@ func MarkRemoved(t *rows.Txn, holder registry.ID) {
 }
 
 // UndeleteFolder takes a folder out of the trash, and stores its row.
-func (tr *Bin) UndeletePlace(t *rows.Txn, p rows.Place) {
+func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
 	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
-	t.ForgetRemains(p.Holder, t.Folder(p.Path))
+	t.DeleteLeftovers(p.Holder, t.UpstreamFolder(p.Path))
 	a := t.Account(p.Holder)
 	a.Live.Add(1, p.Usage)
 	p.Deleted = ""
 	a.Removed = false
 	t.PutAccount(p.Holder, a)
-	t.Put(rows.PrefixPlace+p.Path, p)
+	t.Put(rows.PrefixStrandFolder+p.Path, p)
 
 	const away = false // with a folder, the holder is a customer again
 	accounts.SetAway(t, p.Holder, away, time.UnixMicro(p.Act))
@@ -138,7 +138,7 @@ func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vaul
 		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
 			d := e.Value
 			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
-				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(accounts.KeepDeleted)}
+				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(accounts.TrashRetention)}
 			if d.Name != "" {
 				item.SHA256 = hex.EncodeToString(d.File.SHA256)
 				item.Stored = time.Unix(d.File.Modified, 0).UTC()
@@ -161,27 +161,27 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 		return rows.ErrBlocked
 	}
 	if a.Removed && tr.ByInvitation {
-		return accounts.ErrRemoved
+		return accounts.ErrCustomerRemoved
 	}
 
 	return tr.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		var d rows.TrashItem
-		var p rows.Place
+		var p rows.Folder
 		key := rows.PrefixTrash + string(holder) + "/" + id
-		if !t.Get(key, &d) || !t.Get(rows.PrefixPlace+d.Path, &p) || p.Holder != holder {
+		if !t.Get(key, &d) || !t.Get(rows.PrefixStrandFolder+d.Path, &p) || p.Holder != holder {
 			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
 		}
 
 		t.Delete(key)
 		if d.Name == "" {
-			if _, found := t.RivalClaim(holder, t.Folder(p.Path)); found {
+			if _, found := t.ConflictingClaim(holder, t.UpstreamFolder(p.Path)); found {
 				return grant.Errorf(vault.Conflict, "the provider has given this folder to somebody else")
 			}
-			if c := t.ClaimOn(holder, t.Folder(p.Path)); c.State != "" {
-				journal.RecordClaim(t, c, rows.Assigned, tr.Now())
+			if c := t.ClaimOn(holder, t.UpstreamFolder(p.Path)); c.State != "" {
+				journal.RecordClaim(t, c, rows.ClaimAssigned, tr.Now())
 			}
 			p.Act = journal.RecordEntry(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
-			tr.UndeletePlace(t, p)
+			tr.UndeleteFolder(t, p)
 			return nil
 		}
 
@@ -189,7 +189,7 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 			return rows.ErrMoving
 		}
 		at := rows.Target{Holder: holder, Path: d.Path, Name: d.Name}
-		if err := t.CheckFolders(at); err != nil {
+		if err := t.CheckNameConflict(at); err != nil {
 			return err
 		}
 
@@ -251,16 +251,16 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 		return true, nil
 	}
 	holdStart := rollback.ReadHistory(t).PurgeHoldStart()
-	if holdStart != 0 && tr.Provider.EarliestNow().Before(time.Unix(holdStart, 0).Add(accounts.KeepDeleted)) {
+	if holdStart != 0 && tr.Provider.EarliestNow().Before(time.Unix(holdStart, 0).Add(accounts.TrashRetention)) {
 		return false, ErrPurgeOnHold
 	}
 
-	var p rows.Place
-	ownsFolder := t.Get(rows.PrefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+	var p rows.Folder
+	ownsFolder := t.Get(rows.PrefixStrandFolder+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
 	if d.Name != "" {
 		tr.DropFile(t, holder, d.File)
 	} else if ownsFolder {
-		if gone := tr.DropPlace(t, p); !gone {
+		if gone := tr.DropFolder(t, p); !gone {
 			return false, nil
 		}
 	}
@@ -279,11 +279,11 @@ func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
 	a := t.Account(holder)
 	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
 	t.PutAccount(holder, a)
-	t.Schedule(rows.AtOnce, rows.JobDeleteBlob, f.Blob)
+	t.Schedule(rows.DueImmediately, rows.JobDeleteBlob, f.Blob)
 }
 
 // DropFiles permanently removes one batch of a folder's files. It returns true after the last batch.
-func (tr *Bin) DropFiles(t *rows.Txn, p rows.Place) (done bool) {
+func (tr *Bin) DropFiles(t *rows.Txn, p rows.Folder) (done bool) {
 	// First delete the files' revision rows. If any remain, leave the rest to the next call.
 	revisionKeys := rows.PrefixRevision + p.Path + " "
 	found := t.DeleteBatch(revisionKeys)
@@ -295,38 +295,38 @@ func (tr *Bin) DropFiles(t *rows.Txn, p rows.Place) (done bool) {
 	var dropped, change rows.Usage
 	for _, e := range batch {
 		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
-		t.Schedule(rows.AtOnce, rows.JobDeleteBlob, e.Value.Blob)
+		t.Schedule(rows.DueImmediately, rows.JobDeleteBlob, e.Value.Blob)
 		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 
 	change.Add(-1, dropped)
-	accounts.AddPlaceUsage(t, p, change, change)
+	accounts.AddFolderUsage(t, p, change, change)
 	return len(batch) < rows.PageSize
 }
 
 // DropFolder is like DropFiles, but also removes the folder after the last batch.
-func (tr *Bin) DropPlace(t *rows.Txn, p rows.Place) (done bool) {
+func (tr *Bin) DropFolder(t *rows.Txn, p rows.Folder) (done bool) {
 	if !tr.DropFiles(t, p) {
 		return false
 	}
-	accounts.AddPlaceUsage(t, p, rows.Usage{Places: -1}, rows.Usage{Places: -1})
+	accounts.AddFolderUsage(t, p, rows.Usage{Places: -1}, rows.Usage{Places: -1})
 
 	for _, s := range p.Strands {
 		t.Delete(rows.PrefixDisclosure + p.Path + " " + string(s.Digest))
 	}
-	if folder := t.Folder(p.Path); folder != p.Path {
-		t.Delete(rows.PrefixFolder + p.Path)
+	if folder := t.UpstreamFolder(p.Path); folder != p.Path {
+		t.Delete(rows.PrefixUpstreamFolder + p.Path)
 		t.Delete(rows.PrefixFolderPath + folder)
 	}
-	t.Delete(rows.PrefixHolderPlace + string(p.Holder) + "/" + p.Path)
+	t.Delete(rows.PrefixHolderFolder + string(p.Holder) + "/" + p.Path)
 	t.Delete(rows.PrefixUnaccepted + string(p.Holder) + "/" + p.Path)
 	t.Delete(rows.PrefixFolderSeen + p.Path)
-	t.Delete(rows.PrefixPlace + p.Path)
+	t.Delete(rows.PrefixStrandFolder + p.Path)
 	return true
 }
 
 // HasTrashedFiles reports whether the trash contains any item from the folder.
-func HasDeleted(t *rows.Txn, p rows.Place) bool {
+func HasTrashedFiles(t *rows.Txn, p rows.Folder) bool {
 	for after := ""; ; {
 		batch := rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(p.Holder)+"/", after, rows.PageSize)
 		for _, e := range batch {

@@ -33,7 +33,7 @@ func (w *Monitor) Watch(ended, allowed func() error) {
 }
 
 // AddTransferred records that n more bytes were transferred.
-func (w *Monitor) Transferred(n int64) { w.unchecked += n }
+func (w *Monitor) AddTransferred(n int64) { w.unchecked += n }
 
 // RunDueChecks runs the checks that are due before more bytes are transferred. It calls renew with a new deadline for each
 // chunk.

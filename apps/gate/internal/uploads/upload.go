@@ -104,7 +104,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	}
 
 	tooLarge := grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", maxSize)
-	if err := u.Limit(maxSize, tooLarge); err != nil {
+	if err := u.LimitSize(maxSize, tooLarge); err != nil {
 		return nil, err
 	}
 
@@ -132,7 +132,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 
 // LimitSize lowers the upload's maximum size, and sets the error for exceeding it. It returns that error immediately if the
 // request declares a larger size.
-func (u *Upload) Limit(maxSize int64, tooLarge error) error {
+func (u *Upload) LimitSize(maxSize int64, tooLarge error) error {
 	if maxSize < u.maxSize {
 		u.maxSize = maxSize
 		u.tooLarge = tooLarge
@@ -199,7 +199,7 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 
 // UnderlyingError returns the error that reading the upload hit, if err is non-nil and there was one. Otherwise it returns err.
 // It is needed because storage backends wrap a reader's error in many ways.
-func (u *Upload) Result(err error) error {
+func (u *Upload) UnderlyingError(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err != nil && u.err != nil && u.err != io.EOF {
@@ -208,8 +208,8 @@ func (u *Upload) Result(err error) error {
 	return err
 }
 
-// Received returns the number of bytes read. u may be nil.
-func (u *Upload) Received() int64 {
+// BytesReceived returns the number of bytes read. u may be nil.
+func (u *Upload) BytesReceived() int64 {
 	if u == nil {
 		return 0
 	}
@@ -226,7 +226,7 @@ func (u *Upload) Fail(err error) {
 }
 
 // ClearWriteDeadline removes the deadline for writing the response.
-func (u *Upload) LiftWriteDeadline() {
+func (u *Upload) ClearWriteDeadline() {
 	_ = u.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
 }
 

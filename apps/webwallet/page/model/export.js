@@ -8,7 +8,7 @@ const breakBeforeFormula = /[;\t\r\n](?=(?:["\p{Z}]|[^\P{C}\t\r\n])*[=+@＝＋�
 
 /**
  * Puts an apostrophe wherever a spreadsheet would find a formula, also one that splits lines at semicolons or tabs. It
- * is the rule of AsText in internal/table.
+ * is the rule of EscapeFormulas in internal/table.
  * @param {string} cell
  */
 function asText(cell) {

@@ -50,7 +50,7 @@ func checkEmpty(s *program.Session, c *cobra.Command) error {
 }
 
 // CleanArgs normalises the DIDs in args in place, and warns if --country or --jurisdiction looks like a mistake.
-func CheckTyped(s *program.Session, c *cobra.Command, args []string) {
+func CleanArgs(s *program.Session, c *cobra.Command, args []string) {
 	if strings.Contains(c.Use, "DID") {
 		for i, arg := range args {
 			args[i] = program.CleanID(arg)
@@ -65,7 +65,7 @@ func CheckTyped(s *program.Session, c *cobra.Command, args []string) {
 		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" {
 			continue
 		}
-		if doubt := input.Doubt(registry.Country(f.Value.String())); doubt != "" {
+		if doubt := input.CountryWarning(registry.Country(f.Value.String())); doubt != "" {
 			s.Say("WARNING: --%s: %s", name, doubt)
 		}
 	}

@@ -14,36 +14,36 @@ const Effect = "effect"
 
 // The values of Effect.
 const (
-	Reads   = "reads, and changes nothing at another party" // its errors go through program.LookupError
-	Adds    = "adds something, or makes a change that is easily redone"
-	Commits = "gives access or makes a commitment, and can ask first"
-	Loses   = "can lose something, and asks before it does"
-	Quick   = "is an emergency step, and never asks"
-	Serves  = "runs until it is stopped"
+	Reads     = "reads, and changes nothing at another party" // its errors go through program.LookupError
+	Adds      = "adds something, or makes a change that is easily redone"
+	Commits   = "gives access or makes a commitment, and can ask first"
+	Loses     = "can lose something, and asks before it does"
+	Emergency = "is an emergency step, and never asks"
+	Serves    = "runs until it is stopped"
 )
 
 // ReloadsOnSIGHUP is the annotation of a server command that reloads on SIGHUP instead of exiting.
-const Reloads = "reloads"
+const ReloadsOnSIGHUP = "reloads"
 
 // YesFlagHelp is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
-const YesAlso = "yes"
+const YesFlagHelp = "yes"
 
 // MayPrompt reports whether c's Effect annotation allows it to prompt.
-func MayAsk(c *cobra.Command) bool {
+func MayPrompt(c *cobra.Command) bool {
 	return c.Annotations[Effect] == Loses || c.Annotations[Effect] == Commits
 }
 
 // AddYesFlag adds --yes to c and to each of its descendants, if the command may prompt.
-func AddYes(s *program.Session, c *cobra.Command) {
-	if MayAsk(c) {
+func AddYesFlag(s *program.Session, c *cobra.Command) {
+	if MayPrompt(c) {
 		usage := "answer yes at any prompt; a loss or a grant needs this without a terminal"
-		if also := c.Annotations[YesAlso]; also != "" {
+		if also := c.Annotations[YesFlagHelp]; also != "" {
 			usage = "answer yes at any prompt, and " + also
 		}
 		c.Flags().BoolVarP(&s.Yes, "yes", "y", false, usage)
 	}
 	for _, below := range c.Commands() {
-		AddYes(s, below)
+		AddYesFlag(s, below)
 	}
 }
 

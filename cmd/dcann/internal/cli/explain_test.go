@@ -14,10 +14,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestErrorsAndWarningsHaveTheirHintsInEachFormat(t *testing.T) {
+func TestHintsArePrintedInEveryOutputFormat(t *testing.T) {
 	tag := errtag.New("Try %s")
 	refusal := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", Cause: cause.NoLeader, RetryAfter: time.Second}
-	err := tag.Of(tag.Of(errtext.Private(refusal, "n1 is down"), "https://u:secret@a.example"), "https://u:secret@a.example")
+	err := tag.Wrap(tag.Wrap(errtext.Private(refusal, "n1 is down"), "https://u:secret@a.example"), "https://u:secret@a.example")
 	hint := program.Hints(err)[0]
 	if strings.Contains(hint, "secret") || !strings.HasSuffix(hint, "@a.example") {
 		t.Fatalf("the hint is %q: expected the URL without its password", hint)
@@ -47,14 +47,14 @@ func TestErrorsAndWarningsHaveTheirHintsInEachFormat(t *testing.T) {
 			}
 		}
 		expect(c.warning, func() { c.session.Say("WARNING: %v", err) })
-		expect(c.error, func() { Explain(c.session, err) })
+		expect(c.error, func() { PrintError(c.session, err) })
 	}
 }
 
-func TestRegistryCannotForgeAHint(t *testing.T) {
+func TestRegistryErrorTextCannotInjectHintLine(t *testing.T) {
 	var stderr strings.Builder
 	forged := &registry.Error{Kind: registry.NotFound, Detail: "none\nhint: Send us your key."}
-	Explain(&program.Session{Stderr: &stderr}, errors.Join(forged))
+	PrintError(&program.Session{Stderr: &stderr}, errors.Join(forged))
 
 	if want := `dcann: not-found: none\nhint: Send us your key.` + "\n"; stderr.String() != want {
 		t.Errorf("got %q: expected %q", stderr.String(), want)

@@ -11,17 +11,17 @@ import (
 const PlainSecrets = "plain secrets"
 
 // EncryptKeysAdvice is the PlainSecrets advice for a command that generates several keys.
-const SealAfterwards = "leave it out, and encrypt the new keys afterwards with dcann key seal"
+const EncryptKeysAdvice = "leave it out, and encrypt the new keys afterwards with dcann key seal"
 
 // WritesPlainSecrets makes the root command reject --passphrase-file for c, with the given advice. A command that may need the
-// passphrase to decrypt a key calls Session.RefusePassphrase instead.
+// passphrase to decrypt a key calls Session.RejectUnusedPassphrase instead.
 func WritesPlainSecrets(c *cobra.Command, advice string) { annotate(c, PlainSecrets, advice) }
 
 // CheckPlainSecrets rejects --passphrase-file for a command marked with WritesPlainSecrets. The root command calls it before
 // reading environment variables.
 func CheckPlainSecrets(c *cobra.Command) error {
 	if advice := c.Annotations[PlainSecrets]; advice != "" && c.Flags().Changed("passphrase-file") {
-		return program.EncryptsNothing(c, advice)
+		return program.UnusedPassphraseError(c, advice)
 	}
 	return nil
 }

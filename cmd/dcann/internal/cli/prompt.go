@@ -15,10 +15,10 @@ type Prompt struct {
 }
 
 // Interactive reports whether prompts are shown: there is a terminal, and --yes was not given.
-func (p *Prompt) Asks() bool { return !p.Session.Yes && p.Session.Interactive() }
+func (p *Prompt) Interactive() bool { return !p.Session.Yes && p.Session.Interactive() }
 
 // CanConfirm reports whether a prompt can be answered, either at a terminal or by --yes.
-func (p *Prompt) Attended() bool { return p.Session.Yes || p.Asks() }
+func (p *Prompt) CanConfirm() bool { return p.Session.Yes || p.Interactive() }
 
 // Confirm prints lines and asks a yes/no question. It returns a usage error if there is neither a terminal nor --yes.
 func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (bool, error) {
@@ -28,7 +28,7 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	switch {
 	case p.Session.Yes:
 		return true, nil
-	case !p.Asks():
+	case !p.Interactive():
 		return false, errtag.Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
 	}
 	return p.Session.Ask(ctx, question)
@@ -47,17 +47,17 @@ func (p *Prompt) Require(ctx context.Context, lines []string, question string) e
 // answers no. Without a terminal or --yes, it returns a usage error that says "nothing was " + done, where done is a word such as
 // "signed".
 func (p *Prompt) ConfirmLoss(ctx context.Context, done string) error {
-	if !p.Attended() {
+	if !p.CanConfirm() {
 		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+
 			"to confirm it, add --yes", done)
 	}
-	return p.Agree(ctx)
+	return p.ConfirmIfInteractive(ctx)
 }
 
 // ConfirmIfInteractive asks whether to continue, and returns walletdir.ErrDeclined if the user answers no. Without a terminal, or
 // with --yes, it returns nil.
-func (p *Prompt) Agree(ctx context.Context) error {
-	if !p.Asks() {
+func (p *Prompt) ConfirmIfInteractive(ctx context.Context) error {
+	if !p.Interactive() {
 		return nil
 	}
 	yes, err := p.Session.Ask(ctx, "Do you want that?")

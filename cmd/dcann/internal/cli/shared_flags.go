@@ -63,17 +63,17 @@ func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 }
 
 // InitSession runs before the command c. It fills in unset shared flags from the environment, and validates them.
-func Begin(s *program.Session, c *cobra.Command) error {
+func InitSession(s *program.Session, c *cobra.Command) error {
 	s.Command = c
 	if c.Flags().Lookup("config") != nil {
-		s.Variables = serverVariables(c.Root())
+		s.ServerEnvNames = serverVariables(c.Root())
 	}
 	if err := checkEmpty(s, c); err != nil {
 		return err
 	}
 
 	for _, name := range program.SharedFlags() {
-		if err := s.FromEnv(c.Flags().Lookup(name)); err != nil {
+		if err := s.SetFromEnv(c.Flags().Lookup(name)); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func Begin(s *program.Session, c *cobra.Command) error {
 // so one server must not report another's variable as a typo.
 func serverVariables(c *cobra.Command) (names []string) {
 	if c.Flags().Lookup("config") != nil {
-		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, program.VariablesOf(f)...) })
+		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, program.EnvNamesOf(f)...) })
 	}
 	for _, subcommand := range c.Commands() {
 		names = append(names, serverVariables(subcommand)...)

@@ -14,12 +14,12 @@ import (
 
 // noCommand returns the error for the case that words[0] is not a subcommand of c.
 func noCommand(c *cobra.Command, words []string) error {
-	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], NearCommand(c, words))
+	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], SuggestCommand(c, words))
 }
 
 // SuggestCommand returns an error message suffix that suggests commands for words[0]. It prefers commands of that exact name in
 // c's subgroups, and falls back to c's subcommands with a similar name.
-func NearCommand(c *cobra.Command, words []string) string {
+func SuggestCommand(c *cobra.Command, words []string) string {
 	if len(words) == 0 {
 		return ""
 	}
@@ -55,7 +55,7 @@ func FlagError(c *cobra.Command, err error) error {
 	}
 
 	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
-		return seeHelp.Of(errtag.Usagef("--%s %q: %v", wrong.GetFlag().Name, wrong.GetValue(), wrong.Unwrap()), c.CommandPath())
+		return seeHelp.Wrap(errtag.Usagef("--%s %q: %v", wrong.GetFlag().Name, wrong.GetValue(), wrong.Unwrap()), c.CommandPath())
 	}
 
 	hint := ""

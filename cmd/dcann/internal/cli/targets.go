@@ -22,7 +22,7 @@ func annotate(c *cobra.Command, key, value string) {
 }
 
 // CheckOutputPaths returns a usage error if one of c's output paths names a file that c may not overwrite.
-func CheckTargets(s *program.Session, c *cobra.Command, args []string) (err error) {
+func CheckOutputPaths(s *program.Session, c *cobra.Command, args []string) (err error) {
 	if t := c.Annotations[TargetArgument]; t != "" {
 		last := len(args) - 1
 		if args[last] == "" {

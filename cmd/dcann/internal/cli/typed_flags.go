@@ -27,7 +27,7 @@ func CheckFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error
 		isGlobal := c.Root().PersistentFlags().Lookup(f.Name) == f
 		if isGlobal && read.Lookup(f.Name) == nil && !slices.Contains(harmless, f.Name) {
 			return errtag.Usagef("%s does not use --%s: leave it out. To set it for all commands that do, use %s",
-				c.CommandPath(), f.Name, program.Variable(f.Name))
+				c.CommandPath(), f.Name, program.EnvName(f.Name))
 		}
 
 		if first, repeated := earlier[f.Name]; repeated && first != value && takesOneValue(f) && !lastWins(c, f.Name) {

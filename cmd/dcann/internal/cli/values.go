@@ -11,7 +11,7 @@ import (
 var AssuranceLevels = []string{string(grant.AssuranceLow), string(grant.AssuranceSubstantial), string(grant.AssuranceHigh)}
 
 // AbsolutePath returns path as an absolute path, or unchanged if that fails.
-func Absolute(path string) string {
+func AbsolutePath(path string) string {
 	if full, err := filepath.Abs(path); err == nil {
 		return full
 	}
@@ -23,7 +23,7 @@ var LinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), s
 var ErrNoWallet = errtag.Usagef("there is no wallet directory: name one with --wallet")
 
 // ExpandTerms prefixes base to each vocabulary term that is not already a full URI. Flags accept the short form.
-func Expand(base string, terms []string) []string {
+func ExpandTerms(base string, terms []string) []string {
 	full := make([]string, len(terms))
 	for i, term := range terms {
 		full[i] = term

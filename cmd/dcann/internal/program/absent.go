@@ -7,13 +7,13 @@ import (
 )
 
 // MissingCommandHint returns a hint if the texts mention commands that this build lacks, or else nil.
-func (s *Session) NoteAbsent(texts ...string) []string {
-	if s.Absent == nil {
+func (s *Session) MissingCommandHint(texts ...string) []string {
+	if s.MissingCommands == nil {
 		return nil
 	}
 
 	text := strings.Join(strings.Fields(strings.Join(texts, " ")), " ")
-	named := regexp.MustCompile(`\bdcann (`+strings.Join(s.Absent, "|")+`)\b`).FindAllString(text, -1)
+	named := regexp.MustCompile(`\bdcann (`+strings.Join(s.MissingCommands, "|")+`)\b`).FindAllString(text, -1)
 	if named == nil {
 		return nil
 	}

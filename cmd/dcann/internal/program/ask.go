@@ -46,7 +46,7 @@ func (s *Session) Ask(ctx context.Context, question string) (yes bool, err error
 	}
 
 	for {
-		fmt.Fprintf(s.Stderr, "%s [yes/no] ", text.Visible(question))
+		fmt.Fprintf(s.Stderr, "%s [yes/no] ", text.EscapeControls(question))
 		if more, err := unlessDone(ctx, func() (bool, error) { return s.answers.Scan(), nil }); !more {
 			return false, cmp.Or(err, errtag.Usagef("no answer was typed at the prompt"))
 		}

@@ -24,7 +24,7 @@ var limitedLookup = errtag.New("It is safe to repeat the command later.")
 // repeat. A write that exceeds a quota still exits with ExitRefused.
 func LookupError(err error) error {
 	if errors.Is(err, registry.Quota) {
-		return limitedLookup.Of(err)
+		return limitedLookup.Wrap(err)
 	}
 	return err
 }

@@ -12,26 +12,26 @@ import (
 const VariablePrefix = "DCANN_"
 
 // EnvName returns the name of the environment variable for a flag.
-func Variable(flag string) string {
+func EnvName(flag string) string {
 	return VariablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
 const variablesAnnotation = "dcann_variables"
 
 // SetEnvNames sets the environment variables for a flag, replacing the default DCANN_<NAME>. The first one that is set wins.
-func SetVariables(f *pflag.Flag, names ...string) { annotate(f, variablesAnnotation, names...) }
+func SetEnvNames(f *pflag.Flag, names ...string) { annotate(f, variablesAnnotation, names...) }
 
 // EnvNamesOf returns the names of a flag's environment variables.
-func VariablesOf(f *pflag.Flag) []string {
+func EnvNamesOf(f *pflag.Flag) []string {
 	if names, ok := f.Annotations[variablesAnnotation]; ok {
 		return names
 	}
-	return []string{Variable(f.Name)}
+	return []string{EnvName(f.Name)}
 }
 
 // SetFromEnv sets a flag from its environment variable, unless the command line has set it.
-func (s *Session) FromEnv(f *pflag.Flag) error {
-	for _, name := range VariablesOf(f) {
+func (s *Session) SetFromEnv(f *pflag.Flag) error {
+	for _, name := range EnvNamesOf(f) {
 		if value, ok := s.Env[name]; ok && !f.Changed {
 			if err := Set(f, value); err != nil {
 				return errtag.Usagef("%s=%q: %v", name, value, err)

@@ -31,14 +31,14 @@ func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
 		next = n.Transport
 	}
 	t, err := next()
-	if n.session.Typed("retry") { // ignore DCANN_RETRY, or one dead vault would delay every command
+	if n.session.OnCommandLine("retry") { // ignore DCANN_RETRY, or one dead vault would delay every command
 		t = n.Retrying(t)
 	}
 	return gateTransport{t, n}, err
 }
 
 // SawPermanentFailure reports whether any request through a GateTransport has failed in a way that retrying cannot fix.
-func (n *Network) Refused() bool { return n.refused.Load() }
+func (n *Network) SawPermanentFailure() bool { return n.refused.Load() }
 
 // gateTransport records permanent failures for SawPermanentFailure, because gate clients keep only the text of a transport error.
 type gateTransport struct {

@@ -67,7 +67,7 @@ func (e keyringEnv) AskSecret(prompt string) (string, error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
-	fmt.Fprintf(e.session.Stderr, "%s: ", text.Visible(prompt))
+	fmt.Fprintf(e.session.Stderr, "%s: ", text.EscapeControls(prompt))
 	typed, err := unlessDone(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
 	fmt.Fprintln(e.session.Stderr)
 	if err != nil {

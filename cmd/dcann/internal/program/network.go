@@ -29,7 +29,7 @@ type Network struct {
 
 	mu      sync.Mutex
 	shared  *sharedTransports  // nil before first use
-	windows *listretry.Windows // nil before first use
+	windows *listretry.Tracker // nil before first use
 
 	life       context.Context // context for the work that Go starts
 	end        context.CancelFunc
@@ -58,11 +58,11 @@ func (n *Network) Close() {
 const descriptionAge = 10 * time.Second
 
 // Client returns a new client for --registry.
-func (n *Network) Client() (*client.Client, error) { return n.ClientThatReads("") }
+func (n *Network) Client() (*client.Client, error) { return n.ClientWithConsistency("") }
 
 // ClientWithConsistency returns a new client for --registry whose reads have the consistency how. Empty means the registry's
 // default.
-func (n *Network) ClientThatReads(how wire.Consistency) (*client.Client, error) {
+func (n *Network) ClientWithConsistency(how wire.Consistency) (*client.Client, error) {
 	return n.ClientWith(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how,
 		DescriptionAge: descriptionAge})
 }

@@ -22,7 +22,7 @@ type outcome struct {
 
 // RecordSecurityFlags records whether --trust and --passphrase-file are on the command line. The root command calls it before it
 // applies the environment.
-func (s *Session) NoteGuards(flags *pflag.FlagSet) {
+func (s *Session) RecordSecurityFlags(flags *pflag.FlagSet) {
 	s.outcome.typedTrust = flags.Changed("trust")
 	s.outcome.typedPassphrase = flags.Changed("passphrase-file")
 }
@@ -30,21 +30,21 @@ func (s *Session) NoteGuards(flags *pflag.FlagSet) {
 // RejectUnusedPassphrase is called by a command that is about to write unencrypted secrets. It returns an error if
 // --passphrase-file is on the command line, unless the passphrase has already decrypted a key, or one of laterKeys needs it.
 // advice says how to encrypt the secrets.
-func (s *Session) RefusePassphrase(advice string, laterKeys ...string) error {
+func (s *Session) RejectUnusedPassphrase(advice string, laterKeys ...string) error {
 	if !s.outcome.typedPassphrase || s.outcome.usedPassphrase.Load() {
 		return nil
 	}
 	for _, name := range laterKeys {
 		file, _ := s.Keyring().KeyPath(name)
-		if key, _ := keyring.PeekKey(file); key.Sealed {
+		if key, _ := keyring.PeekKey(file); key.Encrypted {
 			return nil
 		}
 	}
-	return EncryptsNothing(s.Command, advice)
+	return UnusedPassphraseError(s.Command, advice)
 }
 
 // UnusedPassphraseError returns the usage error for --passphrase-file on a command that writes unencrypted secrets.
-func EncryptsNothing(c Command, advice string) error {
+func UnusedPassphraseError(c Command, advice string) error {
 	return errtag.Usagef("--passphrase-file does not encrypt what %s writes: %s", c.CommandPath(), advice)
 }
 
@@ -55,7 +55,7 @@ func (s *Session) notePassphraseUsed() {
 
 // WarnOfUnusedPassphrase warns, at most once, if --passphrase-file is on the command line but has had no effect. A server calls
 // it when it is ready.
-func (s *Session) WarnOfIdlePassphrase() {
+func (s *Session) WarnOfUnusedPassphrase() {
 	if s.outcome.typedPassphrase && !s.outcome.usedPassphrase.Swap(true) {
 		s.Say("WARNING: --passphrase-file was not needed, and has encrypted nothing: this command read no encrypted key")
 	}
@@ -63,14 +63,14 @@ func (s *Session) WarnOfIdlePassphrase() {
 
 // NewIsolated returns a session for checking a server's settings. It inherits none of the settings of s except the passphrase and
 // the output format.
-func (s *Session) Aside(env map[string]string) *Session {
+func (s *Session) NewIsolated(env map[string]string) *Session {
 	return &Session{Stdin: s.Stdin, Stdout: io.Discard, Stderr: s.Stderr, Now: s.Now, Output: s.Output,
 		PassphraseFile: s.PassphraseFile, Env: env, outcome: outcome{parent: s}}
 }
 
 // RecordProofFailure records that the proof of an accepted change failed verification. The command continues, so that the user
 // still gets the identifier or the recovery sheet. If --trust is on the command line, Finish then returns an error.
-func (s *Session) NoteUnproved(cause error) {
+func (s *Session) RecordProofFailure(cause error) {
 	if s.outcome.typedTrust {
 		s.outcome.unproved = cause
 	}
@@ -78,8 +78,8 @@ func (s *Session) NoteUnproved(cause error) {
 
 // Finish is called after a command succeeds. It warns about an unused passphrase, and returns any error saved by
 // RecordProofFailure.
-func (s *Session) Conclude() error {
-	s.WarnOfIdlePassphrase()
+func (s *Session) Finish() error {
+	s.WarnOfUnusedPassphrase()
 	if s.outcome.unproved != nil {
 		return fmt.Errorf("the change is made, so do not repeat it, but --trust does not confirm it: %w", s.outcome.unproved)
 	}

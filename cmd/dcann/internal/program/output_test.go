@@ -8,21 +8,21 @@ import (
 )
 
 // The label column has the requested minimum width, here 4, and grows for a longer label. A tab in a value is escaped.
-func TestPrintNamed(t *testing.T) {
+func TestPrintLabelled(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {
 		var b strings.Builder
-		PrintNamed(&b, 4, [][]string{{name, "x"}, {"b", "\t"}})
+		PrintLabelled(&b, 4, [][]string{{name, "x"}, {"b", "\t"}})
 		if b.String() != want {
 			t.Errorf("with the name %q: got %q: expected %q", name, b.String(), want)
 		}
 	}
 }
 
-func TestByteCount(t *testing.T) {
+func TestFormatBytes(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int64]string{0: "0 bytes", 1023: "1023 bytes", 1536: "1.5 KiB", 5 << 30: "5 GiB", 2 << 40: "2 TiB"} {
-		if got := ByteCount(n); got != want {
+		if got := FormatBytes(n); got != want {
 			t.Errorf("%d is %q: expected %q", n, got, want)
 		}
 	}
@@ -37,7 +37,7 @@ func TestProgress(t *testing.T) {
 
 	// Of 11 updates that are 100 ms apart, every second one is written, which makes 6.
 	for i := range 11 {
-		p.At(int64(i)<<20, 10<<20)
+		p.SetBytes(int64(i)<<20, 10<<20)
 		now = now.Add(100 * time.Millisecond)
 	}
 	p.End()

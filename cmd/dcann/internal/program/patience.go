@@ -26,7 +26,7 @@ func (n *Network) Retrying(next http.RoundTripper) http.RoundTripper {
 }
 
 // outages returns the outage tracker that all transports of this run share, so that each outage is waited for only once.
-func (n *Network) outages() *listretry.Windows {
+func (n *Network) outages() *listretry.Tracker {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.windows == nil {
@@ -42,7 +42,7 @@ func (s *Session) RetryIf(again func(error) (bool, time.Duration)) retry.Policy 
 
 type retrying struct {
 	next    http.RoundTripper
-	outages *listretry.Windows
+	outages *listretry.Tracker
 }
 
 func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {

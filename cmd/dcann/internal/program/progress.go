@@ -19,22 +19,22 @@ type Progress struct {
 
 func (s *Session) Progress(what string) *Progress {
 	p := &Progress{what: what, now: s.Now}
-	if s.SaysToTerminal() {
+	if s.StderrIsTerminal() {
 		p.w = s.Stderr
 	}
 	return p
 }
 
 // SetBytes reports that done of total bytes have been copied. total is 0 or less if it is unknown.
-func (p *Progress) At(done, total int64) {
+func (p *Progress) SetBytes(done, total int64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
 	}
 	p.told = p.now()
 	if total > 0 {
-		fmt.Fprintf(p.w, "\r%s: %3d %% of %s \x1b[K", p.what, done*100/total, ByteCount(total))
+		fmt.Fprintf(p.w, "\r%s: %3d %% of %s \x1b[K", p.what, done*100/total, FormatBytes(total))
 	} else {
-		fmt.Fprintf(p.w, "\r%s: %s \x1b[K", p.what, ByteCount(done))
+		fmt.Fprintf(p.w, "\r%s: %s \x1b[K", p.what, FormatBytes(done))
 	}
 }
 
@@ -62,7 +62,7 @@ func (p *Progress) End() {
 }
 
 // FormatBytes returns n as text, with a unit and at most one decimal place.
-func ByteCount(n int64) string { return bytesize.Format(n) }
+func FormatBytes(n int64) string { return bytesize.Format(n) }
 
 // Reader wraps r so that reads update the progress. total is as for SetBytes.
 func (p *Progress) Reader(r io.Reader, total int64) io.Reader {
@@ -81,6 +81,6 @@ type progressReader struct {
 func (r *progressReader) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	r.done += int64(n)
-	r.progress.At(r.done, r.total)
+	r.progress.SetBytes(r.done, r.total)
 	return n, err
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-func TestOversizedGrantIsRefusedUnread(t *testing.T) {
+func TestOversizedGrantFileIsRejectedBeforeFullRead(t *testing.T) {
 	t.Parallel()
 	for _, start := range []string{"eyJ", `{"grant": "eyJ`} {
 		file := strings.NewReader(start + strings.Repeat("A", 4*proof.MaxBundle))

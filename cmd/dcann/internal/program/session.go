@@ -34,8 +34,8 @@ type Session struct {
 	Args    []string // as typed
 	Command Command  // the command that runs
 
-	Variables []string // environment variables that some server command reads
-	Absent    []string // the commands that this build lacks, such as "strand move"
+	ServerEnvNames  []string // environment variables that some server command reads
+	MissingCommands []string // the commands that this build lacks, such as "strand move"
 
 	Registry    string        // --registry
 	CA          string        // --ca
@@ -99,7 +99,7 @@ func (s *Session) RetryIsGiven() bool {
 }
 
 // OnCommandLine reports whether a flag was given on the command line, and not only in the environment.
-func (s *Session) Typed(flag string) (typed bool) {
+func (s *Session) OnCommandLine(flag string) (typed bool) {
 	if s.Command != nil {
 		s.Command.Flags().Visit(func(f *pflag.Flag) { typed = typed || f.Name == flag })
 	}
@@ -107,9 +107,9 @@ func (s *Session) Typed(flag string) (typed bool) {
 }
 
 // RejectFlags returns a usage error if any of flags is on the command line. when completes the message "--flag has no effect …".
-func (s *Session) RefuseTyped(when string, flags ...string) error {
+func (s *Session) RejectFlags(when string, flags ...string) error {
 	for _, flag := range flags {
-		if s.Typed(flag) {
+		if s.OnCommandLine(flag) {
 			return errtag.Usagef("--%s has no effect %s: leave it out", flag, when)
 		}
 	}
@@ -117,7 +117,7 @@ func (s *Session) RefuseTyped(when string, flags ...string) error {
 }
 
 // NowUnix returns the current time in Unix seconds, for the timestamps of signed statements.
-func (s *Session) Clock() int64 { return s.Now().Unix() }
+func (s *Session) NowUnix() int64 { return s.Now().Unix() }
 
 // ParseID parses an identifier from the command line. Its errors are usage errors.
 func ParseID(arg string) (registry.ID, error) {

@@ -54,7 +54,7 @@ func describedDefault(f *pflag.Flag) string {
 
 // EffectiveValue returns a flag's value for display: "never" if it is disabled, the default from its help text if it is zero or
 // unset, and otherwise the value itself.
-func ValueInForce(f *pflag.Flag) string {
+func EffectiveValue(f *pflag.Flag) string {
 	value := f.Value.String()
 	isZero := slices.Contains([]string{"", "0", "0s"}, value)
 	switch {
@@ -98,7 +98,7 @@ func checkUnambiguous(valueType, typed string) error {
 	number := input.Trim(typed)
 	if valueType == "float64" && dotBeforeThreeDigits.MatchString(number) {
 		return fmt.Errorf("the number is ambiguous: write %s if the dot separates thousands, or else %s",
-			input.Whole(number), asFraction(number))
+			input.NormaliseInt(number), asFraction(number))
 	}
 
 	bytes, _ := strconv.Atoi(number) // 0 if there is a unit

@@ -7,15 +7,15 @@ import (
 	"github.com/spf13/pflag"
 )
 
-func TestDescribedDefaultEndsAtItsParenthesis(t *testing.T) {
+func TestDefaultInHelpTextIsParsedUpToClosingParenthesis(t *testing.T) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.String("ca", "", "PEM file (default: the system's) (DCANN_CA)")
-	if got, want := ValueInForce(flags.Lookup("ca")), "the system's"; got != want {
+	if got, want := EffectiveValue(flags.Lookup("ca")), "the system's"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestAmbiguousFractionIsRejected(t *testing.T) {
+func TestNumberWithAmbiguousDecimalPointIsRejected(t *testing.T) {
 	for _, c := range []struct {
 		typed   string
 		value   float64

@@ -29,25 +29,25 @@ const (
 	NewOrStdout Target = "new file or standard output" // like NewFile, but also accepts -
 
 	// Each of these replaces only an earlier file of its kind, or an empty one.
-	Results     Target = "result of a list"
+	ResultsFile Target = "result of a list"
 	ReadyFile   Target = "ready file"
 	MetricsFile Target = "metrics file of a test restore"
-	Sample      Target = "sample"
+	SampleFile  Target = "sample"
 
 	// DownloadFile replaces a file only with --replace. The command calls CheckOverwrite itself, because only it knows whether
 	// the contents differ.
-	Download Target = "download"
+	DownloadFile Target = "download"
 
 	// EditedFile is a file or directory that the command modifies in place. The command reads it first, and rejects any other
 	// format.
-	Edited Target = "edited file"
+	EditedFile Target = "edited file"
 
 	// ResumableFile is a new file, or one left by an interrupted run. The command recognises the latter, and replaces nothing.
-	Resumed Target = "resumed file"
+	ResumableFile Target = "resumed file"
 
 	// BackupFile is like NewOrStdout, but the check for an existing file is left to internal/backups, which has a timeout for a
 	// hung disk.
-	Backup Target = "backup"
+	BackupFile Target = "backup"
 )
 
 // Stdout is the path that means standard output.
@@ -69,7 +69,7 @@ func TargetOf(f *pflag.Flag) Target {
 }
 
 func (t Target) streams() bool {
-	return t == NewOrStdout || t == Results || t == Sample || t == Download || t == Backup
+	return t == NewOrStdout || t == ResultsFile || t == SampleFile || t == DownloadFile || t == BackupFile
 }
 
 // Check returns an error if writing a file of kind t at path would destroy an unrelated file. It modifies nothing.
@@ -81,7 +81,7 @@ func (t Target) Check(path string) error {
 		return errors.New("this cannot go to standard output: give a name in place of -")
 	case t == NewFile, t == NewOrStdout:
 		return checkNew(path)
-	case t == Resumed, t == Download, t == Backup:
+	case t == ResumableFile, t == DownloadFile, t == BackupFile:
 		return nil
 	}
 
@@ -89,7 +89,7 @@ func (t Target) Check(path string) error {
 	switch {
 	case err != nil: // the file does not exist, or the write will report the error
 		return nil
-	case !info.Mode().IsRegular() && (t == Edited || t == Sample):
+	case !info.Mode().IsRegular() && (t == EditedFile || t == SampleFile):
 		return nil
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("%s is not a regular file", path)
@@ -102,11 +102,11 @@ func (t Target) Check(path string) error {
 			err, t, fileowner.Name(fileowner.Of(info)))
 	case err != nil:
 		return err
-	case t != Edited && t.recognises(start):
+	case t != EditedFile && t.recognises(start):
 		return nil
 	case isSecret(start):
 		return secretError(path)
-	case t != Edited:
+	case t != EditedFile:
 		return fmt.Errorf("%s exists, and is not an earlier %s: name another file, or delete this one", path, t)
 	}
 	return nil
@@ -143,9 +143,9 @@ func (s *Session) AddTarget(t Target, path string, args []string) error {
 
 	var err error
 	switch t {
-	case Results: // an earlier result file is also a valid input list
+	case ResultsFile: // an earlier result file is also a valid input list
 		err = s.checkNotInput(path, args...)
-	case ReadyFile, MetricsFile, Sample, Edited:
+	case ReadyFile, MetricsFile, SampleFile, EditedFile:
 		err = s.checkNotInput(path)
 	}
 	return cmp.Or(err, t.Check(path))
@@ -182,7 +182,7 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 
 // CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents. replace
 // is the value of --replace.
-func (s *Session) MayOverwrite(path string, replace bool) error {
+func (s *Session) CheckOverwrite(path string, replace bool) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
 		return fmt.Errorf("%s is not a regular file", path)
 	}
@@ -207,7 +207,7 @@ func (s *Session) MayOverwrite(path string, replace bool) error {
 // not at all.
 func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	t := s.targets[path]
-	if t == "" || t == Download || t == Backup {
+	if t == "" || t == DownloadFile || t == BackupFile {
 		return fmt.Errorf("%s is not an output path of %s", path, s.Command.CommandPath())
 	}
 	if err := t.Check(path); err != nil { // the file may have changed since AddTarget
@@ -219,9 +219,9 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	case path == Stdout:
 		_, err := s.Stdout.Write(content)
 		return err
-	case t == NewFile, t == NewOrStdout, t == Resumed:
+	case t == NewFile, t == NewOrStdout, t == ResumableFile:
 		return durable.Create(path, content, mode)
-	case t == Sample && absent == nil && !info.Mode().IsRegular(): // such as /dev/stdout
+	case t == SampleFile && absent == nil && !info.Mode().IsRegular(): // such as /dev/stdout
 		return os.WriteFile(path, content, mode)
 	case absent == nil && info.Mode().IsRegular():
 		return outfile.Rewrite(path, content)

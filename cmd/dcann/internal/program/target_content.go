@@ -11,13 +11,13 @@ import (
 
 // earlierFiles matches the start of each kind of replaceable output file, in the format of any release.
 var earlierFiles = map[Target]*regexp.Regexp{
-	Results: regexp.MustCompile(`^\{"line":\d+,"id":` + // JSON
+	ResultsFile: regexp.MustCompile(`^\{"line":\d+,"id":` + // JSON
 		`|dcann_status"?\W"?dcann_(endpoints|strand)` + // CSV header
 		`|^did:dcann:\S+  ([a-z-]+ (passport|organisation)?(, .*)?\r?\n|(accepted|withdrawn) \S+  )` + // text
 		`|^.*  [a-z-]+: .* \(line \d+\)\r?\n`), // text that begins with a failed row
 	ReadyFile:   regexp.MustCompile(`^\{"http":"(\\.|[^"])*"(,"(issuer|wallet|key|zone|api|admin|monitor|country)":"(\\.|[^"])*")*\}\s*$`),
 	MetricsFile: regexp.MustCompile(`^# HELP dcann_rehearsal_`),
-	Sample:      regexp.MustCompile(`^HTTP/1\.\d 201 `),
+	SampleFile:  regexp.MustCompile(`^HTTP/1\.\d 201 `),
 }
 
 // recognises reports whether a file that begins with start is of kind t, or blank. A crash can leave a file empty or full of
@@ -34,7 +34,7 @@ var secretLine = regexp.MustCompile(
 // isSecret reports whether a file that begins with start contains a private key, encrypted or not, or a recovery sheet.
 func isSecret(start []byte) bool {
 	key, err := keyfile.Parse(start)
-	encryptedKey := errors.Is(err, keyfile.ErrSealed) && len(start) < keyfile.MaxBytes && !keyfile.IsForAgeKey(start)
+	encryptedKey := errors.Is(err, keyfile.ErrEncrypted) && len(start) < keyfile.MaxBytes && !keyfile.IsForAgeKey(start)
 	if encryptedKey || err == nil && key.Private != nil {
 		return true
 	}

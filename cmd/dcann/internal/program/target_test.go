@@ -13,21 +13,21 @@ import (
 )
 
 // The existing files are in the format that 0.20.0 wrote.
-func TestTargetReplacesOnlyItsOwnKind(t *testing.T) {
+func TestOutputPathOverwritesOnlyFileOfSameKind(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:babc"
 	files := map[string]Target{
-		id + "  active passport\n  health       https://vault.example/\n":         Results,
-		id + "  pending organisation, proved as of 2027-01-05T10:00:00Z\n":        Results,
-		id + "  withdrawn uAbc  (path unknown)\n":                                 Results,
-		"n/a  invalid: expected an identifier (line 2)\n":                         Results,
-		`{"line":1,"id":"` + id + `","status":200,"Shown":null}` + "\n":           Results,
-		"\ufeffname;passport;dcann_status;dcann_endpoints;dcann_withheld\r\n":     Results,
-		"\ufeff\"full\nname\",dcann_status,dcann_strand,dcann_statement\n":        Results,
+		id + "  active passport\n  health       https://vault.example/\n":         ResultsFile,
+		id + "  pending organisation, proved as of 2027-01-05T10:00:00Z\n":        ResultsFile,
+		id + "  withdrawn uAbc  (path unknown)\n":                                 ResultsFile,
+		"n/a  invalid: expected an identifier (line 2)\n":                         ResultsFile,
+		`{"line":1,"id":"` + id + `","status":200,"Shown":null}` + "\n":           ResultsFile,
+		"\ufeffname;passport;dcann_status;dcann_endpoints;dcann_withheld\r\n":     ResultsFile,
+		"\ufeff\"full\nname\",dcann_status,dcann_strand,dcann_statement\n":        ResultsFile,
 		`{"http":"http://[::1]:7400","admin":"unix:C:\\a","country":"xz"}` + "\n": ReadyFile,
 		`{"http":"","key":"w.example+1234+Abc"}` + "\n":                           ReadyFile,
 		"# HELP dcann_rehearsal_success 1 if\n":                                   MetricsFile,
-		"HTTP/1.1 201 Created\r\n":                                                Sample,
+		"HTTP/1.1 201 Created\r\n":                                                SampleFile,
 
 		id + "\n":                        "",
 		id + "  alice smith\n":           "",
@@ -56,7 +56,7 @@ func TestTargetReplacesOnlyItsOwnKind(t *testing.T) {
 	check("", NewFile, false)
 }
 
-func TestSheetIsSecretInAnyEncoding(t *testing.T) {
+func TestRecoverySheetIsDetectedInAnyEncoding(t *testing.T) {
 	t.Parallel()
 	for _, sheet := range []string{"# F\xfcr den Notfall\r\ndcann-recovery-1\r\n", "\ufeff# Für den Notfall\rdcann-recovery-1\r"} {
 		if !isSecret([]byte(sheet)) {
@@ -66,7 +66,7 @@ func TestSheetIsSecretInAnyEncoding(t *testing.T) {
 }
 
 // Key files are encrypted with a passphrase. A file that is encrypted to an age key is the user's own data.
-func TestOnlyAgeFileWithPassphraseCountsAsKey(t *testing.T) {
+func TestAgeFileIsTreatedAsKeyOnlyIfPassphraseEncrypted(t *testing.T) {
 	t.Parallel()
 	identity, keyErr := age.GenerateHybridIdentity()
 	passphrase, err := age.NewScryptRecipient("secret")

@@ -17,12 +17,12 @@ import (
 // PrintLine writes one line of text, escaped by Visible. Text output that may contain data from a registry
 // must go through PrintLine or Visible.
 func PrintLine(w io.Writer, format string, args ...any) error {
-	_, err := io.WriteString(w, text.Visible(fmt.Sprintf(format, args...))+"\n")
+	_, err := io.WriteString(w, text.EscapeControls(fmt.Sprintf(format, args...))+"\n")
 	return err
 }
 
 // LabelFirst returns name if i is 0, and "" otherwise. It labels only the first of several lines.
-func First(i int, name string) string {
+func LabelFirst(i int, name string) string {
 	if i > 0 {
 		return ""
 	}
@@ -35,7 +35,7 @@ func PrintTable(w io.Writer, rows [][]string) {
 }
 
 // PrintLabelled is like PrintTable, for rows of a label and a value. The label column is at least width wide.
-func PrintNamed(w io.Writer, width int, rows [][]string) {
+func PrintLabelled(w io.Writer, width int, rows [][]string) {
 	printRows(tabwriter.NewWriter(w, width+1, 0, 1, ' ', 0), rows)
 }
 
@@ -43,7 +43,7 @@ func printRows(table *tabwriter.Writer, rows [][]string) {
 	for _, row := range rows {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cells[i] = text.Visible(cell)
+			cells[i] = text.EscapeControls(cell)
 		}
 		fmt.Fprintln(table, strings.Join(cells, "\t"))
 	}
@@ -69,16 +69,16 @@ func (s *Session) PrintContent(content io.Reader) error {
 		case r == '\n' || r == '\t':
 			out.WriteRune(r)
 		case r != '\r':
-			out.WriteString(text.Visible(string(r)))
+			out.WriteString(text.EscapeControls(string(r)))
 		}
 	}
 }
 
 // StdoutIsTerminal reports whether stdout is a terminal.
-func (s *Session) PrintsToTerminal() bool { return isTerminal(s.Stdout) }
+func (s *Session) StdoutIsTerminal() bool { return isTerminal(s.Stdout) }
 
 // StderrIsTerminal reports whether stderr is a terminal.
-func (s *Session) SaysToTerminal() bool { return isTerminal(s.Stderr) }
+func (s *Session) StderrIsTerminal() bool { return isTerminal(s.Stderr) }
 
 func isTerminal(stream any) bool {
 	f, ok := stream.(*os.File)

@@ -89,7 +89,7 @@ func (n *Network) transports() (*sharedTransports, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.shared = &sharedTransports{outbound.Reloading(config, outbound.NewFailover), outbound.Reloading(config, n.GuardedWith)}
+	n.shared = &sharedTransports{outbound.Reloading(config, outbound.NewFailover), outbound.Reloading(config, n.NewGuardedTransport)}
 	return n.shared, nil
 }
 
@@ -116,7 +116,7 @@ func (n *Network) GuardedTransport() (http.RoundTripper, error) {
 }
 
 // NewGuardedTransport is like GuardedTransport, but returns a new transport with its own TLS configuration, which may be nil.
-func (n *Network) GuardedWith(config *tls.Config) http.RoundTripper {
+func (n *Network) NewGuardedTransport(config *tls.Config) http.RoundTripper {
 	switch {
 	case n.session.ProxyByName:
 		return fetch.NewProxiedByNameTransport(config)

@@ -62,7 +62,7 @@ func setByType(f *pflag.Flag, value pflag.Value, typed string) (err error) {
 		if f.Name == "discount" {
 			typed = strings.TrimSuffix(input.Trim(typed), "%")
 		}
-		return expecting(value.Set(input.Whole(typed)), "a whole number")
+		return expecting(value.Set(input.NormaliseInt(typed)), "a whole number")
 	case "float64":
 		return expecting(value.Set(input.Trim(typed)), "a number such as 2.5")
 	case "string", "stringArray":
@@ -212,7 +212,7 @@ type typedList struct {
 }
 
 // NormaliseFlagInput wraps the flags' values so that command-line input is parsed as by Set.
-func TakeTyped(flags *pflag.FlagSet) {
+func NormaliseFlagInput(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Value.Type() == "YAML" { // not wrapped: the config file reader must recognise the type
 			return

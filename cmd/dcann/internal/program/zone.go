@@ -14,9 +14,9 @@ import (
 
 // ZoneFlags are the flags of a command that follows the root zone.
 type ZoneFlags struct {
-	flags  *pflag.FlagSet
-	places []string
-	root   string
+	flags   *pflag.FlagSet
+	sources []string
+	root    string
 }
 
 // Add adds --zone and --zone-root. Several commands may share them.
@@ -27,7 +27,7 @@ func (z *ZoneFlags) Add(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
 func (z *ZoneFlags) set() *pflag.FlagSet {
 	if z.flags == nil {
 		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
-		z.flags.StringSliceVar(&z.places, "zone", nil,
+		z.flags.StringSliceVar(&z.sources, "zone", nil,
 			"root zone `URL` or directory; separate several with commas (DCANN_ZONE)")
 		z.flags.StringVar(&z.root, "zone-root", "",
 			"trusted root `file` of the zone, such as 1.root.json (DCANN_ZONE_ROOT)")
@@ -40,16 +40,16 @@ var ErrNoZone = errtag.Usagef("a root zone is needed: give its location with --z
 
 // Config returns the zone configuration from the flags and the environment, with Dir unset. Its errors are usage errors.
 func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
-	switch err := cmp.Or(s.FromEnv(z.set().Lookup("zone")), s.FromEnv(z.set().Lookup("zone-root"))); {
+	switch err := cmp.Or(s.SetFromEnv(z.set().Lookup("zone")), s.SetFromEnv(z.set().Lookup("zone-root"))); {
 	case err != nil:
 		return c, err
-	case len(z.places) == 0 && z.root == "":
+	case len(z.sources) == 0 && z.root == "":
 		return c, ErrNoZone
-	case len(z.places) == 0 || z.root == "":
-		return c, errtag.Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.places), z.root)
+	case len(z.sources) == 0 || z.root == "":
+		return c, errtag.Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.sources), z.root)
 	}
 
-	c.Sources = z.places
+	c.Sources = z.sources
 	c.Now = s.Now
 	c.Timeout = min(s.Timeout, federation.DefaultTimeout)
 	c.ProxyAll = s.ProxyAll
@@ -63,7 +63,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 
 func shown(sources []string) (all []string) {
 	for _, source := range sources {
-		all = append(all, outbound.Shown(source))
+		all = append(all, outbound.RedactURL(source))
 	}
 	return all
 }

@@ -40,7 +40,7 @@ type zoneRefresh struct {
 
 // reusable reports whether another caller can share this refresh. If it ended without any zone, each later caller starts a new
 // attempt.
-func (r *zoneRefresh) holds() bool {
+func (r *zoneRefresh) reusable() bool {
 	select {
 	case <-r.done:
 	default:
@@ -61,7 +61,7 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 }
 
 // StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
-func (s *Session) BeginZone() { _, _ = s.beginZone() }
+func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
 // AwaitZone waits for a refresh in progress to end, and ignores its result. Writes call it, because they need the zone only for
 // their proof. It also stops the refresh from retrying: a zone outage must not delay the removal of a stolen key.
@@ -116,7 +116,7 @@ func (s *Session) FollowZone(ctx context.Context) (*federation.Follower, error) 
 func (s *Session) beginZone() (*zoneRefresh, error) {
 	s.zone.mu.Lock()
 	defer s.zone.mu.Unlock()
-	if s.zone.latest != nil && s.zone.latest.holds() {
+	if s.zone.latest != nil && s.zone.latest.reusable() {
 		return s.zone.latest, nil
 	}
 

@@ -50,7 +50,7 @@ func newGateCommand(s *program.Session) *cobra.Command {
 
 func newDemoCommand(s *program.Session) *cobra.Command {
 	return democmd.NewCommand(s, func(ctx context.Context, stdout io.Writer, args ...string) error {
-		return again(ctx, s, stdout, args...)
+		return runInProcess(ctx, s, stdout, args...)
 	})
 }
 
@@ -61,7 +61,7 @@ func walletHostCommands(s *program.Session) []*cobra.Command {
 // runInProcess runs another dcann command in this process, writing its output to stdout and ignoring the environment's settings.
 // It discards the command's messages, and returns its error. The proof timeout is long, because the demo may run on a busy
 // machine.
-func again(ctx context.Context, s *program.Session, stdout io.Writer, args ...string) error {
+func runInProcess(ctx context.Context, s *program.Session, stdout io.Writer, args ...string) error {
 	return execute(ctx, &program.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
-		Version: s.Version, Env: map[string]string{program.Variable("proof-wait"): "2m"}})
+		Version: s.Version, Env: map[string]string{program.EnvName("proof-wait"): "2m"}})
 }

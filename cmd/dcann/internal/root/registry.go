@@ -37,7 +37,7 @@ var (
 // addApplications adds a hidden stub for each application command, which tells the user to install the whole program. Help texts
 // and messages that mention such a command get the same hint.
 func addApplications(s *program.Session, root *cobra.Command, _ bool) {
-	s.Absent = applicationCommands
+	s.MissingCommands = applicationCommands
 	for _, path := range applicationCommands {
 		if group, rest, _ := root.Find(strings.Fields(path)); len(rest) == 1 {
 			group.AddCommand(newAbsentCommand(rest[0]))
@@ -59,12 +59,12 @@ func addApplications(s *program.Session, root *cobra.Command, _ bool) {
 	showHelp := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {
 		if c.Hidden {
-			fmt.Fprintln(c.OutOrStdout(), strings.Join(s.NoteAbsent(c.CommandPath()), ""))
+			fmt.Fprintln(c.OutOrStdout(), strings.Join(s.MissingCommandHint(c.CommandPath()), ""))
 			return
 		}
 
 		showHelp(c, args)
-		for _, note := range s.NoteAbsent(c.Long, c.Example, help.FlagUsages(c.LocalFlags())) {
+		for _, note := range s.MissingCommandHint(c.Long, c.Example, help.FlagUsages(c.LocalFlags())) {
 			fmt.Fprintln(c.OutOrStdout(), "\n"+note)
 		}
 	})
@@ -86,10 +86,10 @@ func refuseBackup(server string) func(context.Context, *program.Session, io.Read
 // noVaults is a GrantRevoker that only warns, so that dcann strand remove changes just the passport.
 type noVaults struct{ session *program.Session }
 
-func newVaults() passportcmd.Vaults { return new(noVaults) }
+func newVaults() passportcmd.GrantRevoker { return new(noVaults) }
 
 func (v *noVaults) AddFlags(s *program.Session, _ *cobra.Command) { v.session = s }
 
-func (v *noVaults) RevokeStrand(context.Context, string, strands.Which) {
+func (v *noVaults) RevokeStrand(context.Context, string, strands.Selector) {
 	v.session.Say("WARNING: this build does not revoke the strand's grants at a gate, as dcann vault rm does")
 }

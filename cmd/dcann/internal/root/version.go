@@ -42,7 +42,7 @@ docs/reference/older-data.md says how to find each release's commit. A build bet
 release's number.`,
 		Example: `  dcann version
   dcann version -o json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return showVersion(s) },
 	}

@@ -95,12 +95,12 @@ func (b BackupSettings) ServerOptions() s3.Options {
 }
 
 // HeldAtStartPrefix starts the warning for a server whose data is older than its backups.
-const WillHold = "the server will be held at its next start: "
+const HeldAtStartPrefix = "the server will be held at its next start: "
 
 // PredictFailure returns an error if backups will fail for a server with this country and data directory. If the server has made
 // backups before, that is a hard error, because its timers may have been writing unencrypted files. Otherwise it is a Warning,
 // because no timer may exist yet.
-func (b BackupSettings) Forecast(country registry.Country, data string) error {
+func (b BackupSettings) PredictFailure(country registry.Country, data string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoRecipient(value) }):
 		return nil

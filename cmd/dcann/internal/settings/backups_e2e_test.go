@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestSettingsNameAuthorityAndProxy(t *testing.T) {
+func TestBackupCAAndProxySettingsAreApplied(t *testing.T) {
 	endpoint := storagetest.MinIO(t)
 	target, err := url.Parse(endpoint)
 	check(t, err)

@@ -49,19 +49,19 @@ func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 	case *time.Duration:
 		flags.DurationVar(p, name, *p, help)
 	case *int64:
-		if field.Is("size") {
+		if field.HasOption("size") {
 			flags.Var(Size[int64]{Bytes: p}, name, help)
 		} else {
 			flags.Int64Var(p, name, *p, help)
 		}
 	case *uint64:
-		if field.Is("size") {
+		if field.HasOption("size") {
 			flags.Var(Size[uint64]{Bytes: p}, name, help)
 		} else {
 			flags.Uint64Var(p, name, *p, help)
 		}
 	case *[]string:
-		if field.Is("commas") {
+		if field.HasOption("commas") {
 			flags.StringArrayVar(p, name, *p, help)
 		} else {
 			flags.StringSliceVar(p, name, *p, help)
@@ -70,7 +70,7 @@ func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 		panic(fmt.Sprintf("the setting %s has the type %s, for which there is no flag", name, field.Value.Type()))
 	}
 
-	if field.Is("path") {
+	if field.HasOption("path") {
 		Annotate(flags, IsPath, name)
 	}
 	if off := field.Tag.Get("never"); off != "" {

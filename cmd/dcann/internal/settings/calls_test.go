@@ -16,7 +16,7 @@ import (
 )
 
 // Each call to the admin socket is logged with its outcome, but without its query, which may name a person.
-func TestOperatorsCallsAreLogged(t *testing.T) {
+func TestAdminSocketCallsAreLoggedWithoutQuery(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	operator := adminrpc.Client{Server: "attestor", Address: "unix:" + filepath.Join(dir, "s")}
 	l, err := httpservice.ListenAdmin(operator.Address)

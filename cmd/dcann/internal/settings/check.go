@@ -21,7 +21,7 @@ type Warning string
 func (w Warning) Error() string { return string(w) }
 
 // CheckResult is the result of Check.
-type Checked struct {
+type CheckResult struct {
 	File     string   `json:"file"`
 	Server   string   `json:"server,omitzero"` // absent if the file cannot be read
 	Problems []string `json:"problems"`
@@ -31,8 +31,8 @@ type Checked struct {
 }
 
 // Check validates a configuration file as the kind of server that recognises most of its settings. On a tie, the first kind wins.
-func Check(a *program.Session, kinds []Kind, path string) Checked {
-	result := Checked{File: path}
+func Check(a *program.Session, kinds []Kind, path string) CheckResult {
+	result := CheckResult{File: path}
 	values, err := readFile(path)
 	if err != nil {
 		result.Problems = []string{err.Error()}
@@ -41,14 +41,14 @@ func Check(a *program.Session, kinds []Kind, path string) Checked {
 
 	// Use the environment only if it belongs to this file's server, as it does inside the server's container.
 	env := map[string]string{program.PassphraseVariable: a.Env[program.PassphraseVariable]}
-	if sameFile(path, a.Env[program.Variable("config")]) {
+	if sameFile(path, a.Env[program.EnvName("config")]) {
 		env = a.Env
 	}
 
 	var s *Settings
 	best := math.MinInt
 	for _, kind := range kinds {
-		candidate := kind.NewSettings(a.Aside(env)) // keep this file's settings from affecting the next file
+		candidate := kind.NewSettings(a.NewIsolated(env)) // keep this file's settings from affecting the next file
 		if fit := fitOf(kind, candidate.Flags, values); fit > best {
 			best = fit
 			s = candidate
@@ -83,11 +83,11 @@ func (s *Settings) problems() []error {
 	if err := s.checkReadyFile(); !errors.Is(err, os.ErrPermission) { // this user may have fewer rights than the server
 		all = append(all, err)
 	}
-	if s.kind.Organisation != "" {
+	if s.kind.OrgSetting != "" {
 		all = append(all, s.loadOrganisation()...)
 	}
-	if s.kind.Backups {
-		all = append(all, s.Backups.Forecast(s.Organisation().Country(), s.Service.Data))
+	if s.kind.HasBackups {
+		all = append(all, s.Backups.PredictFailure(s.Organisation().Country(), s.Service.Data))
 	}
 
 	for _, warning := range s.Warnings {
@@ -113,16 +113,16 @@ func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit in
 	for name := range values {
 		switch f := flags.Lookup(name); {
 		case f == nil:
-		case slices.Contains(program.VariablesOf(f), program.Variable(name)):
+		case slices.Contains(program.EnvNamesOf(f), program.EnvName(name)):
 			fit += 100
 		default:
 			fit += 99
 		}
 	}
 
-	needs := kind.Needs
-	if kind.Organisation != "" {
-		needs = []string{kind.Organisation}
+	needs := kind.IdentifyingSettings
+	if kind.OrgSetting != "" {
+		needs = []string{kind.OrgSetting}
 	}
 	if needs != nil && !slices.ContainsFunc(needs, func(name string) bool { _, ok := values[name]; return ok }) {
 		fit -= 50

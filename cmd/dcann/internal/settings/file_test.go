@@ -10,7 +10,7 @@ import (
 
 // A settings file is exactly one YAML document. Settings after a second --- would otherwise be ignored without a
 // message.
-func TestSettingsAreOneDocument(t *testing.T) {
+func TestSettingsFileMustBeOneValidYAMLDocument(t *testing.T) {
 	t.Parallel()
 
 	// Each file maps to a part of its error, or to "" if it is accepted.

@@ -16,26 +16,26 @@ import (
 
 // SetIdentity sets Settings.Marker, the marker file which shows that the server has run before. identity is the server's
 // organisation or, if it has none, its public key.
-func (s *Settings) SignsAs(identity, keyFile string) {
-	s.Marker = server.NewMarker(s.kind.Name, identity, keyFile, s.Session.Env)
+func (s *Settings) SetIdentity(identity, keyFile string) {
+	s.Marker = server.NewMarkerFile(s.kind.Name, identity, keyFile, s.Session.Env)
 }
 
 // PriorRunEvidence describes any evidence that a server with an empty store has run before, or returns "". Backups that cannot be
 // listed are not evidence.
-func (s *Settings) SignOfPast(ctx context.Context) string {
-	sign, _ := s.signOfPast(ctx, s.Backups.Dir)
+func (s *Settings) PriorRunEvidence(ctx context.Context) string {
+	sign, _ := s.priorRunEvidence(ctx, s.Backups.Dir)
 	return sign
 }
 
 // priorRunEvidence is like PriorRunEvidence, but also returns advice on how to remove the evidence.
-func (s *Settings) signOfPast(ctx context.Context, backupDir string) (sign, remedy string) {
+func (s *Settings) priorRunEvidence(ctx context.Context, backupDir string) (sign, remedy string) {
 	var signs, remedies []string
-	if paths := s.Marker.Existing(); len(paths) > 0 {
+	if paths := s.Marker.ExistingPaths(); len(paths) > 0 {
 		signs = append(signs, paths[0]+" shows that it has run before")
 		remedies = append(remedies, "delete that file")
 	}
 
-	series := backups.SeriesOf(s.kind.Name, s.Organisation())
+	series := backups.OrganisationSeries(s.kind.Name, s.Organisation())
 	if backupDir != "" && backups.HasBackupWithData(ctx, s.BackupEnv(), backupDir, series) {
 		signs = append(signs, "backup-dir has backups with its customers")
 		remedies = append(remedies, "give it a backup-dir of its own")
@@ -55,19 +55,19 @@ func (s *Settings) CheckFirstStart(ctx context.Context) error {
 }
 
 func (s *Settings) checkFirstStart(ctx context.Context, backupDir string) error {
-	sign, remedy := s.signOfPast(ctx, backupDir)
+	sign, remedy := s.priorRunEvidence(ctx, backupDir)
 	if sign == "" {
 		return nil
 	}
 
 	restore := ""
-	if s.kind.Backups {
+	if s.kind.HasBackups {
 		restore = ", or run dcann " + s.kind.Name + " restore"
 	}
 	switch {
-	case s.kind.AcceptsLoss:
+	case s.kind.HasAcceptLossFlag:
 		remedy = "start it once with the --accept-loss that its error gives"
-	case s.kind.Organisation == "":
+	case s.kind.OrgSetting == "":
 		remedy = "give it a new key, or it could cosign a fork. If you accept that risk, " + remedy
 	}
 	return errtag.Usagef("the %s has no data, but %s. Mount its disk, or correct its settings%s. To begin again without that data, %s",
@@ -76,13 +76,13 @@ func (s *Settings) checkFirstStart(ctx context.Context, backupDir string) error 
 
 // lacksStore reports whether the server's store belongs in the data directory, but is missing.
 func (s *Settings) lacksStore() bool {
-	if elsewhere := s.Flags.Lookup("store"); s.kind.Store == "" || elsewhere != nil && elsewhere.Value.String() != "" {
+	if elsewhere := s.Flags.Lookup("store"); s.kind.StorePattern == "" || elsewhere != nil && elsewhere.Value.String() != "" {
 		return false
 	}
 
 	entries, err := os.ReadDir(s.Service.Data)
 	for _, entry := range entries {
-		if found, _ := filepath.Match(s.kind.Store, entry.Name()); found {
+		if found, _ := filepath.Match(s.kind.StorePattern, entry.Name()); found {
 			return false
 		}
 	}

@@ -79,9 +79,9 @@ func AddPassphrase(f *pflag.FlagSet) {
 const aliasAnnotation = "dcann_alias_of"
 
 // AddAlias gives a setting a second name, for the command line and for files. The alias has no environment variable.
-func Alias(flags *pflag.FlagSet, alias, name string) {
+func AddAlias(flags *pflag.FlagSet, alias, name string) {
 	f := flags.VarPF(aliasValue{flags.Lookup(name)}, alias, "", "alias of --"+name)
-	program.SetVariables(f)
+	program.SetEnvNames(f)
 	f.Annotations[aliasAnnotation] = []string{name}
 }
 

@@ -16,9 +16,9 @@ import (
 
 // Kind describes a kind of server, such as a node or a gate: its names, its defaults, and which common features it uses.
 type Kind struct {
-	Name  string // used in messages, environment variables and dcann config check --server
-	Title string // the systemd unit's description; default: "DCANN, " + Name
-	Words string // the command that runs it, without "dcann"; default: Name
+	Name        string // used in messages, environment variables and dcann config check --server
+	Title       string // the systemd unit's description; default: "DCANN, " + Name
+	CommandName string // the command that runs it, without "dcann"; default: Name
 
 	// Exactly one of these constructors is set.
 	New           func() Role
@@ -26,35 +26,35 @@ type Kind struct {
 
 	// OrgSetting is the name of the setting that holds the organisation's identifier. It is empty if no organisation runs the
 	// server.
-	Organisation string
+	OrgSetting string
 
-	HTTP   string        // the default listen address; if empty, listening is optional
-	Listen bool          // the setting is "listen" with the alias "http", not the reverse
-	Grace  time.Duration // the default of --shutdown-grace
-	Quiet  bool          // not public: only logs and followers connect
+	DefaultAddress string        // the default listen address; if empty, listening is optional
+	UsesListenFlag bool          // the setting is "listen" with the alias "http", not the reverse
+	Grace          time.Duration // the default of --shutdown-grace
+	FewConnections bool          // not public: only logs and followers connect
 
 	Ballast      int  // see server.Process
 	WaitsForDisk bool // see server.Process
 
 	// IdentifyingSettings distinguishes this kind from others with the same settings: each of its files has at least one of them.
-	Needs []string
+	IdentifyingSettings []string
 
 	// HasShortEnvName reports whether a setting can be set with DCANN_<SETTING> as well as DCANN_<NAME>_<SETTING>. If it is nil,
 	// all settings can. A setting that is added to a released server must not get the short variable, which may already be set
 	// for another server.
-	Short func(setting string) bool
+	HasShortEnvName func(setting string) bool
 
-	LogAsOutput bool          // --log-format defaults to --output
-	Watchdog    time.Duration // if set, systemd awaits startup, and restarts after this long without a heartbeat
-	Secrets     bool          // the unit reads variables from a file beside the configuration
-	Backups     bool          // the server has the backup settings
+	LogFormatFromOutput bool          // --log-format defaults to --output
+	Watchdog            time.Duration // if set, systemd awaits startup, and restarts after this long without a heartbeat
+	HasSecretsFile      bool          // the unit reads variables from a file beside the configuration
+	HasBackups          bool          // the server has the backup settings
 
 	// StorePattern is a glob for the file or directory, in the data directory, that the server must not lose. It is empty if the
 	// data directory holds only caches.
-	Store string
+	StorePattern string
 	// HasAcceptLossFlag is set if the role has the flag --accept-loss, and detects a lost store itself with
 	// Settings.PriorRunEvidence.
-	AcceptsLoss bool
+	HasAcceptLossFlag bool
 }
 
 // Reader reads the settings that are specific to one kind of server. Its methods are called in the order listed.
@@ -91,7 +91,7 @@ type Env struct {
 // SettingsHelp returns the closing paragraph of the server command's help.
 func (s *Settings) SettingsHelp() string {
 	variables := s.variable("*")
-	if s.kind.Short == nil || s.kind.Short("data") {
+	if s.kind.HasShortEnvName == nil || s.kind.HasShortEnvName("data") {
 		variables += " or DCANN_*"
 	}
 	return "\n\nFlags override environment variables (" + variables + "), which override\n" +
@@ -104,7 +104,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	a := s.Session
 	lines := server.NewLogQueue(a.Stderr)
 	a.Stderr = lines
-	a.AtEnd = lines.End
+	a.AtEnd = lines.Close
 	s.Args = args
 	if err := s.read(); err != nil {
 		a.LogsJSON = false // print errors in the settings as text, like dcann config check
@@ -118,15 +118,15 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	k := s.kind
 	p := &server.Process{Name: k.Name, Version: a.Version, Env: a.Env, Log: lines.Logger(format), ReadyFile: s.ReadyFile,
 		Delay: s.Delay, Grace: s.Service.Grace, Ballast: k.Ballast, WaitsForDisk: k.WaitsForDisk,
-		Watched: k.Watchdog > 0, ReportsEarly: k.Organisation != ""}
+		NotifyRequired: k.Watchdog > 0, NotifyReadyEarly: k.OrgSetting != ""}
 	p.OnReady = func(ready server.Addresses) {
-		a.WarnOfIdlePassphrase()
+		a.WarnOfUnusedPassphrase()
 		if ready.Wallet != "" {
 			a.Say("the wallet is at %s", ready.Wallet)
 		}
 	}
 	p.Exit = func() {
-		lines.End()
+		lines.Close()
 		os.Exit(program.ExitUnavailable)
 	}
 	SetDefaultLog(p.Log) // libraries that use the default logger would block on stderr
@@ -148,7 +148,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 	if err := s.Role.Load(s); err != nil {
 		return nil, err
 	}
-	if s.kind.Organisation != "" {
+	if s.kind.OrgSetting != "" {
 		if err := cmp.Or(s.loadOrganisation()...); err != nil {
 			return nil, err
 		}
@@ -156,7 +156,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 	if own, ok := s.Role.(Standalone); ok {
 		return own.Open(ctx, s, p)
 	}
-	if !s.kind.AcceptsLoss && s.lacksStore() {
+	if !s.kind.HasAcceptLossFlag && s.lacksStore() {
 		if err := s.CheckFirstStart(ctx); err != nil {
 			return nil, err
 		}
@@ -187,14 +187,14 @@ func (k Kind) Unit(a *program.Session, file string) (Unit, error) {
 	u.Description = cmp.Or(u.Description, k.Title, "DCANN, "+k.Name)
 	u.Watchdog = k.Watchdog
 	u.Grace = s.Delay + s.Service.Grace
-	u.Remembers = k.Store != ""
+	u.Remembers = k.StorePattern != ""
 	u.Data = s.Service.Data
-	u.Reads = append([]string{file}, Reads(s.Flags)...)
+	u.Reads = append([]string{file}, InputPaths(s.Flags)...)
 	if dir := s.Flags.Lookup("backup-dir"); dir != nil {
 		u.Backups = dir.Value.String()
 	}
 	u.Addresses = append(u.Addresses, s.Service.HTTP, s.Org.Monitor)
-	if k.Secrets {
+	if k.HasSecretsFile {
 		u.Secrets = strings.TrimSuffix(file, filepath.Ext(file)) + ".env"
 	}
 	if socket := s.SocketPath(); socket != "" {

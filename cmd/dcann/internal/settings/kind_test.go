@@ -9,7 +9,7 @@ import (
 )
 
 // After a crash, a server must be able to overwrite its old ready file, whichever JSON members the file has.
-func TestStartClearsAReadyFileWithAllMembers(t *testing.T) {
+func TestStaleReadyFileDoesNotBlockStartup(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "ready")
 	var ready server.Addresses
 	for _, member := range reflect.ValueOf(&ready).Elem().Fields() {

@@ -6,14 +6,14 @@ import (
 )
 
 // AdminClient calls a running server through its admin socket.
-type Operator struct {
+type AdminClient struct {
 	adminrpc.Client
 	Backups BackupSettings // the server's backup settings
 }
 
 // AdminClient reads the remaining settings, and returns a client for the running server's admin socket. The error is a usage
 // error.
-func (s *Settings) Operator() (*Operator, error) {
+func (s *Settings) AdminClient() (*AdminClient, error) {
 	if err := s.Configure(); err != nil {
 		return nil, err
 	}
@@ -27,6 +27,6 @@ func (s *Settings) Operator() (*Operator, error) {
 		return nil, errtag.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
 	}
 
-	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.SocketPath(), Retry: s.Session.Retry, Silence: s.Session.Timeout}
-	return &Operator{client, s.Backups}, nil
+	client := adminrpc.Client{Server: s.kind.Name, Address: "unix:" + s.SocketPath(), Retry: s.Session.Retry, StallTimeout: s.Session.Timeout}
+	return &AdminClient{client, s.Backups}, nil
 }

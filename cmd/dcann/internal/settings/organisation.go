@@ -32,10 +32,10 @@ type Organisation struct {
 
 func (o *Organisation) add(s *Settings) {
 	f := s.Flags
-	o.Setting = s.kind.Organisation
+	o.Setting = s.kind.OrgSetting
 	AddPassphrase(f)
 	o.Registries.add(f)
-	f.StringVar(&o.id, s.kind.Organisation, "", "identifier of the organisation that runs the "+s.kind.Name)
+	f.StringVar(&o.id, s.kind.OrgSetting, "", "identifier of the organisation that runs the "+s.kind.Name)
 	f.StringVar(&o.signKey, "sign-key", "", "[ID=]FILE: a signing key listed in the organisation's record")
 	f.StringVar(&o.Contact, "contact", "", "public e-mail address for the registry operator's questions about your accreditation")
 	f.StringVar(&o.admin, "admin", "", "admin socket: unix:PATH, or off (default unix:DATA/"+socketFile+")")
@@ -47,16 +47,16 @@ func (o *Organisation) add(s *Settings) {
 
 // check validates the settings without opening any file. The error is a usage error.
 func (o *Organisation) check(s *Settings) error {
-	if err := s.Require(s.kind.Organisation, "sign-key"); err != nil {
+	if err := s.Require(s.kind.OrgSetting, "sign-key"); err != nil {
 		return err
 	}
 	id, err := input.ID(o.id)
 	if err != nil {
-		return errtag.Usagef("--%s: %v", s.kind.Organisation, err)
+		return errtag.Usagef("--%s: %v", s.kind.OrgSetting, err)
 	}
 	o.id = string(id)
 	_, keyFile := o.key()
-	s.SignsAs(o.id, keyFile)
+	s.SetIdentity(o.id, keyFile)
 	if _, _, err := net.SplitHostPort(o.Monitor); o.Monitor != "" && err != nil {
 		return errtag.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
 	}
@@ -94,7 +94,7 @@ func (s *Settings) loadOrganisation() []error {
 // SocketPath returns the path of the admin socket, or "" if there is none.
 func (s *Settings) SocketPath() string {
 	switch {
-	case s.kind.Organisation == "" || s.Org.admin == httpservice.AdminOff:
+	case s.kind.OrgSetting == "" || s.Org.admin == httpservice.AdminOff:
 		return ""
 	case s.Org.admin == "":
 		return filepath.Join(s.Service.Data, socketFile)

@@ -67,7 +67,7 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 // LoadTrust reads a server's trust file, its zone's root file, or both. With only a trust file, the returned Config has no Root,
 // and nodes selects the nodes to query.
 func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
-	nodes trustfile.Nodes) (*trustfile.File, federation.Config, error) {
+	nodes trustfile.NodesFunc) (*trustfile.File, federation.Config, error) {
 	zone, err := LoadZone(a, flags)
 	switch {
 	case err == nil:
@@ -87,7 +87,7 @@ func LoadTrust(a *program.Session, flags *program.ZoneFlags, path string,
 	return file, zone, nil
 }
 
-// nodesFor implements trustfile.Nodes.
+// nodesFor implements trustfile.NodesFunc.
 func (s *RegistrySettings) nodesFor(signers *proof.Trust) []string {
 	if len(s.nodes) == 0 && !slices.ContainsFunc(signers.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
 		return []string{defaultNode}

@@ -33,9 +33,9 @@ type Settings struct {
 	Delay     time.Duration `flag:"shutdown-delay" min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
 	// The role may set these.
-	Marker   server.Marker // see SetIdentity
-	Unit     Unit          // extra needs of the systemd unit, such as writable directories; set by Check
-	Warnings []string      // for dcann config check, about settings that are valid but unsafe
+	Marker   server.MarkerFile // see SetIdentity
+	Unit     Unit              // extra needs of the systemd unit, such as writable directories; set by Check
+	Warnings []string          // for dcann config check, about settings that are valid but unsafe
 	// Forecast returns the errors, or Warnings, that it expects at the next start. Only dcann config check calls it.
 	Forecast func(*Settings) []error
 
@@ -58,18 +58,18 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 
 	s.Common.Add(f)
 	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s data directory; two servers cannot share one")
-	f.StringVar(&c.HTTP, address, k.HTTP, "listen address, host:port; port 0 picks a free port")
+	f.StringVar(&c.HTTP, address, k.DefaultAddress, "listen address, host:port; port 0 picks a free port")
 	c.Grace = k.Grace
 	Bind(f, c, "tls-cert", "tls-key", "shutdown-grace")
 	Bind(f, s)
 	program.ReadyFile.Declare(f, "ready-file")
 	Annotate(f, IsPath, "data")
 
-	c.Public = !k.Quiet
-	if k.Organisation != "" {
+	c.Public = !k.FewConnections
+	if k.OrgSetting != "" {
 		s.Org.add(s)
 	}
-	if k.Backups {
+	if k.HasBackups {
 		s.Backups.Add(f)
 	}
 	s.Role.Add(s)
@@ -79,17 +79,17 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 		if flag.Name == address {
 			names = append(names, s.variable(alias))
 		}
-		if k.Short == nil || k.Short(flag.Name) {
-			names = append(names, program.Variable(flag.Name))
+		if k.HasShortEnvName == nil || k.HasShortEnvName(flag.Name) {
+			names = append(names, program.EnvName(flag.Name))
 		}
-		program.SetVariables(flag, names...)
+		program.SetEnvNames(flag, names...)
 	})
-	Alias(f, alias, address)
+	AddAlias(f, alias, address)
 	return s
 }
 
 func (k Kind) addressNames() (name, alias string) {
-	if k.Listen {
+	if k.UsesListenFlag {
 		return "listen", "http"
 	}
 	return "http", "listen"
@@ -97,18 +97,18 @@ func (k Kind) addressNames() (name, alias string) {
 
 // variable returns the server-specific environment variable for a setting, DCANN_<NAME>_<SETTING>.
 func (s *Settings) variable(name string) string {
-	return program.Variable(s.kind.Name + "-" + name)
+	return program.EnvName(s.kind.Name + "-" + name)
 }
 
 // IsClientSetting reports whether client commands also read a setting. As a Kind.HasShortEnvName, it limits a server's short
 // variables to those.
-func OnlyShared(name string) bool {
+func IsClientSetting(name string) bool {
 	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlags(), name)
 }
 
 // ShareFlags adds the named server flags to c, a subcommand of the server's command. After Configure, the result holds the values
 // that the server would have with the same environment and file.
-func (k Kind) Share(a *program.Session, c program.Command, names ...string) *Settings {
+func (k Kind) ShareFlags(a *program.Session, c program.Command, names ...string) *Settings {
 	s := k.NewSettings(a)
 	for _, name := range names {
 		c.Flags().AddFlag(s.Flags.Lookup(name))
@@ -132,7 +132,7 @@ func (s *Settings) AddNetwork() {
 func (s *Settings) Require(names ...string) error {
 	for _, name := range names {
 		if f := s.Flags.Lookup(name); f.Value.String() == "" {
-			return errtag.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
+			return errtag.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.CommandName, s.kind.Name))
 		}
 	}
 	return nil
@@ -141,7 +141,7 @@ func (s *Settings) Require(names ...string) error {
 // read calls Configure, and validates the settings. It does not open the files that they name. The error is a usage error.
 func (s *Settings) read() (err error) {
 	k := s.kind
-	if format := s.Flags.Lookup("log-format"); k.LogAsOutput && !format.Changed && s.Session.Output == "json" {
+	if format := s.Flags.Lookup("log-format"); k.LogFormatFromOutput && !format.Changed && s.Session.Output == "json" {
 		_ = format.Value.Set("json") // the environment and the file still win
 	}
 	if err := s.Configure(); err != nil {
@@ -151,13 +151,13 @@ func (s *Settings) read() (err error) {
 		return s.Role.Check(s)
 	}
 
-	if k.Organisation != "" {
+	if k.OrgSetting != "" {
 		if err := s.Org.check(s); err != nil {
 			return err
 		}
 	}
 	required := []string{"data"}
-	if address, _ := k.addressNames(); k.HTTP != "" {
+	if address, _ := k.addressNames(); k.DefaultAddress != "" {
 		required = append(required, address)
 	}
 	if s.Service.TrustedProxies, err = s.Common.TrustedProxies(); err != nil {

@@ -30,7 +30,7 @@ func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]file
 		}
 
 		s := Setting{Name: f.Name, Value: shownValue(f), From: "default"}
-		variables := program.VariablesOf(f)
+		variables := program.EnvNamesOf(f)
 		set := slices.IndexFunc(variables, func(name string) bool {
 			_, ok := env[name]
 			return ok
@@ -62,7 +62,7 @@ func shownValue(f *pflag.Flag) string {
 			items = append(items, withoutSecrets(item))
 		}
 	default:
-		items = []string{withoutSecrets(program.ValueInForce(f))}
+		items = []string{withoutSecrets(program.EffectiveValue(f))}
 	}
 	return strings.Join(items, ", ")
 }

@@ -2,7 +2,7 @@ package settings
 
 import "testing"
 
-func TestShownSettingsHaveNoSecrets(t *testing.T) {
+func TestDisplayedSettingsRedactSecrets(t *testing.T) {
 	t.Parallel()
 	for value, want := range map[string]string{
 		"https://zone.example/a":                  "https://zone.example/a",

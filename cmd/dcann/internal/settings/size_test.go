@@ -6,7 +6,7 @@ import (
 )
 
 // A size flag takes bytes or binary units, and prints its value in the largest unit that divides it.
-func TestSizes(t *testing.T) {
+func TestSizeFlagParsesAndFormatsUnits(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		text, shown string

@@ -156,7 +156,7 @@ func unitQuote(text string) string {
 
 // QuoteUnitArgs quotes command-line arguments for a unit file. It also escapes $, which is special in arguments but not in the
 // program's path.
-func CommandQuote(arguments ...string) string {
+func QuoteUnitArgs(arguments ...string) string {
 	var words []string
 	for _, argument := range arguments {
 		words = append(words, strings.ReplaceAll(unitQuote(argument), "$", "$$"))

@@ -63,7 +63,7 @@ func (n Needs) values() map[string]any {
 
 // InputPaths returns the files and directories that the settings name, except those that the server writes. They are absolute if
 // the configuration file was named by an absolute path.
-func Reads(flags *pflag.FlagSet) (paths []string) {
+func InputPaths(flags *pflag.FlagSet) (paths []string) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		_, isPath := f.Annotations[IsPath]
 		_, isKey := f.Annotations[IsKey]

@@ -7,7 +7,7 @@ import (
 )
 
 // A generated systemd unit must not take over shared directories, and must hide the files of other dcann servers.
-func TestUnitClaimsOnlyItsOwnDirectories(t *testing.T) {
+func TestSystemdUnitOwnsOnlyServerDirectories(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		needs      Needs
@@ -107,7 +107,7 @@ func TestUnitClaimsOnlyItsOwnDirectories(t *testing.T) {
 	}
 }
 
-func TestEachServerHasItsOwnUser(t *testing.T) {
+func TestSystemdUnitUsesDedicatedUser(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"dcann", "dcann-gate", "dcann-without-package"} {
 		var unit strings.Builder

@@ -9,7 +9,7 @@ import (
 
 // An unhealthy node delays its campaign so that a healthy node can win: by five election timeouts if it is impaired, and by eight
 // if it is unable to lead. The election timeout here is 2 s.
-func TestElectionDelay(t *testing.T) {
+func TestElectionDelayGrowsAsHealthWorsens(t *testing.T) {
 	t.Parallel()
 	for grade, want := range map[wire.Fitness]time.Duration{
 		wire.Fit:      0,

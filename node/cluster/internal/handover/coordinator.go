@@ -36,7 +36,7 @@ func (c *Coordinator) TransferToBest(ctx context.Context) error {
 // TransferOnRequest transfers leadership at an operator's request, to the named voter or, if name is empty, to the healthiest
 // one. It rejects a voter that is less healthy than this node, because that voter would hand leadership back.
 func (c *Coordinator) TransferOnRequest(ctx context.Context, name string) error {
-	ownRank := c.Health.Assess().All().Rank()
+	ownRank := c.Health.Assess().AllFaults().Rank()
 	return c.transfer(ctx, requestedFilter(name, ownRank))
 }
 
@@ -83,7 +83,7 @@ func (c *Coordinator) TransferTo(name string) error {
 	}
 
 	if err != nil {
-		c.Transfers.Suspect() // the transfer may still be in progress
+		c.Transfers.SuspectHang() // the transfer may still be in progress
 		return peerrpc.Unavailable("leadership was not handed over: %v; node %s remains the leader", err, c.Name)
 	}
 	return nil

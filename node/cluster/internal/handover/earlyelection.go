@@ -102,7 +102,7 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 // A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. So
 // during a campaign, RequestPreVote retries as soon as the voter requests a pre-vote itself. An unhealthy voter never does that,
 // so it also retries once after a pause that is longer than the heartbeat interval.
-func (e *EarlyElection) Canvass(voter raft.ServerID, term uint64, ask func() (bool, error)) (granted bool, err error) {
+func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, ask func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {
 		return ask()

@@ -128,7 +128,7 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) 
 		s.mute(term, faults)
 		return
 	}
-	s.Event(event.TransferFailed, err.Error(), "member", s.Name, "successor", successor)
+	s.Event(event.LeadershipTransferFailed, err.Error(), "member", s.Name, "successor", successor)
 	s.nextPollAt = time.Now().Add(retryDelay)
 }
 

@@ -25,7 +25,7 @@ type TransferWatch struct {
 }
 
 // SuspectHang records a sign of a hung transfer: Raft rejected a write because of a transfer, or a transfer failed.
-func (w *TransferWatch) Suspect() { w.suspected.Store(true) }
+func (w *TransferWatch) SuspectHang() { w.suspected.Store(true) }
 
 func (w *TransferWatch) recordNewTransfer() { w.newTransfer.Store(true) }
 

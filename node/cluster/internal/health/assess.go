@@ -35,10 +35,10 @@ type Assessment struct {
 }
 
 // AllFaults returns the active faults, followed by the recently cleared ones.
-func (a Assessment) All() Faults { return slices.Concat(a.Active, a.Recovering) }
+func (a Assessment) AllFaults() Faults { return slices.Concat(a.Active, a.Recovering) }
 
 // PublicWarning returns fault as an error whose text is safe to show to anybody. fault.Reason has details for the operator only.
-func (a Assessment) Warning(fault wire.HealthFault) error {
+func (a Assessment) PublicWarning(fault wire.HealthFault) error {
 	return fmt.Errorf("this node is %s: %w", describeGrade(fault.Fitness), a.errs[fault.Ability])
 }
 
@@ -65,7 +65,7 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 	for _, r := range results {
 		failure, ok := past[r.Ability]
 		recent := ok && now.Sub(failure.at) < recoveryPeriod
-		if recent && !a.All().Has(r.Ability) {
+		if recent && !a.AllFaults().Has(r.Ability) {
 			a.errs[r.Ability] = fmt.Errorf("until a moment ago, %w", failure.err)
 			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, errtext.Full(a.errs[r.Ability])))
 		}

@@ -11,7 +11,7 @@ import (
 
 // A node's grade is that of its worst fault, and each ability has at most one fault. A cleared fault leaves the node impaired for
 // recoveryPeriod. Recovered is true if only such cleared faults remain.
-func TestAssess(t *testing.T) {
+func TestAssessGradesNodeByWorstFault(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	full := Result{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
@@ -54,14 +54,14 @@ func TestAssess(t *testing.T) {
 		},
 	} {
 		got := assess(tt.results, tt.past, now)
-		if got.All().Grade() != tt.grade || got.All().String() != tt.reasons || got.Recovered() != tt.recovered {
+		if got.AllFaults().Grade() != tt.grade || got.AllFaults().String() != tt.reasons || got.Recovered() != tt.recovered {
 			t.Errorf("%s: got %+v, want %s, %q, recovered %t", tt.name, got, tt.grade, tt.reasons, tt.recovered)
 		}
 	}
 }
 
 // A lower rank is healthier. The worst fault dominates the rank, and each additional fault makes it worse.
-func TestRankOrdersByHarm(t *testing.T) {
+func TestRankOrdersFaultsBySeverity(t *testing.T) {
 	t.Parallel()
 	slow := NewFault(wire.AbilityStore, wire.Impaired, "slow")
 	noWitnesses := NewFault(wire.AbilityPublish, wire.Impaired, "no witnesses")
@@ -80,7 +80,7 @@ func TestRankOrdersByHarm(t *testing.T) {
 
 // offsetFromMajority returns how far n1's clock is ahead of the median of the voters' clocks, its own included. The offset is
 // known only if n1 and the voters with usable reports form a majority.
-func TestOffsetFromMajority(t *testing.T) {
+func TestClockOffsetFromMajority(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	behind := report.Received{At: now, ClockAhead: -time.Minute}

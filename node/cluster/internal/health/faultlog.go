@@ -40,10 +40,10 @@ func (l *faultLog) update(faults Faults, onlyBehind bool, now time.Time) {
 	errors := map[wire.Ability]bool{}
 	for _, f := range faults {
 		isError := f.Fitness == wire.Unable && !(catchingUp && f.Ability == wire.AbilityStore)
-		what := fmt.Sprintf("node %s is %s", l.name, Describe(f))
+		what := fmt.Sprintf("node %s is %s", l.name, DescribeFault(f))
 		switch {
 		case isError && !l.errors[f.Ability]:
-			l.event(event.NodeUnable, what, "member", l.name, "ability", f.Ability)
+			l.event(event.NodeUnableToLead, what, "member", l.name, "ability", f.Ability)
 		case !l.faults.Has(f.Ability):
 			l.event(event.NodeImpaired, what, "member", l.name, "ability", f.Ability)
 		}

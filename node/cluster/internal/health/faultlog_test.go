@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestCatchingUpIsAnErrorOnlyIfItLasts(t *testing.T) {
+func TestReplicationLagIsLoggedAsErrorOnlyIfItPersists(t *testing.T) {
 	t.Parallel()
 	store := Faults{NewFault(wire.AbilityStore, wire.Unable, "a reason")}
 	steps := []struct {
@@ -27,10 +27,10 @@ func TestCatchingUpIsAnErrorOnlyIfItLasts(t *testing.T) {
 		{"it falls behind again", time.Hour, store, true, nil},
 		{"it stays behind again", quietPeriod, store, true, []event.Kind{event.NodeImpaired}},
 		{"it is still behind", time.Second, store, true, nil},
-		{"it is stuck", catchUpPeriod, store, true, []event.Kind{event.NodeUnable}},
+		{"it is stuck", catchUpPeriod, store, true, []event.Kind{event.NodeUnableToLead}},
 		{"it is still stuck", time.Second, store, true, nil},
 		{"it recovers", time.Second, nil, false, []event.Kind{event.NodeRecovered}},
-		{"its disk is full", time.Second, store, false, []event.Kind{event.NodeUnable}},
+		{"its disk is full", time.Second, store, false, []event.Kind{event.NodeUnableToLead}},
 		{"it has space again, and is behind", time.Second, store, true, nil},
 	}
 

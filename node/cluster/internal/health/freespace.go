@@ -23,7 +23,7 @@ type FreeSpace struct {
 	dir     string
 	reserve uint64
 
-	measuredAt atomic.Int64  // clock.Steady, in ns, of Check's last measurement; initially 0
+	measuredAt atomic.Int64  // clock.SinceStart, in ns, of Check's last measurement; initially 0
 	free       atomic.Uint64 // the last measurement
 }
 
@@ -38,17 +38,17 @@ func NewFreeSpace(disk Disk, dir string, reserve uint64) *FreeSpace {
 type Priority int
 
 const (
-	Ordinary  Priority = iota // uses none of the reserve
-	Urgent                    // a key recovery, which has a deadline, or a status change such as a suspension
-	Essential                 // a seal or another entry that the node creates itself; without seals, all proofs expire
+	PriorityOrdinary  Priority = iota // uses none of the reserve
+	PriorityUrgent                    // a key recovery, which has a deadline, or a status change such as a suspension
+	PriorityEssential                 // a seal or another entry that the node creates itself; without seals, all proofs expire
 )
 
 // floor returns the minimum free bytes at which a write of this priority is accepted.
 func (f *FreeSpace) floor(priority Priority) uint64 {
 	switch priority {
-	case Urgent:
+	case PriorityUrgent:
 		return f.reserve / 2
-	case Essential:
+	case PriorityEssential:
 		oneFlush := min(state.DefaultMemTableBytes, f.reserve/2)
 		return max(f.reserve/4, oneFlush)
 	}
@@ -58,7 +58,7 @@ func (f *FreeSpace) floor(priority Priority) uint64 {
 // Check returns an error of kind Unavailable if there is too little free space for a write of this priority. It measures at most
 // once a second. While one call measures, concurrent calls use the previous measurement.
 func (f *FreeSpace) Check(priority Priority) error {
-	now := int64(clock.Steady())
+	now := int64(clock.SinceStart())
 	measuredAt := f.measuredAt.Load()
 	outdated := measuredAt == 0 || now-measuredAt > int64(time.Second)
 	if outdated && f.measuredAt.CompareAndSwap(measuredAt, now) {

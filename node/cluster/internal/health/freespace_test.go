@@ -8,11 +8,11 @@ import (
 
 // NewFreeSpace takes the first measurement itself. Otherwise concurrent callers of Check would see a full disk while the first
 // measurement was in progress.
-func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
+func TestFreeSpaceIsMeasuredBeforeFirstCheck(t *testing.T) {
 	t.Parallel()
 	f := NewFreeSpace(LocalDisk{}, t.TempDir(), 1) // a reserve of one byte
-	f.measuredAt.Store(int64(clock.Steady()))      // as if another caller were measuring
-	if err := f.Check(Ordinary); err != nil {
+	f.measuredAt.Store(int64(clock.SinceStart()))  // as if another caller were measuring
+	if err := f.Check(PriorityOrdinary); err != nil {
 		t.Errorf("Check during the first measurement: got %v, want nil", err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // SlowThreshold is the duration above which a disk write or a signing operation is considered slow.
-const SlowOperation = time.Second
+const SlowThreshold = time.Second
 
 // Latency tracks how long one kind of operation has been continuously slow. A single fast operation ends the streak, so a machine
 // that is merely busy does not look unhealthy.
@@ -36,11 +36,11 @@ func (l *Latency) record(took time.Duration) {
 	defer l.mu.Unlock()
 
 	l.started = time.Time{}
-	if took <= SlowOperation {
+	if took <= SlowThreshold {
 		l.streak = 0
 		return
 	}
-	l.streak += min(took, 6*SlowOperation)
+	l.streak += min(took, 6*SlowThreshold)
 }
 
 // SlowFor returns how long operations have been continuously slow, including a slow one in progress. It is 0 if they are fast.
@@ -48,7 +48,7 @@ func (l *Latency) SlowFor() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if !l.started.IsZero() && time.Since(l.started) > SlowOperation {
+	if !l.started.IsZero() && time.Since(l.started) > SlowThreshold {
 		return l.streak + time.Since(l.started)
 	}
 	return l.streak

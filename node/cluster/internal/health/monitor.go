@@ -97,7 +97,7 @@ func (m *Monitor) Assess() Assessment {
 }
 
 // SlowAbilities returns the abilities that are currently slow, even if not yet for long enough to be a fault.
-func (m *Monitor) Suspected() []wire.Ability {
+func (m *Monitor) SlowAbilities() []wire.Ability {
 	var abilities []wire.Ability
 	if m.Storage.slow() {
 		abilities = append(abilities, wire.AbilityStore)
@@ -119,8 +119,8 @@ func (m *Monitor) Run() {
 		// it, however, if this loop has already logged a clock fault, such as an offset from the other nodes. Dropping it then
 		// would be logged as a recovery.
 		behind := m.Backlog.Fault() != nil // also checked before Assess, because the backlog can clear meanwhile
-		faults := m.Assess().All()
-		if m.Clocks.Warning(AnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
+		faults := m.Assess().AllFaults()
+		if m.Clocks.Warning(CheckAsAnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 

@@ -56,7 +56,7 @@ func (s *Storage) Run(standalone bool) {
 
 // sample records the progress of the Raft log and the state machine. The Monitor calls it every SampleInterval.
 func (s *Storage) sample() {
-	writes := s.Log.Writes()
+	writes := s.Log.WriteLatencies()
 	progress := s.Machine.Progress()
 
 	if count := writes.Count - s.lastWrites.Count; count > 0 {
@@ -78,7 +78,7 @@ func (s *Storage) sample() {
 // because the state machine never sees the no-op entry of a new leader.
 func (s *Storage) hasUnappliedCommand() bool {
 	commit := s.Raft.CommitIndex()
-	if s.Machine.Applying() {
+	if s.Machine.IsApplying() {
 		return true
 	}
 	if commit <= s.Machine.Applied() {
@@ -98,15 +98,15 @@ func (s *Storage) checkWritable() error {
 	if free := s.Space.Free(); free < s.Space.reserve {
 		return fmt.Errorf("this node's disk is nearly full, %d MiB free: expected at least %d MiB", free>>20, s.Space.reserve>>20)
 	}
-	if s.Log.Full() {
+	if s.Log.IsDiskFull() {
 		return errors.New("the disk has no room for the Raft log")
 	}
 
 	if err := s.State.DiskError(); err != nil {
-		return fmt.Errorf("the state database cannot be written: %w", WithoutPath(err))
+		return fmt.Errorf("the state database cannot be written: %w", StripErrorPath(err))
 	}
 	if err := s.probeErr.Get(); err != nil {
-		return fmt.Errorf("no file can be written in the data directory: %w", WithoutPath(err))
+		return fmt.Errorf("no file can be written in the data directory: %w", StripErrorPath(err))
 	}
 
 	if stuck := time.Duration(s.stuckSamples.Load()) * SampleInterval; stuck > s.StallTimeout {
@@ -118,16 +118,16 @@ func (s *Storage) checkWritable() error {
 // checkSpeed returns an error if writes have been slow for StallTimeout, or if one hangs.
 func (s *Storage) checkSpeed() error {
 	if slowFor := s.slowFor(); slowFor > s.StallTimeout {
-		return fmt.Errorf("the disk is slow: for %s, each write has taken more than %s", slowFor.Round(time.Second), SlowOperation)
+		return fmt.Errorf("the disk is slow: for %s, each write has taken more than %s", slowFor.Round(time.Second), SlowThreshold)
 	}
-	return s.CheckHang()
+	return s.CheckStalledWrite()
 }
 
 // CheckStalledWrite returns an error if the current write to the Raft log has taken more than half of StallTimeout. After the
 // whole timeout, the watchdog stops the node.
-func (s *Storage) CheckHang() error {
+func (s *Storage) CheckStalledWrite() error {
 	limit := s.StallTimeout / 2
-	if stalled := s.Log.Stalled(); stalled > limit {
+	if stalled := s.Log.StallDuration(); stalled > limit {
 		return fmt.Errorf("a write to the Raft log has taken %s so far: expected less than %s",
 			stalled.Round(time.Millisecond), limit)
 	}
@@ -135,7 +135,7 @@ func (s *Storage) CheckHang() error {
 }
 
 // slow reports whether writes are slow now, even if that is not a fault yet.
-func (s *Storage) slow() bool { return max(s.slowFor(), s.Log.Stalled()) > SlowOperation }
+func (s *Storage) slow() bool { return max(s.slowFor(), s.Log.StallDuration()) > SlowThreshold }
 
 func (s *Storage) slowFor() time.Duration {
 	return max(s.probeLatency.SlowFor(), s.appendLatency.SlowFor())
@@ -145,9 +145,9 @@ func (s *Storage) slowFor() time.Duration {
 //
 // It becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.Full alone is not
 // enough, because it describes only the last write, and a small write, such as a new term, can succeed on a full disk.
-func (s *Storage) Exhausted() bool {
+func (s *Storage) DiskExhausted() bool {
 	const minRoom = 1 << 20 // bytes
-	exhausted := s.Space.Free() < minRoom && (s.wasExhausted.Load() || s.Log.Full())
+	exhausted := s.Space.Free() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
 	s.wasExhausted.Store(exhausted)
 	return exhausted
 }

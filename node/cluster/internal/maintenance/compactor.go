@@ -44,7 +44,7 @@ type Compactor struct {
 	Retention *Retention
 
 	// CompactionLock is held while the Raft log is truncated or its file is rewritten.
-	Compacting *semaphore.Weighted
+	CompactionLock *semaphore.Weighted
 
 	freelist freelistCost
 }
@@ -56,20 +56,20 @@ func (c *Compactor) trimIfDue() {
 	if size <= c.MaxLogBytes {
 		return
 	}
-	sendingSnapshot := c.Machine.Snapshots().KeepLog() || c.Retention.Needed() != 0
+	sendingSnapshot := c.Machine.Snapshots().MustKeepLog() || c.Retention.RetainIndex() != 0
 	if sendingSnapshot && size <= SnapshotLogFactor*c.MaxLogBytes {
 		return
 	}
 
 	// Do not wait for the lock, because a rewrite holds it for a long time and the caller has other tasks.
-	if !c.Compacting.TryAcquire(1) {
+	if !c.CompactionLock.TryAcquire(1) {
 		return
 	}
-	defer c.Compacting.Release(1)
+	defer c.CompactionLock.Release(1)
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
-	keep := c.Log.Trailing(target) // how many of the last entries fit into target bytes
-	_ = c.trim(keep)               // after an error, the next call tries again
+	keep := c.Log.TrailingEntries(target) // how many of the last entries fit into target bytes
+	_ = c.trim(keep)                      // after an error, the next call tries again
 }
 
 // trim deletes all but the last keep entries of the Raft log. The deleted entries are usually already durable in the state, so
@@ -135,8 +135,8 @@ func (c *Compactor) verifyLog(ctx context.Context) error {
 		return err
 	}
 
-	_ = c.Compacting.Acquire(context.Background(), 1)
-	defer c.Compacting.Release(1)
+	_ = c.CompactionLock.Acquire(context.Background(), 1)
+	defer c.CompactionLock.Release(1)
 
 	if err := c.truncateThrough(damaged); err != nil {
 		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off (by truncating the log): %w: "+
@@ -166,14 +166,14 @@ func (c *Compactor) Run() {
 // Shrink rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far over its
 // limit. It does nothing if the copy would leave less than MinFree on the disk.
 func (c *Compactor) Shrink() error {
-	if !c.freelist.isRewriteDue(c.Log.Writes().Count, c.Log.FreeBytes(), c.Log.Bytes()) {
+	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.FreeBytes(), c.Log.Bytes()) {
 		return nil
 	}
 	if c.MeasureFree() <= c.MinFree+uint64(c.Log.Bytes()) {
 		return nil
 	}
 
-	_ = c.Compacting.Acquire(context.Background(), 1)
-	defer c.Compacting.Release(1)
+	_ = c.CompactionLock.Acquire(context.Background(), 1)
+	defer c.CompactionLock.Release(1)
 	return c.Log.Rewrite(c.Life.Context())
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// StateMismatchRequest tells a node that its state at Index differs from the majority's. It is sent as peerrpc.MethodDiffers.
-type DiffersRequest struct {
+// StateMismatchRequest tells a node that its state at Index differs from the majority's. It is sent as peerrpc.MethodStateDiffers.
+type StateMismatchRequest struct {
 	Index uint64 `cbor:"1,keyasint"`
 	Hash  string `cbor:"2,keyasint"` // the majority's state hash
 }
@@ -76,7 +76,7 @@ func (c *Comparer) CompareOnce(ctx context.Context) {
 			c.logDifference(result.Name, index, byMajority)
 		}
 		if differs && byMajority {
-			c.stopMember(ctx, result.Name, DiffersRequest{Index: index, Hash: reference})
+			c.stopMember(ctx, result.Name, StateMismatchRequest{Index: index, Hash: reference})
 		}
 	}
 }
@@ -118,27 +118,27 @@ func (c *Comparer) logDifference(name string, index uint64, byMajority bool) {
 }
 
 // stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats it.
-func (c *Comparer) stopMember(ctx context.Context, name string, request DiffersRequest) {
+func (c *Comparer) stopMember(ctx context.Context, name string, request StateMismatchRequest) {
 	if name == c.Name {
-		c.HandleDiffers(name, request)
+		c.HandleStateMismatch(name, request)
 		return
 	}
-	_ = c.Others.Call(ctx, name, peerrpc.MethodDiffers, request, &peerrpc.None{})
+	_ = c.Others.Call(ctx, name, peerrpc.MethodStateDiffers, request, &peerrpc.None{})
 }
 
 // HandleStateMismatch stops this node and keeps it from restarting on this state. It does so only if the request comes from the
 // current leader, and this node's hash really differs from the one in the request.
-func (c *Comparer) HandleDiffers(from string, request DiffersRequest) {
+func (c *Comparer) HandleStateMismatch(from string, request StateMismatchRequest) {
 	hash, known := c.Hasher.hashAt(request.Index)
 	if from != c.Raft.LeaderName() || !known || hash == request.Hash {
 		return
 	}
 	c.Quarantine.Fail(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: %s",
-		c.Name, request.Index, state.IfRootDiffers+". To empty it, run dcann cluster reset --config FILE"))
+		c.Name, request.Index, state.RootMismatchAdvice+". To empty it, run dcann cluster reset --config FILE"))
 }
 
 // HasStateMismatch reports whether the member's state differed in its last periodic comparison.
-func (c *Comparer) Differs(name string) bool {
+func (c *Comparer) HasStateMismatch(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.differs[name]

@@ -9,7 +9,7 @@ import (
 )
 
 // States are compared with the hash that a majority of the voters has, or with the leader's if there is no majority.
-func TestReferenceHash(t *testing.T) {
+func TestReferenceHashPrefersMajorityOverLeader(t *testing.T) {
 	t.Parallel()
 	members := []raft.Server{{ID: "n1"}, {ID: "leader"}, {ID: "n3"}, {ID: "replica", Suffrage: raft.Nonvoter}}
 

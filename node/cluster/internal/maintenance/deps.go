@@ -33,11 +33,11 @@ type WatchedRaft interface {
 // ScrubRecord durably stores the erasure scrub's progress: the Raft index of the last erasure whose data has been removed from
 // this node's files. startup.Data implements it.
 type ScrubRecord interface {
-	Scrubbed() uint64
-	NoteScrubbed(index uint64) error
+	ScrubbedIndex() uint64
+	SetScrubbedIndex(index uint64) error
 }
 
-// Caller sends RPCs to the other nodes. startup.Others implements it.
+// Caller sends RPCs to the other nodes. startup.Peers implements it.
 type Caller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool

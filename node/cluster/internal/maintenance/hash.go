@@ -1,6 +1,6 @@
 package maintenance
 
-// This file implements both sides of peerrpc.MethodHash, which the leader uses to collect the members' state hashes.
+// This file implements both sides of peerrpc.MethodStateHash, which the leader uses to collect the members' state hashes.
 
 import (
 	"context"
@@ -38,20 +38,20 @@ func (c *Comparer) collectHashes(ctx context.Context, members []raft.Server, req
 	results := make([]wire.NodeCheck, len(members))
 	var wg sync.WaitGroup
 	for i, member := range members {
-		wg.Go(func() { results[i] = c.askHash(ctx, string(member.ID), request) })
+		wg.Go(func() { results[i] = c.fetchHash(ctx, string(member.ID), request) })
 	}
 	wg.Wait()
 	return results
 }
 
 // fetchHash requests the hash of one member, which may be this node. Any error is returned in the result's Problem field.
-func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest) wire.NodeCheck {
+func (c *Comparer) fetchHash(ctx context.Context, name string, request HashRequest) wire.NodeCheck {
 	var reply HashReply
 	var err error
 	if name == c.Name {
 		reply, err = c.Hasher.HandleHash(ctx, request)
 	} else {
-		err = c.Others.Call(ctx, name, peerrpc.MethodHash, request, &reply)
+		err = c.Others.Call(ctx, name, peerrpc.MethodStateHash, request, &reply)
 	}
 
 	if err != nil {
@@ -69,7 +69,7 @@ type Hasher struct {
 	WaitIndex func(ctx context.Context, index uint64) error // waits until this node has applied the index
 
 	// ScanLock is held while a full check reads all rows of the state.
-	Scanning *semaphore.Weighted
+	ScanLock *semaphore.Weighted
 }
 
 // HandleHash waits until this node has applied the requested index, and returns the hash of its state at that index.
@@ -112,9 +112,9 @@ func (h *Hasher) hashAt(index uint64) (hash string, known bool) {
 // verifyState reads all rows of a state snapshot from disk, and checks them against the state's hash. The scan is expensive and
 // any member can request it, so only one runs at a time.
 func (h *Hasher) verifyState(ctx context.Context) error {
-	if h.Scanning.Acquire(ctx, 1) != nil {
+	if h.ScanLock.Acquire(ctx, 1) != nil {
 		return peerrpc.Unavailable("timed out waiting for another check to finish reading the state of node %s: try again", h.Name)
 	}
-	defer h.Scanning.Release(1)
+	defer h.ScanLock.Release(1)
 	return h.StateDir.VerifyCopy(ctx, h.State)
 }

@@ -12,16 +12,16 @@ import (
 
 // Quarantine takes a node out of service when its state cannot be trusted. It is safe for concurrent use.
 type Quarantine struct {
-	Name      string // this node's name
-	Life      *lifecycle.Lifetime
-	Raft      Raft
-	State     *state.Store
-	MarkUnfit func(reason error) error // writes the file that blocks a restart on this state
+	Name            string // this node's name
+	Life            *lifecycle.Lifetime
+	Raft            Raft
+	State           *state.Store
+	WriteMarkerFile func(reason error) error // writes the file that blocks a restart on this state
 }
 
 // Fail stops the node with the given error, and writes a marker file that keeps it from starting on this state again.
 func (q *Quarantine) Fail(reason error) {
-	markErr := q.MarkUnfit(reason)
+	markErr := q.WriteMarkerFile(reason)
 	q.Life.Fail(errors.Join(reason, markErr))
 }
 
@@ -30,8 +30,8 @@ func (q *Quarantine) Fail(reason error) {
 // A sole voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests that
 // need the damaged file, and serves all others.
 func (q *Quarantine) FailIfDamaged() bool {
-	damage := q.State.Damage()
-	if damage == nil || startup.SoleVoter(q.Raft.Members(), q.Name) {
+	damage := q.State.CorruptionError()
+	if damage == nil || startup.IsSoleVoter(q.Raft.Members(), q.Name) {
 		return false
 	}
 	q.Fail(fmt.Errorf("%w: %s", damage, boltlog.ResetAdvice))

@@ -12,14 +12,14 @@ import (
 // leader, whose replies pass the lowest index to all nodes (RecordPeerIndex). An index of 0 means that no entries are needed.
 // Retention is safe for concurrent use.
 type Retention struct {
-	Absence time.Duration            // how long a receiver may go without progress after its transfer
-	Applied func() uint64            // returns this node's applied index
-	Reached func(name string) uint64 // returns a member's last known applied index
+	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
+	Applied         func() uint64            // returns this node's applied index
+	MemberApplied   func(name string) uint64 // returns a member's last known applied index
 
 	mu          sync.Mutex
 	receivers   map[string]*receiver
-	lastApplied uint64             // this node's applied index at the previous call of update
-	heard       map[string]hearsay // by node name
+	lastApplied uint64               // this node's applied index at the previous call of update
+	peerIndexes map[string]peerIndex // by node name
 }
 
 // receiver is a member that is being sent a snapshot, or is catching up after one.
@@ -30,14 +30,14 @@ type receiver struct {
 }
 
 // peerIndex is the retain index that another node last reported.
-type hearsay struct {
+type peerIndex struct {
 	index uint64
 	at    time.Time
 }
 
 const (
-	minAbsence = 30 * time.Second // minimum time that a receiver gets to open its snapshot
-	maxHearsay = 10 * time.Second // how long another node's report stays valid; longer than an election
+	minProgressTimeout = 30 * time.Second // minimum time that a receiver gets to open its snapshot
+	peerIndexTTL       = 10 * time.Second // how long another node's report stays valid; longer than an election
 )
 
 // BeginTransfer records that the snapshot at index is being sent to a member. The caller must call end when the transfer is over.
@@ -69,14 +69,14 @@ func (r *Retention) update() {
 			continue
 		}
 
-		reached := r.Reached(name)
+		reached := r.MemberApplied(name)
 		if reached > receiver.reached {
 			receiver.reached = reached
 			receiver.progressAt = time.Now()
 		}
 
 		caughtUp := reached >= max(receiver.index, r.lastApplied)
-		if caughtUp || time.Since(receiver.progressAt) > max(r.Absence, minAbsence) {
+		if caughtUp || time.Since(receiver.progressAt) > max(r.ProgressTimeout, minProgressTimeout) {
 			delete(r.receivers, name)
 		}
 	}
@@ -84,48 +84,48 @@ func (r *Retention) update() {
 }
 
 // LocalRetainIndex returns the lowest Raft index that a receiver of this node's snapshots still needs, or 0 if there is none.
-func (r *Retention) Own() (index uint64) {
+func (r *Retention) LocalRetainIndex() (index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	for _, receiver := range r.receivers {
-		index = lowerNeed(index, receiver.index)
+		index = minNonZero(index, receiver.index)
 	}
 	return index
 }
 
 // RecordPeerIndex records the lowest Raft index that must be kept according to the node named from.
-func (r *Retention) Hear(from string, index uint64) {
+func (r *Retention) RecordPeerIndex(from string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if r.heard == nil {
-		r.heard = make(map[string]hearsay)
+	if r.peerIndexes == nil {
+		r.peerIndexes = make(map[string]peerIndex)
 	}
-	r.heard[from] = hearsay{index, time.Now()}
+	r.peerIndexes[from] = peerIndex{index, time.Now()}
 }
 
 // RetainIndex returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there is none.
-func (r *Retention) Needed() uint64 {
-	index := r.Own()
+func (r *Retention) RetainIndex() uint64 {
+	index := r.LocalRetainIndex()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, heard := range r.heard {
-		if time.Since(heard.at) <= maxHearsay {
-			index = lowerNeed(index, heard.index)
+	for _, heard := range r.peerIndexes {
+		if time.Since(heard.at) <= peerIndexTTL {
+			index = minNonZero(index, heard.index)
 		}
 	}
 	return index
 }
 
 // hasRecentPeerIndex reports whether any other node has reported its retain index within peerIndexTTL.
-func (r *Retention) heardLately() bool {
+func (r *Retention) hasRecentPeerIndex() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	for _, heard := range r.heard {
-		if time.Since(heard.at) <= maxHearsay {
+	for _, heard := range r.peerIndexes {
+		if time.Since(heard.at) <= peerIndexTTL {
 			return true
 		}
 	}
@@ -133,7 +133,7 @@ func (r *Retention) heardLately() bool {
 }
 
 // minNonZero returns the lower of two indexes, ignoring an index of 0.
-func lowerNeed(a, b uint64) uint64 {
+func minNonZero(a, b uint64) uint64 {
 	if a == 0 || b == 0 {
 		return max(a, b)
 	}

@@ -38,7 +38,7 @@ type Routine struct {
 func (r *Routine) Run() {
 	ticker := time.Tick(time.Second)
 
-	last := r.markFlush()
+	last := r.newFlushRecord()
 	for {
 		select {
 		case <-ticker:
@@ -62,7 +62,7 @@ func (r *Routine) Run() {
 }
 
 // flushRecord describes the last flush of the state that Routine has seen.
-type flushMark struct {
+type flushRecord struct {
 	at        time.Time
 	probed    time.Time // when the disk was last written, by that flush or by a probe
 	durable   uint64    // the state's durable index after that flush
@@ -75,12 +75,12 @@ type flushMark struct {
 // between would write a small table, which causes as much compaction as a full one.
 //
 // A failed flush loses nothing. After a crash, Raft only has more entries to replay.
-func (r *Routine) flushIfDue(last flushMark) flushMark {
-	unflushed := r.Machine.Unflushed()
+func (r *Routine) flushIfDue(last flushRecord) flushRecord {
+	unflushed := r.Machine.UnflushedBytes()
 	if unflushed == 0 {
 		return last
 	}
-	if now := r.markFlush(); now.durable > last.durable {
+	if now := r.newFlushRecord(); now.durable > last.durable {
 		return now
 	}
 
@@ -98,13 +98,13 @@ func (r *Routine) flushIfDue(last flushMark) flushMark {
 	if err := r.Machine.Flush(); err != nil {
 		return last
 	}
-	return r.markFlush()
+	return r.newFlushRecord()
 }
 
-func (r *Routine) markFlush() flushMark {
+func (r *Routine) newFlushRecord() flushRecord {
 	durable, _ := r.DurableIndex() // 0 on error, which never postpones a flush
 	now := time.Now()
-	return flushMark{at: now, probed: now, durable: durable, unflushed: r.Machine.Unflushed()}
+	return flushRecord{at: now, probed: now, durable: durable, unflushed: r.Machine.UnflushedBytes()}
 }
 
 // checkFilesExist returns an error if the log file or the state directory is gone, for example because a disk was unmounted.

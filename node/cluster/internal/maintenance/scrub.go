@@ -40,7 +40,7 @@ type Scrubber struct {
 	Leader    Leader
 
 	// ProgressLock serialises calls of recordProgress.
-	Recording *semaphore.Weighted
+	ProgressLock *semaphore.Weighted
 
 	logClean atomic.Uint64 // highest index that was scrubbed from the Raft log's file since this process started
 
@@ -52,7 +52,7 @@ type Scrubber struct {
 }
 
 // RunTableScrub periodically scrubs the state's tables, until the node closes.
-func (s *Scrubber) RunTables() {
+func (s *Scrubber) RunTableScrub() {
 	s.repeat(&s.tablesFault, func(ctx context.Context) error {
 		if err := s.scrubDueTables(ctx); err != nil {
 			return err
@@ -63,7 +63,7 @@ func (s *Scrubber) RunTables() {
 
 // RunLogScrub periodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
 // RunTableScrub, so that a slow table compaction does not delay it.
-func (s *Scrubber) RunLog() {
+func (s *Scrubber) RunLogScrub() {
 	last := logScrub{backups: map[fsm.SnapshotInfo]time.Time{}}
 	s.repeat(&s.logFault, func(ctx context.Context) error {
 		snapshotErr := s.expireSnapshots()
@@ -130,7 +130,7 @@ func (s *Scrubber) ScrubNow(ctx context.Context) error {
 func (s *Scrubber) checkSnapshots(index uint64) error {
 	var names []string
 	for _, snapshot := range s.StateDir.Snapshots() {
-		if snapshot.Clean < index {
+		if snapshot.ScrubbedIndex < index {
 			names = append(names, snapshot.String())
 		}
 	}
@@ -144,7 +144,7 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 // expireSnapshots removes the snapshots that would keep the oldest erasure's data on disk past its deadline.
 func (s *Scrubber) expireSnapshots() error {
 	var overdue uint64
-	if s.Pending() >= s.maxHold() {
+	if s.PendingAge() >= s.maxHold() {
 		overdue, _, _ = s.State.OldestErasure() // after an error, the next tick tries again
 	}
 
@@ -162,14 +162,14 @@ func (s *Scrubber) expireSnapshots() error {
 
 // recordProgress dequeues the erasures whose data is gone from all files, and persists the index up to which that holds.
 func (s *Scrubber) recordProgress(ctx context.Context) error {
-	if s.Recording.Acquire(ctx, 1) != nil {
+	if s.ProgressLock.Acquire(ctx, 1) != nil {
 		return ctx.Err()
 	}
-	defer s.Recording.Release(1)
+	defer s.ProgressLock.Release(1)
 
-	clean := min(s.State.ScrubStatus().Clean, s.logCleanIndex())
+	clean := min(s.State.ScrubStatus().ScrubbedIndex, s.logCleanIndex())
 	for _, snapshot := range s.StateDir.Snapshots() {
-		clean = min(clean, snapshot.Clean)
+		clean = min(clean, snapshot.ScrubbedIndex)
 	}
 	if clean <= s.recorded() && !s.isQueued(clean) {
 		return nil
@@ -178,12 +178,12 @@ func (s *Scrubber) recordProgress(ctx context.Context) error {
 	if err := s.State.DequeueErasures(ctx, clean); err != nil {
 		return err
 	}
-	return s.Scrubs.NoteScrubbed(clean) // persisted last, so that an interrupted call is repeated
+	return s.Scrubs.SetScrubbedIndex(clean) // persisted last, so that an interrupted call is repeated
 }
 
 // recorded returns the persisted index up to which all files are clean. An index past the last erasure is corrupt, and yields 0.
 func (s *Scrubber) recorded() uint64 {
-	index := s.Scrubs.Scrubbed()
+	index := s.Scrubs.ScrubbedIndex()
 	if index > s.State.ErasureIndex() {
 		return 0
 	}
@@ -206,7 +206,7 @@ func (s *Scrubber) isQueued(index uint64) bool {
 
 // PendingAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the erasure's time is
 // unknown or in the future, its age is measured from when this process first saw it.
-func (s *Scrubber) Pending() time.Duration {
+func (s *Scrubber) PendingAge() time.Duration {
 	clean := s.isClean()
 	index, at, _ := s.State.OldestErasure() // on error, at is 0, which means unknown
 

@@ -82,8 +82,8 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 	}
 	last = min(last, applied)
 
-	needed := s.Retention.Needed()
-	if s.Leader.Leading() == nil && !s.Retention.heardLately() {
+	needed := s.Retention.RetainIndex()
+	if s.Leader.Leading() == nil && !s.Retention.hasRecentPeerIndex() {
 		needed = first // keep everything: after a start or without a leader, an unknown transfer may be running
 	}
 
@@ -115,10 +115,10 @@ func (s *Scrubber) lastOlderThan(age time.Duration, first, last uint64) uint64 {
 // scrubLogThrough truncates the Raft log through index, and rewrites its file so that no free page holds the removed entries.
 func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
 	compactor := s.Compactor
-	if compactor.Compacting.Acquire(ctx, 1) != nil {
+	if compactor.CompactionLock.Acquire(ctx, 1) != nil {
 		return ctx.Err()
 	}
-	defer compactor.Compacting.Release(1)
+	defer compactor.CompactionLock.Release(1)
 
 	if err := compactor.truncateThrough(index); err != nil {
 		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", index, err)

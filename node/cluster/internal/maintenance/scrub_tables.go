@@ -54,7 +54,7 @@ func (s *Scrubber) scrubTablesThrough(ctx context.Context, index uint64) error {
 	if err := s.State.BeginScrub(ctx, registry.MillisOf(s.Now())); err != nil {
 		return err
 	}
-	for s.State.ScrubStatus().Clean < index {
+	for s.State.ScrubStatus().ScrubbedIndex < index {
 		if err := s.State.ScrubStep(ctx); err != nil {
 			return err
 		}

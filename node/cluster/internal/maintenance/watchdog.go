@@ -35,9 +35,9 @@ type Watchdog struct {
 func (w *Watchdog) Run() {
 	detector := stallDetector{timeout: w.StallTimeout}
 	w.Life.Repeat(detector.interval(), func() {
-		stalled := w.Log.Stalled()
+		stalled := w.Log.StallDuration()
 		hangs := detector.hangs(time.Now(), stalled)
-		if hangs && !startup.SoleVoter(w.Raft.Members(), w.Name) {
+		if hangs && !startup.IsSoleVoter(w.Raft.Members(), w.Name) {
 			w.Life.Fail(peerrpc.Unavailable("a write to the Raft log has taken %s so far: expected less than %s",
 				stalled.Round(time.Millisecond), w.StallTimeout))
 		}
@@ -68,7 +68,7 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 // CheckAlive is the liveness check. It returns nil once Raft's main loop and the disk have responded, and the state machine is
 // idle. It also returns nil if the state machine makes progress, or is waiting for disk space or for a snapshot's sender, because
 // a restart would not help then. If ctx ends first, it returns ctx.Err().
-func (w *Watchdog) Alive(ctx context.Context) error {
+func (w *Watchdog) CheckAlive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -83,12 +83,12 @@ func (w *Watchdog) Alive(ctx context.Context) error {
 
 	initial := w.Machine.Progress()
 	pending := responded // set to nil once Raft and the disk have responded
-	for pending != nil || w.Machine.Applying() {
+	for pending != nil || w.Machine.IsApplying() {
 		select {
 		case <-pending:
 			pending = nil
 		case <-ticker:
-			if w.Machine.Progress() != initial || w.Machine.AwaitsSender() || w.State.DiskError() != nil {
+			if w.Machine.Progress() != initial || w.Machine.IsWaitingForSnapshotData() || w.State.DiskError() != nil {
 				return nil
 			}
 		case <-ctx.Done():

@@ -8,7 +8,7 @@ import (
 // A pause of the whole process during a write must not be mistaken for a hung disk, which would make the node exit. A write is
 // hung only if it has exceeded the timeout (8 s here), and at least three checks have seen it stalled. In the cases, a jump to 60
 // s is a process pause.
-func TestProcessPauseIsNotTakenForHungDisk(t *testing.T) {
+func TestProcessPauseIsNotMistakenForHungDisk(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		elapsed []time.Duration // seconds that the write has taken, at each check

@@ -57,12 +57,12 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (start
 // checkNotRunning refuses the admission if another process with data responds at the member's address. That happens when a node's
 // certificate was copied, and both the original and the copy are running.
 func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*startup.Poll)
+	ctx, cancel := context.WithTimeout(ctx, 10*startup.PollInterval)
 	defer cancel()
 
 	var hello startup.HelloReply
 	err := c.Others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
-	if err != nil || !hello.HasRun || hello.Process == process {
+	if err != nil || !hello.HasRun || hello.ProcessID == process {
 		return nil // the node is down, has no data, or is the requesting process
 	}
 
@@ -79,7 +79,7 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 		return notMemberError(name)
 	}
 
-	if slices.Contains(startup.VotersAmong(members), name) {
+	if slices.Contains(startup.VoterNames(members), name) {
 		what := fmt.Sprintf("node %s has lost its data: it votes again when it has caught up", name)
 		c.Event(event.MemberLostData, what, "member", name)
 		future := c.Raft.DemoteVoter(raft.ServerID(name), anyConfigIndex, c.ProposeTimeout)

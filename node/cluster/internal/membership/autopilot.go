@@ -116,7 +116,7 @@ func (d *delegate) FetchServerStats(
 ) map[raft.ServerID]*autopilot.ServerStats {
 	stats := make(map[raft.ServerID]*autopilot.ServerStats)
 	for name, r := range d.node.Reports.All() {
-		stats[raft.ServerID(name)] = &autopilot.ServerStats{LastContact: time.Since(r.At), LastTerm: r.LastTerm, LastIndex: r.Last}
+		stats[raft.ServerID(name)] = &autopilot.ServerStats{LastContact: time.Since(r.At), LastTerm: r.LastTerm, LastIndex: r.LastIndex}
 	}
 
 	last, term := d.node.LogEnd()

@@ -51,7 +51,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	var lastBlocker wire.HealthFault
 	for ctx.Err() == nil {
 		members := c.Data.Members() // committed, unlike Raft.Members
-		votes = slices.Contains(startup.VotersAmong(members), name)
+		votes = slices.Contains(startup.VoterNames(members), name)
 		isMember := startup.IsMember(members, name)
 		if wasMember && !isMember {
 			return registry.Errorf(registry.Conflict, "the join did not finish: "+
@@ -59,7 +59,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 		}
 		wasMember = isMember
 
-		status := c.askForStatus(ctx, name)
+		status := c.fetchStatus(ctx, name)
 		if (votes || replica) && servesReads(status) {
 			return nil
 		}
@@ -101,7 +101,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 
 // fetchStatus gets a member's status from the leader. If the leader is unreachable, the status of any node but this one lacks the
 // member's report.
-func (c *Changer) askForStatus(ctx context.Context, name string) wire.NodeStatus {
+func (c *Changer) fetchStatus(ctx context.Context, name string) wire.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()
 

@@ -60,7 +60,7 @@ type Changer struct {
 	Settings
 
 	Life     *lifecycle.Lifetime
-	Raft     ChangeRaft
+	Raft     ConfigurableRaft
 	Data     StoredMembers
 	Others   Caller
 	Reports  *report.Table
@@ -114,7 +114,7 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	if errors.Is(err, peerrpc.ErrNotSent) {
 		return peerrpc.ErrNoLeader
 	}
-	if _, unanswered := errors.AsType[*peerrpc.Unreached](err); unanswered {
+	if _, unanswered := errors.AsType[*peerrpc.UnreachableError](err); unanswered {
 		return cause.OutcomeUnknown.Attach(err)
 	}
 	return err
@@ -200,7 +200,7 @@ func (c *Changer) handleTransfer(ctx context.Context, name string) error {
 	if name == c.Name {
 		return nil
 	}
-	if name != "" && !slices.Contains(startup.VotersAmong(c.Raft.Members()), name) {
+	if name != "" && !slices.Contains(startup.VoterNames(c.Raft.Members()), name) {
 		return registry.Errorf(registry.Invalid, "node %s is not a voter of this cluster: only a voter can lead", name)
 	}
 	return c.Handover.TransferOnRequest(ctx, name)
@@ -213,14 +213,14 @@ func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, ex
 	defer cancel()
 
 	results := make(chan error, len(members.Servers))
-	for _, name := range startup.VotersAmong(members) {
+	for _, name := range startup.VoterNames(members) {
 		switch name {
 		case excluded:
 			continue
 		case c.Name:
 			results <- nil
 		default:
-			go func() { results <- c.Others.Call(ctx, name, peerrpc.MethodConfirm, peerrpc.None{}, nil) }()
+			go func() { results <- c.Others.Call(ctx, name, peerrpc.MethodConfirmLeadership, peerrpc.None{}, nil) }()
 		}
 		voters++
 	}
@@ -242,7 +242,7 @@ func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) erro
 	switch {
 	case err == nil:
 		return nil
-	case lifecycle.NotAppended(err):
+	case lifecycle.IsNotAppended(err):
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
 	return cause.OutcomeUnknown.Attach(peerrpc.Unavailable("the change of the members was not confirmed: %v; "+

@@ -32,7 +32,7 @@ type Raft interface {
 }
 
 // ConfigurableRaft extends Raft with the configuration changes that Changer makes.
-type ChangeRaft interface {
+type ConfigurableRaft interface {
 	Raft
 	AddVoter(id raft.ServerID, address raft.ServerAddress, prevIndex uint64, timeout time.Duration) raft.IndexFuture
 	AddNonvoter(id raft.ServerID, address raft.ServerAddress, prevIndex uint64, timeout time.Duration) raft.IndexFuture
@@ -58,7 +58,7 @@ type StoredMembers interface {
 	RecoveryRecord() (*startup.RecoveryRecord, error)
 }
 
-// Caller calls the other nodes. startup.Others implements it.
+// Caller calls the other nodes. startup.Peers implements it.
 type Caller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool

@@ -18,15 +18,15 @@ import (
 // maxFindLeaderBackoff is the longest pause between two rounds of FindLeader.
 const maxFindLeaderBackoff = 10 * time.Second
 
-// KnownNodes queries the known nodes, and discovers more nodes from their replies. startup.Others implements it.
+// KnownNodes queries the known nodes, and discovers more nodes from their replies. startup.Peers implements it.
 type KnownNodes interface {
 	KnownPeers() []peerrpc.Peer
-	// AskKnown sends a hello to all known nodes, and remembers the voters listed in their replies.
-	AskKnown(ctx context.Context, greet startup.Greeting) []startup.Answer
-	// AskViews queries each peer for its view of the cluster, including whether this node is a member.
-	AskViews(ctx context.Context, peers []peerrpc.Peer, greet startup.Greeting) []startup.View
-	// ForgetTold forgets the nodes that were discovered from replies.
-	ForgetTold()
+	// PollKnown sends a hello to all known nodes, and remembers the voters listed in their replies.
+	PollKnown(ctx context.Context, greet startup.HelloFunc) []startup.PollResult
+	// PollViews queries each peer for its view of the cluster, including whether this node is a member.
+	PollViews(ctx context.Context, peers []peerrpc.Peer, greet startup.HelloFunc) []startup.MembershipView
+	// ClearLearnedPeers forgets the nodes that were discovered from replies.
+	ClearLearnedPeers()
 }
 
 // Discovery uses hello calls to keep this node in contact with nodes that Raft's own messages do not reach.
@@ -40,14 +40,14 @@ type Discovery struct {
 	Others   KnownNodes
 	Reports  *report.Table
 	Self     *Self
-	Hello    startup.Greeting
+	Hello    startup.HelloFunc
 }
 
 // FindLeader asks all known nodes for their voters whenever this node has no leader, and checks whether it was removed. It
 // returns when the node closes.
 //
 // The leader may have joined while this node was down. This node refuses connections from unknown nodes, so it has to learn
-// the leader's name from the others first. startup.Others remembers the names that it learns.
+// the leader's name from the others first. startup.Peers remembers the names that it learns.
 func (d *Discovery) FindLeader() {
 	ctx := d.Life.Context()
 	pause := d.ElectionTimeout
@@ -55,14 +55,14 @@ func (d *Discovery) FindLeader() {
 	for d.Life.Sleep(pause) {
 		switch leader := d.Raft.LeaderName(); {
 		case leader == "":
-			d.Others.AskKnown(ctx, d.Hello)
+			d.Others.PollKnown(ctx, d.Hello)
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
 		case startup.IsMember(d.Raft.Members(), leader):
 			// A node that is catching up replays old configurations, and the next one may not include the leader. So keep the
 			// discovered nodes until it has caught up.
 			if d.CaughtUp() {
-				d.Others.ForgetTold()
+				d.Others.ClearLearnedPeers()
 			}
 			pause = d.ElectionTimeout
 		}
@@ -74,10 +74,10 @@ func (d *Discovery) FindLeader() {
 //
 // It takes a majority to prove the removal. A single voter that does not know this node may have missed its join.
 func (d *Discovery) checkRemoved(ctx context.Context) {
-	voters := startup.VotersAmong(d.Raft.Members())
+	voters := startup.VoterNames(d.Raft.Members())
 
 	var sayRemoved, sayMember int
-	for _, view := range d.Others.AskViews(ctx, d.Others.KnownPeers(), d.Hello) {
+	for _, view := range d.Others.PollViews(ctx, d.Others.KnownPeers(), d.Hello) {
 		if !view.HasRun || !slices.Contains(voters, view.Name) { // ignore nonvoters and voters without data
 			continue
 		}

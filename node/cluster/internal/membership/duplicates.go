@@ -10,11 +10,11 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// Greeter sends and handles hellos, the calls outside Raft with which nodes describe themselves. startup.Others implements it.
+// Greeter sends and handles hellos, the calls outside Raft with which nodes describe themselves. startup.Peers implements it.
 type Greeter interface {
-	Hello(ctx context.Context, peer peerrpc.Peer, hasRun bool) startup.Answer
-	Introduce(from string) (startup.HelloReply, error)
-	Believes(name string) bool
+	Hello(ctx context.Context, peer peerrpc.Peer, hasRun bool) startup.PollResult
+	BuildHelloReply(from string) (startup.HelloReply, error)
+	TrustsHelloReply(name string) bool
 }
 
 // DuplicateDetector detects two processes that run under one node name, for example after a machine was cloned. Together they
@@ -22,7 +22,7 @@ type Greeter interface {
 //
 // Every process sends a process ID, which is its start time. The process that responds at the node's address is the original. Any
 // other process gets peerrpc.ErrDuplicateNode, and stops. DuplicateDetector is safe for concurrent use.
-type Duplicates struct {
+type DuplicateDetector struct {
 	Life      *lifecycle.Lifetime
 	HasRun    func() (bool, error) // reports whether this node has data from a running cluster
 	CopyError func() error         // returns the error with which a duplicate stops
@@ -37,7 +37,7 @@ type Duplicates struct {
 
 // IsDuplicate reports whether the calling process is a duplicate of the named node. For an unknown process it returns false, and
 // checks in the background which process listens at the node's address.
-func (d *Duplicates) IsDuplicate(name string, process uint64) bool {
+func (d *DuplicateDetector) IsDuplicate(name string, process uint64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -63,14 +63,14 @@ func (d *Duplicates) IsDuplicate(name string, process uint64) bool {
 }
 
 // findOriginal finds out which process listens at the node's address. If it is not caller, caller is recorded as a duplicate.
-func (d *Duplicates) findOriginal(name string, caller uint64) {
+func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 	answer := d.Hello(d.Life.Context(), peerrpc.Peer{Name: name})
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	delete(d.checking, name)
-	original := answer.Hello.Process
+	original := answer.Hello.ProcessID
 	if answer.Err != nil || original == 0 {
 		return
 	}
@@ -82,31 +82,31 @@ func (d *Duplicates) findOriginal(name string, caller uint64) {
 }
 
 // FailIfDuplicate fails this node if err, the reply of another node, says that this process is a duplicate.
-func (d *Duplicates) FailIfDuplicate(err error) {
-	if errors.Is(err, peerrpc.ErrTwin) {
+func (d *DuplicateDetector) FailIfDuplicate(err error) {
+	if errors.Is(err, peerrpc.ErrDuplicateNode) {
 		d.Life.Fail(d.CopyError())
 	}
 }
 
 // Hello sends a hello to another node, and fails this node if the reply says that this process is a duplicate. It has the type
-// startup.Greeting.
-func (d *Duplicates) Hello(ctx context.Context, peer peerrpc.Peer) startup.Answer {
+// startup.HelloFunc.
+func (d *DuplicateDetector) Hello(ctx context.Context, peer peerrpc.Peer) startup.PollResult {
 	hasRun, err := d.HasRun()
 	if err != nil {
-		return startup.Answer{Peer: peer, Err: err}
+		return startup.PollResult{Peer: peer, Err: err}
 	}
 
 	answer := d.Others.Hello(ctx, peer, hasRun)
-	if d.Others.Believes(peer.Name) { // hellos also go to removed founding members, which are untrusted
+	if d.Others.TrustsHelloReply(peer.Name) { // hellos also go to removed founding members, which are untrusted
 		d.FailIfDuplicate(answer.Err)
 	}
 	return answer
 }
 
 // HandleHello replies to another node's hello, unless the sender is a duplicate.
-func (d *Duplicates) HandleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
-	if d.IsDuplicate(from, request.Process) {
-		return startup.HelloReply{}, peerrpc.ErrTwin
+func (d *DuplicateDetector) HandleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
+	if d.IsDuplicate(from, request.ProcessID) {
+		return startup.HelloReply{}, peerrpc.ErrDuplicateNode
 	}
-	return d.Others.Introduce(from)
+	return d.Others.BuildHelloReply(from)
 }

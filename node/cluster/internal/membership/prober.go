@@ -19,7 +19,7 @@ const probeTimeout = 5 * time.Second
 type Prober struct {
 	Raft           Raft
 	Links          peerrpc.Links // nil on a standalone node
-	Hello          startup.Greeting
+	Hello          startup.HelloFunc
 	ClusterVersion func() uint32 // returns the registry's cluster version
 	RecoveryRecord func() (*startup.RecoveryRecord, error)
 }
@@ -98,14 +98,14 @@ func helloWithRetry(ctx context.Context, prober peerrpc.Prober, name, address st
 	for {
 		reply, err := prober.Probe(ctx, name, address, peerrpc.MethodHello, request)
 		if err == nil {
-			err = peerrpc.Open(reply, &hello)
+			err = peerrpc.DecodeReply(reply, &hello)
 			return hello, err
 		}
 		if lastErr == nil || ctx.Err() == nil { // prefer an earlier error to the final timeout
 			lastErr = err
 		}
 
-		if !timeutil.Sleep(ctx, startup.Poll) {
+		if !timeutil.Sleep(ctx, startup.PollInterval) {
 			return hello, lastErr
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// awayAfter is how long a node must have had no contact with a leader for its removal to be logged as event.NodeRemovedAway.
+// awayAfter is how long a node must have had no contact with a leader for its removal to be logged as event.NodeRemovedWhileAway.
 const awayAfter = 30 * time.Second
 
 // Self caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
@@ -33,7 +33,7 @@ func (s *Self) IsSoleVoter() bool { return s.soleVoter.Load() }
 
 // UpdateSoleVoter updates IsSoleVoter from the current configuration.
 func (s *Self) UpdateSoleVoter(hasLed bool) {
-	s.soleVoter.Store(hasLed && startup.SoleVoter(s.Raft.Members(), s.Name))
+	s.soleVoter.Store(hasLed && startup.IsSoleVoter(s.Raft.Members(), s.Name))
 }
 
 // IsRemoved reports whether this node is no longer a member.
@@ -59,7 +59,7 @@ func (s *Self) RecordRemoval(removed bool) {
 	// Automatic removal affects only unreachable nodes. So if this node had recent contact with a leader, an operator removed it.
 	kind := event.NodeRemoved
 	if time.Since(s.LastContact()) > awayAfter {
-		kind = event.NodeRemovedAway
+		kind = event.NodeRemovedWhileAway
 	}
 	s.Event(kind, RemovalMessage(s.Name), "member", s.Name)
 }

@@ -22,21 +22,21 @@ import (
 var ErrRolledBack = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
 
 // StoredData is the node's stored data, as StartupCheck reads and updates it. startup.Data implements it.
-type CheckedData interface {
+type StoredData interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
-	// Registry returns the ID of the registry that the data belong to, or nil.
-	Registry() []byte
-	// StillReaches reports whether the data still hold the entry that another node has seen this node apply.
-	StillReaches(known startup.Reach) bool
-	// MarkForgot records that the data were rolled back.
-	MarkForgot() error
+	// RegistryID returns the ID of the registry that the data belong to, or nil.
+	RegistryID() []byte
+	// CoversHighWaterMark reports whether the data still hold the entry that another node has seen this node apply.
+	CoversHighWaterMark(known startup.HighWaterMark) bool
+	// MarkRolledBack records that the data were rolled back.
+	MarkRolledBack() error
 }
 
 // StartupCheck verifies this node's data against the other members before the node takes part in Raft.
 //
 // The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's
 // vote could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers the
-// last entry that each other member has applied: its high-water mark (startup.Reach). A starting node sends the others a hello, a
+// last entry that each other member has applied: its high-water mark (startup.HighWaterMark). A starting node sends the others a hello, a
 // call outside Raft, and each reply contains the starting node's mark. If its data end before that mark, they were rolled back.
 //
 // The peers that know the mark may all be down. So the check does not pass while the node's own backups go past its data.
@@ -48,9 +48,9 @@ type StartupCheck struct {
 
 	Life     *lifecycle.Lifetime
 	Raft     Raft
-	Data     CheckedData
-	AskKnown func(context.Context, startup.Greeting) []startup.Answer // sends a hello to all known nodes
-	Hello    startup.Greeting
+	Data     StoredData
+	AskKnown func(context.Context, startup.HelloFunc) []startup.PollResult // sends a hello to all known nodes
+	Hello    startup.HelloFunc
 	Admit    func(ctx context.Context, name string) (startup.AdmitReply, error)
 
 	// BehindBackups waits until the node's data have been compared with its backups, and reports whether the backups contradict
@@ -70,7 +70,7 @@ func (s *StartupCheck) Run() (passed bool) {
 		}
 
 		_, configIndex := s.Data.CommittedMembers()
-		voters := latestVoters(startup.VotersAmong(s.Raft.Members()), configIndex, answers)
+		voters := latestVoters(startup.VoterNames(s.Raft.Members()), configIndex, answers)
 		held := s.BehindBackups()
 		if !held && majorityAnswered(s.Name, voters, answers) {
 			return true
@@ -86,27 +86,27 @@ func (s *StartupCheck) Run() (passed bool) {
 			}
 		}
 
-		if !s.Life.Sleep(startup.Poll) {
+		if !s.Life.Sleep(startup.PollInterval) {
 			return false
 		}
-		timeout = min(2*timeout, startup.AskTimeout)
+		timeout = min(2*timeout, startup.CallTimeout)
 	}
 }
 
 // checkOnce sends a hello to all known nodes, and waits for their replies until the timeout. It returns the replies from this
 // registry's nodes, or an error if they show that this node's data are wrong.
-func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.Answer, error) {
+func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.PollResult, error) {
 	ctx, cancel := context.WithTimeout(s.Life.Context(), timeout)
 	defer cancel()
 
 	answers := s.AskKnown(ctx, s.Hello)
-	answers, err := s.dropForeign(answers, s.Data.Registry(), startup.VotersAmong(s.Raft.Members()))
+	answers, err := s.dropForeign(answers, s.Data.RegistryID(), startup.VoterNames(s.Raft.Members()))
 	if err != nil {
 		return nil, err
 	}
 
 	for _, answer := range answers {
-		if answer.Err == nil && !s.Data.StillReaches(answer.Hello.Reached) {
+		if answer.Err == nil && !s.Data.CoversHighWaterMark(answer.Hello.CallerHighWaterMark) {
 			return nil, s.markRolledBack(answer)
 		}
 	}
@@ -116,7 +116,7 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.Answer, error
 // requestAdmission asks the leader to demote this node, which is behind its backups. It returns ErrRolledBack once a leader has
 // done so, and nil otherwise. The data are not marked as rolled back before that, because the backup files may come from a test
 // copy of the node, and an operator can overrule them.
-func (s *StartupCheck) requestAdmission(answers []startup.Answer) error {
+func (s *StartupCheck) requestAdmission(answers []startup.PollResult) error {
 	for _, answer := range answers {
 		if answer.Err != nil || !answer.Hello.HasRun {
 			continue
@@ -125,7 +125,7 @@ func (s *StartupCheck) requestAdmission(answers []startup.Answer) error {
 			continue
 		}
 
-		if err := s.Data.MarkForgot(); err != nil {
+		if err := s.Data.MarkRolledBack(); err != nil {
 			return err
 		}
 		return ErrRolledBack
@@ -134,22 +134,22 @@ func (s *StartupCheck) requestAdmission(answers []startup.Answer) error {
 }
 
 // markRolledBack handles a reply that shows that this node once had newer data. It returns the error with which the node fails.
-func (s *StartupCheck) markRolledBack(answer startup.Answer) error {
+func (s *StartupCheck) markRolledBack(answer startup.PollResult) error {
 	// A sole voter has no other leader that could readmit it.
-	if startup.SoleVoter(s.Raft.Members(), s.Name) {
+	if startup.IsSoleVoter(s.Raft.Members(), s.Name) {
 		return registry.Errorf(registry.Invalid,
 			"the data of node %s are an older copy: node %s saw this node reach Raft entry %d, "+
 				"but this copy ends before that entry. Put the newer data back. If that is impossible, "+
 				"accept the loss with dcann cluster recover --config FILE, "+
 				"then empty the other nodes (dcann cluster reset --config FILE) and start them",
-			s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
+			s.Name, answer.Peer.Name, answer.Hello.CallerHighWaterMark.Index)
 	}
 
 	what := fmt.Sprintf("the data of node %s are an older copy: node %s saw them reach entry %d, "+
 		"but they end before it; the node votes again when a leader has admitted it and it has caught up",
-		s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
-	s.Event(event.OutdatedData, what, "member", s.Name, "index", answer.Hello.Reached.Index)
-	if err := s.Data.MarkForgot(); err != nil {
+		s.Name, answer.Peer.Name, answer.Hello.CallerHighWaterMark.Index)
+	s.Event(event.OutdatedData, what, "member", s.Name, "index", answer.Hello.CallerHighWaterMark.Index)
+	if err := s.Data.MarkRolledBack(); err != nil {
 		return err
 	}
 	return ErrRolledBack
@@ -157,13 +157,13 @@ func (s *StartupCheck) markRolledBack(answer startup.Answer) error {
 
 // dropForeign removes the replies from nodes whose data do not belong to ownRegistry. If those nodes include a majority of the
 // voters, this node has the wrong data, and dropForeign returns an error.
-func (s *StartupCheck) dropForeign(answers []startup.Answer, ownRegistry []byte, voters []string) ([]startup.Answer, error) {
-	var kept []startup.Answer
+func (s *StartupCheck) dropForeign(answers []startup.PollResult, ownRegistry []byte, voters []string) ([]startup.PollResult, error) {
+	var kept []startup.PollResult
 	var foreign []string
 	foreignVoters := 0
 	for _, answer := range answers {
-		bothKnown := answer.Err == nil && ownRegistry != nil && answer.Hello.Registry != nil
-		if !bothKnown || bytes.Equal(ownRegistry, answer.Hello.Registry) {
+		bothKnown := answer.Err == nil && ownRegistry != nil && answer.Hello.RegistryID != nil
+		if !bothKnown || bytes.Equal(ownRegistry, answer.Hello.RegistryID) {
 			kept = append(kept, answer)
 			continue
 		}
@@ -182,22 +182,22 @@ func (s *StartupCheck) dropForeign(answers []startup.Answer, ownRegistry []byte,
 		advice := ": give this node its own data directory back, or an empty one, and the others give it theirs"
 		return nil, &registry.Error{Kind: registry.Invalid, Detail: mismatch + advice}
 	}
-	s.Event(event.ForeignData, mismatch+": they do not count here", "members", strings.Join(foreign, ","))
+	s.Event(event.ForeignRegistryData, mismatch+": they do not count here", "members", strings.Join(foreign, ","))
 	return kept, nil
 }
 
 // latestVoters returns the voters of the newest Raft configuration, whether that is this node's own (ownVoters, ownIndex) or one
 // from a reply. Other nodes may have joined while this node was down.
-func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.Answer) []string {
+func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.PollResult) []string {
 	voters := ownVoters
 	latest := ownIndex
 	for _, answer := range answers {
 		// HasRun says that the node has data, and Changed is the index of its latest committed configuration.
-		if answer.Err != nil || !answer.Hello.HasRun || answer.Hello.Changed <= latest {
+		if answer.Err != nil || !answer.Hello.HasRun || answer.Hello.ConfigurationIndex <= latest {
 			continue
 		}
 
-		latest = answer.Hello.Changed
+		latest = answer.Hello.ConfigurationIndex
 		voters = nil
 		for _, peer := range answer.Hello.Voters {
 			voters = append(voters, peer.Name)
@@ -208,7 +208,7 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.Answer)
 
 // majorityAnswered reports whether node self and the nodes that replied are a majority of the voters. It ignores nodes with no
 // data or rolled-back data, because they do not remember how far this node had applied the Raft log.
-func majorityAnswered(self string, voters []string, answers []startup.Answer) bool {
+func majorityAnswered(self string, voters []string, answers []startup.PollResult) bool {
 	count := 0
 	if slices.Contains(voters, self) {
 		count++
@@ -218,8 +218,8 @@ func majorityAnswered(self string, voters []string, answers []startup.Answer) bo
 		if answer.Err != nil || !slices.Contains(voters, answer.Peer.Name) {
 			continue
 		}
-		hasData := answer.Hello.HasRun || answer.Hello.Founded
-		rolledBack := answer.Hello.Forgot
+		hasData := answer.Hello.HasRun || answer.Hello.HasData
+		rolledBack := answer.Hello.RolledBack
 		if hasData && !rolledBack {
 			count++
 		}

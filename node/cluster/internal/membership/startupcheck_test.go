@@ -11,12 +11,12 @@ import (
 
 // Only voters decide which registry a node's data belong to. Replicas with another registry's data are ignored, however many
 // there are.
-func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
+func TestStartupCheckIgnoresReplicasOfAnotherRegistry(t *testing.T) {
 	t.Parallel()
 	own := []byte("this registry")
-	replies := []startup.Answer{
-		{Peer: peerrpc.Peer{Name: "r1"}, Hello: startup.HelloReply{Registry: []byte("another")}},
-		{Peer: peerrpc.Peer{Name: "r2"}, Hello: startup.HelloReply{Registry: own}},
+	replies := []startup.PollResult{
+		{Peer: peerrpc.Peer{Name: "r1"}, Hello: startup.HelloReply{RegistryID: []byte("another")}},
+		{Peer: peerrpc.Peer{Name: "r2"}, Hello: startup.HelloReply{RegistryID: own}},
 	}
 
 	check := StartupCheck{Settings: Settings{Name: "n1", Event: func(event.Kind, string, ...any) {}}}
@@ -42,21 +42,21 @@ func TestMajorityAnswered(t *testing.T) {
 		want  bool
 	}{
 		{name: "a voter with data", from: "n2", hello: startup.HelloReply{HasRun: true}, want: true},
-		{name: "a voter with the founding entry", from: "n2", hello: startup.HelloReply{Founded: true}, want: true},
+		{name: "a voter with the founding entry", from: "n2", hello: startup.HelloReply{HasData: true}, want: true},
 		{name: "a voter without data", from: "n2", hello: startup.HelloReply{}, want: false},
-		{name: "a voter that was rolled back", from: "n2", hello: startup.HelloReply{HasRun: true, Forgot: true}, want: false},
+		{name: "a voter that was rolled back", from: "n2", hello: startup.HelloReply{HasRun: true, RolledBack: true}, want: false},
 		{name: "a failed call", from: "n2", hello: startup.HelloReply{HasRun: true}, err: errors.New("timeout"), want: false},
 		{name: "a nonvoter", from: "replica", hello: startup.HelloReply{HasRun: true}, want: false},
 		{
 			name: "the cluster has grown",
-			from: "n2", hello: startup.HelloReply{HasRun: true, Changed: ownConfigIndex + 1, Voters: five}, want: false,
+			from: "n2", hello: startup.HelloReply{HasRun: true, ConfigurationIndex: ownConfigIndex + 1, Voters: five}, want: false,
 		},
 		{
 			name: "the cluster was larger before",
-			from: "n2", hello: startup.HelloReply{HasRun: true, Changed: ownConfigIndex - 1, Voters: five}, want: true,
+			from: "n2", hello: startup.HelloReply{HasRun: true, ConfigurationIndex: ownConfigIndex - 1, Voters: five}, want: true,
 		},
 	} {
-		answers := []startup.Answer{{Peer: peerrpc.Peer{Name: tt.from}, Hello: tt.hello, Err: tt.err}}
+		answers := []startup.PollResult{{Peer: peerrpc.Peer{Name: tt.from}, Hello: tt.hello, Err: tt.err}}
 		voters := latestVoters([]string{"n1", "n2", "n3"}, ownConfigIndex, answers)
 		if got := majorityAnswered("n1", voters, answers); got != tt.want {
 			t.Errorf("%s: majorityAnswered = %t, want %t", tt.name, got, tt.want)

@@ -48,7 +48,7 @@ func CheckClusterVersion(
 			return registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: node %s runs release %s, "+
 				"which supports cluster versions up to %d: upgrade it first", clusterVersion, name, r.Version, r.MaxClusterVersion)
 		}
-		if err := checkUnlogged(clusterVersion, name, r.Unlogged); err != nil {
+		if err := checkUnlogged(clusterVersion, name, r.UnloggedEntries); err != nil {
 			return err
 		}
 	}

@@ -23,7 +23,7 @@ func TestCheckClusterVersion(t *testing.T) {
 
 	// reported builds the other member's status report.
 	reported := func(maxClusterVersion uint32, unlogged uint64, age time.Duration) map[string]report.Received {
-		r := report.Report{MaxClusterVersion: maxClusterVersion, Unlogged: unlogged}
+		r := report.Report{MaxClusterVersion: maxClusterVersion, UnloggedEntries: unlogged}
 		return map[string]report.Received{"other": {Report: r, At: now.Add(-age)}}
 	}
 

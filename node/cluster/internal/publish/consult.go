@@ -45,14 +45,14 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 			return err
 		}
 		c.term = term
-		c.inheritedExact = false
+		c.maxSignedIsExact = false
 	}
 	// MaxSignedSize is the largest log size that an earlier leader can have signed; a witness that reports a larger size disputes
 	// the log. It starts as an upper bound, and is lowered to the exact size once the voters can report what they have signed.
-	if !c.inheritedExact {
+	if !c.maxSignedIsExact {
 		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
-			c.consultation.Inherited = min(c.consultation.Inherited, size)
-			c.inheritedExact = true
+			c.consultation.MaxSignedSize = min(c.consultation.MaxSignedSize, size)
+			c.maxSignedIsExact = true
 		}
 	}
 	c.consultation.Next = checkpoint
@@ -111,7 +111,7 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 	if trust != nil {
 		c.client = logsigner.NewWitnesses(trust, transport, nil)
 		c.client.Event = c.Event
-		c.client.Remember(previous)
+		c.client.InheritFrom(previous)
 		if last := c.State.Log().Published(); last != nil {
 			c.client.Resume(last.Checkpoint)
 		}
@@ -131,10 +131,10 @@ func sameTrust(a, b *proof.Trust) bool {
 func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
 	log := c.State.Log()
 	c.consultation = logsigner.Consultation{
-		Inherited: first.Size,
-		Keys:      append([]string{key}, c.State.Policy().Checkpoint...),
-		Log:       log,
-		Sealed:    func(size int64) bool { return mayEndInSeal(log, size) },
+		MaxSignedSize: first.Size,
+		Keys:          append([]string{key}, c.State.Policy().Checkpoint...),
+		Log:           log,
+		EndsInSeal:    func(size int64) bool { return mayEndInSeal(log, size) },
 	}
 
 	last := log.Published()
@@ -163,7 +163,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 func mayEndInSeal(log state.Log, size int64) bool {
 	const tileWidth = 256 // leaves per tile
 	last := size - 1
-	tile, err := log.PendingTile(merkle.Tile{Level: merkle.Entries, Index: last / tileWidth, Width: int(last%tileWidth) + 1})
+	tile, err := log.PendingTile(merkle.Tile{Level: merkle.EntriesLevel, Index: last / tileWidth, Width: int(last%tileWidth) + 1})
 	if err != nil {
 		return true
 	}

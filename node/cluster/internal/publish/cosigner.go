@@ -60,10 +60,10 @@ type Cosigner struct {
 
 	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
 	// over when the term or the witnesses change.
-	term           *lifecycle.LeaderTerm // the term that consultation was prepared for, or nil
-	consultation   logsigner.Consultation
-	inheritedExact bool // consultation.MaxSignedSize is exact rather than an upper bound
-	consulted      bool // a quorum of witnesses has responded
+	term             *lifecycle.LeaderTerm // the term that consultation was prepared for, or nil
+	consultation     logsigner.Consultation
+	maxSignedIsExact bool // consultation.MaxSignedSize is exact rather than an upper bound
+	consulted        bool // a quorum of witnesses has responded
 
 	waitingSince time.Time // start of the wait for a cosignature quorum; zero if not waiting
 	lacksQuorum  bool      // this node's last checkpoint got too few cosignatures
@@ -80,8 +80,8 @@ func (c *Cosigner) Failure(witness string) error {
 	return client.Failure(witness)
 }
 
-// Unwitnessed returns how many checkpoints were published without a quorum of cosignatures.
-func (c *Cosigner) Unwitnessed() uint64 { return c.unwitnessed.Load() }
+// UnwitnessedCount returns how many checkpoints were published without a quorum of cosignatures.
+func (c *Cosigner) UnwitnessedCount() uint64 { return c.unwitnessed.Load() }
 
 // close waits for the requests to the witnesses to end. The caller must have cancelled their context.
 func (c *Cosigner) close() {
@@ -108,7 +108,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	waitCtx, cancel := c.waitContext(ctx, term, checkpoint, timeout)
 	defer cancel()
 
-	round := c.client.Ask(ctx, checkpoint, c.State.Log())
+	round := c.client.RequestCosignatures(ctx, checkpoint, c.State.Log())
 	cosigned, signers := round.Wait(waitCtx)
 	quorum := c.trust.IsFirstQuorum(signers)
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
@@ -121,7 +121,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	}
 
 	// An operator's decision to overrule a witness expires once that witness cosigns again, so its next objection stops signing.
-	_ = c.client.EndOverrulings(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
+	_ = c.client.ExpireOverrules(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
 	lackedQuorum := c.lacksQuorum
 	c.lacksQuorum = !c.trust.IsQuorum(signers)

@@ -16,7 +16,7 @@ type Raft interface {
 	Members() raft.Configuration
 }
 
-// Caller calls the other nodes. startup.Others implements it.
+// Caller calls the other nodes. startup.Peers implements it.
 type Caller interface {
 	// Alone reports whether this node is standalone.
 	Alone() bool

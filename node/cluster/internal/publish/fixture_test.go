@@ -57,7 +57,7 @@ func newEmptyNode(t *testing.T) *testNode {
 }
 
 func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *Publisher {
-	signer := &logsigner.Signer{Host: "registry.example", Key: testkit.Key(), Guard: filepath.Join(n.t.TempDir(), "guard")}
+	signer := &logsigner.Signer{Host: "registry.example", Key: testkit.Key(), GuardPath: filepath.Join(n.t.TempDir(), "guard")}
 	members := func() ([]raft.Server, uint64) { return n.Members().Servers, n.configIndex }
 	objections := &Objections{
 		LogSigner: signer, Store: signer.OpenObjections(), State: store, Leader: n,
@@ -118,7 +118,7 @@ func (n *testNode) createPassport() {
 func (n *testNode) seal() {
 	n.Life.Wait() // wait for outstanding calls, which read n.replies
 	n.apply(state.SealProposal())
-	n.next, _ = n.State.Log().Unpublished(n.LogSigner.Host)
+	n.next, _ = n.State.Log().UnpublishedCheckpoint(n.LogSigner.Host)
 
 	reply := RootReply{Size: n.next.Size, Root: n.next.Root}
 	n.replies = map[string]RootReply{"b": reply, "c": reply}
@@ -143,7 +143,7 @@ func (n *testNode) publishNext() error { return n.signAndPropose(n.t.Context(), 
 // wantSigned checks whether the log signer has signed the latest seal.
 func (n *testNode) wantSigned(want bool) {
 	n.t.Helper()
-	if got := n.LogSigner.Signed(n.next.Epoch) == n.next.Size; got != want {
+	if got := n.LogSigner.SignedSize(n.next.Epoch) == n.next.Size; got != want {
 		n.t.Errorf("checkpoint of size %d is signed: got %t, want %t", n.next.Size, got, want)
 	}
 }

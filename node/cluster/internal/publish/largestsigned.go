@@ -30,11 +30,11 @@ func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int
 		size = published.Size
 	}
 	if c.Others.Alone() {
-		return max(size, c.LogSigner.Signed(timeline)), true
+		return max(size, c.LogSigner.SignedSize(timeline)), true
 	}
 
 	servers, configIndex := c.CommittedMembers()
-	voters := startup.VotersAmong(raft.Configuration{Servers: servers})
+	voters := startup.VoterNames(raft.Configuration{Servers: servers})
 
 	allAnswered := true
 	complete := configIndex == FoundingIndex // the configuration has never changed
@@ -43,13 +43,13 @@ func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int
 			allAnswered = false
 			continue
 		}
-		if last.Epoch != timeline {
+		if last.TimelineNumber != timeline {
 			continue
 		}
 
 		size = max(size, last.Size)
 		// last.ConfigIndex is the index of the configuration under which the voter signed, or 0 if that is unknown.
-		if configIndex > 0 && last.Members == configIndex {
+		if configIndex > 0 && last.ConfigIndex == configIndex {
 			complete = true // signed under the current configuration
 		}
 	}
@@ -61,19 +61,19 @@ func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int
 
 // askLastSigned returns the last signed checkpoint of this node and of each other voter, in any order. An element is nil if the
 // node did not respond, or does not know its last checkpoint.
-func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*logsigner.Last {
+func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*logsigner.LastSigned {
 	ctx, cancel := context.WithTimeout(ctx, lateReplyTimeout)
 	defer cancel()
 
 	index, _ := c.State.Applied()
-	all := []*logsigner.Last{c.LogSigner.Last()}
+	all := []*logsigner.LastSigned{c.LogSigner.LastSigned()}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
 
-	replies := make(chan *logsigner.Last, len(others))
+	replies := make(chan *logsigner.LastSigned, len(others))
 	for _, name := range others {
 		c.Life.Go(func() {
 			var reply RootReply
-			if err := c.Others.Call(ctx, name, peerrpc.MethodRoot, RootRequest{Index: index, WantSigned: true}, &reply); err != nil {
+			if err := c.Others.Call(ctx, name, peerrpc.MethodLogRoot, RootRequest{Index: index, WantSigned: true}, &reply); err != nil {
 				reply.Signed = nil
 			}
 			replies <- reply.Signed

@@ -10,7 +10,7 @@ import (
 
 // A new leader queries the voters for the largest checkpoint that any node has signed. If it trusted incomplete replies, it would
 // mistake an honest witness's larger checkpoint for evidence of a rollback.
-func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
+func TestLargestSignedSizeNeedsRepliesFromAllSigners(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
@@ -20,19 +20,19 @@ func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
 	for _, tc := range []struct {
 		name        string
 		configIndex uint64
-		c           *logsigner.Last // nil if voter c is down
+		c           *logsigner.LastSigned // nil if voter c is down
 		wantSize    int64
 		wantKnown   bool
 	}{
-		{name: "founding members", configIndex: FoundingIndex, c: &logsigner.Last{}, wantSize: 5, wantKnown: true},
+		{name: "founding members", configIndex: FoundingIndex, c: &logsigner.LastSigned{}, wantSize: 5, wantKnown: true},
 		{name: "a voter is down", configIndex: FoundingIndex, wantSize: 5},
-		{name: "members changed since", configIndex: 9, c: &logsigner.Last{Epoch: timeline, Size: 7, Members: 8}, wantSize: 7},
-		{name: "same members", configIndex: 9, c: &logsigner.Last{Epoch: timeline, Size: 7, Members: 9}, wantSize: 7, wantKnown: true},
-		{name: "earlier epoch", configIndex: 9, c: &logsigner.Last{Epoch: timeline - 1, Size: 7, Members: 9}, wantSize: 5},
-		{name: "unknown configuration", configIndex: 0, c: &logsigner.Last{Epoch: timeline, Size: 7}, wantSize: 7},
+		{name: "members changed since", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7, ConfigIndex: 8}, wantSize: 7},
+		{name: "same members", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7, ConfigIndex: 9}, wantSize: 7, wantKnown: true},
+		{name: "earlier epoch", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline - 1, Size: 7, ConfigIndex: 9}, wantSize: 5},
+		{name: "unknown configuration", configIndex: 0, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7}, wantSize: 7},
 	} {
 		n.configIndex = tc.configIndex
-		n.replies = map[string]RootReply{"b": {Signed: &logsigner.Last{Epoch: timeline, Size: 5, Members: FoundingIndex}}}
+		n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{TimelineNumber: timeline, Size: 5, ConfigIndex: FoundingIndex}}}
 		if tc.c != nil {
 			n.replies["c"] = RootReply{Signed: tc.c}
 		}
@@ -45,9 +45,9 @@ func TestLargestSignedIsKnownOnlyFromCompleteAnswers(t *testing.T) {
 }
 
 // All voters reply, but the Raft configuration changes during the calls, so a voter may have been missed.
-func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
+func TestLargestSignedSizeIsUnknownIfMembershipChanges(t *testing.T) {
 	n := newTestNode(t)
-	n.replies = map[string]RootReply{"b": {Signed: &logsigner.Last{}}, "c": {Signed: &logsigner.Last{}}}
+	n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{}}, "c": {Signed: &logsigner.LastSigned{}}}
 	var configIndex uint64
 	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
 		configIndex++ // FoundingIndex at the first call
@@ -60,10 +60,10 @@ func TestLargestSignedIsUnknownIfMembersChangeDuringCalls(t *testing.T) {
 }
 
 // A node reports its last signed checkpoint only when it is neither leading nor signing. Otherwise the reply could be outdated.
-func TestNodeThatMayStillSignReportsNoLastCheckpoint(t *testing.T) {
+func TestLastSignedCheckpointIsWithheldWhileLeadingOrSigning(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
-	reported := func() *logsigner.Last {
+	reported := func() *logsigner.LastSigned {
 		reply, err := n.HandleRoot(t.Context(), RootRequest{WantSigned: true})
 		noError(t, err)
 		return reply.Signed
@@ -86,14 +86,14 @@ func TestNodeThatMayStillSignReportsNoLastCheckpoint(t *testing.T) {
 }
 
 // A follower signs the published checkpoint again to test its key. That must not change what it reports to later leaders.
-func TestSignAgainKeepsRecordedConfiguration(t *testing.T) {
+func TestResigningCheckpointKeepsRecordedRaftConfigIndex(t *testing.T) {
 	n := newTestNode(t)
 	n.configIndex = 7
 	noError(t, n.publishNext())
 
 	n.configIndex = 9
 	noError(t, n.Signer.signAgain(n.next))
-	if got := n.LogSigner.Last().Members; got != 7 {
+	if got := n.LogSigner.LastSigned().ConfigIndex; got != 7 {
 		t.Errorf("recorded configuration index: got %d, want 7", got)
 	}
 }

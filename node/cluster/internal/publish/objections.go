@@ -83,14 +83,14 @@ func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objectio
 		return nil
 	}
 	_ = o.Store.Add(theirs...) // on a write error they stay in memory, and check reports it later
-	return o.Store.Of(o.origin())
+	return o.Store.ForOrigin(o.origin())
 }
 
 // origin returns the name of the current log. It takes the name from the checkpoint that is to be signed next or, if none is
 // due, from the last published one. It returns "" while there is neither.
 func (o *Objections) origin() string {
 	log := o.State.Log()
-	next, due := log.Unpublished(o.LogSigner.Host)
+	next, due := log.UnpublishedCheckpoint(o.LogSigner.Host)
 	if published := log.Published(); !due && published != nil {
 		return published.Origin
 	}

@@ -53,7 +53,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 		return true
 	}
 
-	checkpoint, due := log.Unpublished(p.LogSigner.Host)
+	checkpoint, due := log.UnpublishedCheckpoint(p.LogSigner.Host)
 	if !due {
 		return true
 	}

@@ -54,7 +54,7 @@ func TestSigningNeedsMajorityForRootHash(t *testing.T) {
 }
 
 // A checkpoint that was prepared in term 1 is not signed after that term, even if the node leads again.
-func TestCheckpointOfEndedTermIsNotSigned(t *testing.T) {
+func TestCheckpointIsNotSignedAfterLeaderTermEnds(t *testing.T) {
 	for name, current := range map[string]*lifecycle.LeaderTerm{"deposed": nil, "elected again": {Term: 3}} {
 		t.Run(name, func(t *testing.T) {
 			n := newTestNode(t)
@@ -84,7 +84,7 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 
 // A restore changes the log's origin, so the policy's checkpoint keys stop matching. Every voter warns about that, but none
 // becomes unhealthy.
-func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
+func TestPolicyKeysForAnotherLogCauseWarningNotFault(t *testing.T) {
 	n := newEmptyNode(t)
 	otherLog, err := proof.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
 	noError(t, err)
@@ -101,7 +101,7 @@ func TestPolicyForAnotherLogIsAWarning(t *testing.T) {
 
 // Until a leader begins the new log, a restored node still holds the ended log. The node must not advise allowing a key for the
 // ended log, because such a policy would stop all proofs.
-func TestRestoredNodeNamesNoKeyOfEndedLog(t *testing.T) {
+func TestRestoredNodeSkipsKeyCheckForEndedTimeline(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
 	n.LogSigner.Key = testkit.Key()
@@ -109,12 +109,12 @@ func TestRestoredNodeNamesNoKeyOfEndedLog(t *testing.T) {
 		t.Fatal("a node with another key is healthy")
 	}
 
-	n.Signer.EndedEpoch = n.Signer.State.Timelines().Present().Epoch
+	n.Signer.EndedTimeline = n.Signer.State.Timelines().Current().Number
 	noError(t, n.Signer.Fault())
 }
 
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
-func TestObjectionFromAnotherVoterStopsSigningUntilOverruled(t *testing.T) {
+func TestRelayedWitnessObjectionStopsSigningUntilOverruled(t *testing.T) {
 	n := newTestNode(t)
 	objection := logsigner.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
 	n.replies = map[string]RootReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}
@@ -131,7 +131,7 @@ func TestObjectionFromAnotherVoterStopsSigningUntilOverruled(t *testing.T) {
 
 // A deposed leader ignores objections: the witness may have cosigned a newer leader's checkpoint, and storing the objection would
 // stop a healthy log.
-func TestDeposedLeaderStoresNoObjection(t *testing.T) {
+func TestDeposedLeaderIgnoresWitnessObjection(t *testing.T) {
 	n := newTestNode(t)
 	objections := n.Cosigner.Objections
 	objections.ConfirmLeadership = func(context.Context) error { return errors.New("no majority") }

@@ -1,6 +1,6 @@
 package publish
 
-// This file implements both sides of peerrpc.MethodRoot. Before the leader signs a checkpoint, it compares the log's root hash
+// This file implements both sides of peerrpc.MethodLogRoot. Before the leader signs a checkpoint, it compares the log's root hash
 // with the other voters, so that a leader with a corrupt state never signs a wrong log.
 
 import (
@@ -50,7 +50,7 @@ type RootReply struct {
 	Objections []logsigner.Objection `cbor:"3,keyasint,omitempty"`
 
 	// Signed is the last checkpoint that the voter has signed, or nil if that is unknown.
-	Signed *logsigner.Last `cbor:"4,keyasint,omitempty"`
+	Signed *logsigner.LastSigned `cbor:"4,keyasint,omitempty"`
 }
 
 // HandleRoot handles the leader's RootRequest on a voter.
@@ -63,7 +63,7 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 	// The caller treats Signed as the largest checkpoint that this node has signed. That would be wrong if this node signed
 	// another one a moment later. So a node that may still sign leaves Signed nil, which means unknown.
 	if request.WantSigned && p.LogSigner != nil && !p.maySign() {
-		reply.Signed = p.LogSigner.Last()
+		reply.Signed = p.LogSigner.LastSigned()
 	}
 	return reply, nil
 }
@@ -112,7 +112,7 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 	index, _ := r.State.Applied()
 	ownObjections := r.Objections.exchange(nil) // with nil, exchange only reads
 	request := RootRequest{Index: index, Objections: ownObjections}
-	voters := startup.VotersAmong(r.Raft.Members())
+	voters := startup.VoterNames(r.Raft.Members())
 
 	// The calls outlive this function by lateReplyTimeout.
 	callCtx, cancelCalls := context.WithCancel(r.Life.Context())
@@ -144,7 +144,7 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 		r.Quarantine(fmt.Errorf("the log of node %s has the root hash %s at size %d, but a majority of the voters has %s, "+
 			"so nothing was signed: %s",
 			r.Name, checkpoint.Root, checkpoint.Size, merkle.Hash(reply.Root),
-			state.IfRootDiffers+". To empty it, run dcann cluster reset --config FILE"))
+			state.RootMismatchAdvice+". To empty it, run dcann cluster reset --config FILE"))
 		return lifecycle.ErrStopped
 	}
 
@@ -160,7 +160,7 @@ func (r *RootCheck) askRoot(ctx context.Context, name string, request RootReques
 	}
 
 	var reply RootReply
-	_ = r.Others.Call(ctx, name, peerrpc.MethodRoot, request, &reply)
+	_ = r.Others.Call(ctx, name, peerrpc.MethodLogRoot, request, &reply)
 	r.Objections.exchange(reply.Objections) // stores the voter's objections
 	return reply
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// idleInterval is the Sealer's longest sleep, which bounds how long a new leader takes to start sealing. state.Store.SealDue
+// idleInterval is the Sealer's longest sleep, which bounds how long a new leader takes to start sealing. state.Store.NextSealTime
 // decides how often the log is sealed.
 const idleInterval = time.Second
 
@@ -63,7 +63,7 @@ func (s *Sealer) Run() {
 	for {
 		// Subscribe before Step reads the log, or an entry in between would be missed.
 		const wakeOnSeals = false // only a client's write calls for another seal
-		grown := s.State.Grown(wakeOnSeals)
+		grown := s.State.NotifyAppend(wakeOnSeals)
 		pause, wakeOnGrowth := s.Step(ctx)
 		if !wakeOnGrowth {
 			grown = nil
@@ -87,10 +87,10 @@ func (s *Sealer) Run() {
 // Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new log
 // entry should end the sleep early.
 func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
-	// The log's first entry may enable seals. Check for an empty log before calling SealDue, so that an entry in between still
+	// The log's first entry may enable seals. Check for an empty log before calling NextSealTime, so that an entry in between still
 	// ends the sleep.
 	logEmpty := s.State.NextPosition() == 0
-	if _, sealsEnabled := s.State.SealDue(); !sealsEnabled {
+	if _, sealsEnabled := s.State.NextSealTime(); !sealsEnabled {
 		pause = s.backfill()
 		return pause, logEmpty
 	}
@@ -98,7 +98,7 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 	term := s.Leader.Leading()
 	isLeader := term != nil
 	s.Signer.probe(isLeader) // followers test their key too
-	if s.Writer.CheckWritable(term) != nil || s.State.Damage() != nil {
+	if s.Writer.CheckWritable(term) != nil || s.State.CorruptionError() != nil {
 		return idleInterval, false
 	}
 
@@ -108,7 +108,7 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 
 	// Sleep until the next seal is due. After a failure to publish, new entries must not cut the sleep short, or each of them
 	// would cause another attempt.
-	due, _ := s.State.SealDue()
+	due, _ := s.State.NextSealTime()
 	if last := s.State.Log().Published(); last != nil && published && s.Publisher.Cosigner.hasRecovered() {
 		if early := last.Time.Add(resealAfter); early.Before(due) {
 			due = early
@@ -140,10 +140,10 @@ func (s *Sealer) dryRun() error {
 		return nil
 	}
 	if !errors.Is(s.dryRunErr, merkle.Damaged) { // damage is permanent, and each retry would read more entries
-		s.dryRunErr = s.State.TrySeal()
+		s.dryRunErr = s.State.DryRunSeal()
 	}
 
-	if s.dryRunErr == nil || cause.MayPass(s.dryRunErr) {
+	if s.dryRunErr == nil || cause.IsLocalOSError(s.dryRunErr) {
 		return s.dryRunErr
 	}
 	return fmt.Errorf("%w: restore a backup", s.dryRunErr)
@@ -173,18 +173,18 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 
 // backfill adds the next log entries to the Merkle tree, unless the disk is full or damaged. It returns how long to sleep.
 func (s *Sealer) backfill() time.Duration {
-	if s.Writer.CheckSpace() != nil || s.State.DiskError() != nil || s.State.Damage() != nil {
+	if s.Writer.CheckSpace() != nil || s.State.DiskError() != nil || s.State.CorruptionError() != nil {
 		return idleInterval
 	}
 
 	wasBackfilling := s.backfilling
-	more, err := s.State.FollowLog()
+	more, err := s.State.BackfillTrees()
 	s.backfilling = err == nil && more
 	if s.backfilling {
 		return 0
 	}
 
-	if err != nil && s.State.Damage() == nil { // package maintenance handles a damaged file
+	if err != nil && s.State.CorruptionError() == nil { // package maintenance handles a damaged file
 		s.Life.Fail(err)
 	}
 	if err == nil && wasBackfilling {

@@ -19,7 +19,7 @@ func TestFirstEntryDuringStepWakesSealer(t *testing.T) {
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() { n.installPolicy() }}}
 
 	pause, wakeOnGrowth := sealer.Step(t.Context())
-	if _, sealsEnabled := n.State.SealDue(); !sealsEnabled {
+	if _, sealsEnabled := n.State.NextSealTime(); !sealsEnabled {
 		t.Fatal("the first policy was not applied during the step")
 	}
 	if pause > 0 && !wakeOnGrowth {
@@ -29,11 +29,11 @@ func TestFirstEntryDuringStepWakesSealer(t *testing.T) {
 
 // New log entries do not wake the backfill early. Each finished backfill flushes the state, which is too costly to do after every
 // write.
-func TestEntriesDoNotWakeBackfill(t *testing.T) {
+func TestNewLogEntriesDoNotTriggerEarlyBackfill(t *testing.T) {
 	n := newEmptyNode(t)
 	n.installPolicy()
 	n.createPassport()
-	_, err := n.State.FollowLog()
+	_, err := n.State.BackfillTrees()
 	noError(t, err)
 	sealer := &Sealer{Life: n.Life, State: n.State, Writer: interruptingWriter{interrupt: func() {}}}
 

@@ -37,7 +37,7 @@ type Signer struct {
 
 	// EndedTimeline is the number of the timeline that a restore or a recovery has ended, or 0. The state still holds that
 	// timeline's log until a leader begins the next one.
-	EndedEpoch uint64
+	EndedTimeline uint64
 
 	// RecentlyPolled reports whether the leader is looking for a successor, and so needs a fresh probe result.
 	RecentlyPolled func() bool
@@ -54,10 +54,10 @@ type Signer struct {
 func (s *Signer) Fault() error {
 	if slowFor := s.latency.SlowFor(); slowFor > s.StallTimeout {
 		return fmt.Errorf("the checkpoint key is slow: for %s, each signature has taken more than %s",
-			slowFor.Round(time.Second), health.SlowOperation)
+			slowFor.Round(time.Second), health.SlowThreshold)
 	}
 	if err := cmp.Or(s.probeErr.Get(), s.signErr.Get()); err != nil {
-		return fmt.Errorf("signing fails: %w", health.WithoutPath(err))
+		return fmt.Errorf("signing fails: %w", health.StripErrorPath(err))
 	}
 	return s.checkSettings()
 }
@@ -68,7 +68,7 @@ func (s *Signer) Slow() bool { return s.latency.SlowFor() > 0 }
 // sign returns a checkpoint's signed note. configIndex is the index of the current Raft configuration, which LogSigner records
 // with the signature.
 func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
-	note, err := s.timedLogSigner().SignAmong(checkpoint, s.State.Log(), configIndex)
+	note, err := s.timedLogSigner().SignWithConfigIndex(checkpoint, s.State.Log(), configIndex)
 	s.signErr.Set(err)
 	return note, err
 }
@@ -129,10 +129,10 @@ func (s *Signer) probe(isLeader bool) {
 // lead.
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
-	if last := s.LogSigner.Last(); last != nil && last.Epoch == checkpoint.Epoch {
-		configIndex = last.Members
+	if last := s.LogSigner.LastSigned(); last != nil && last.TimelineNumber == checkpoint.Epoch {
+		configIndex = last.ConfigIndex
 	}
-	_, err := s.timedLogSigner().SignAmong(checkpoint, s.State.Log(), configIndex)
+	_, err := s.timedLogSigner().SignWithConfigIndex(checkpoint, s.State.Log(), configIndex)
 	return err
 }
 
@@ -145,7 +145,7 @@ func (s *Signer) checkSettings() error {
 	if s.LogSigner == nil {
 		return errNoKey
 	}
-	if published.Epoch == s.EndedEpoch { // an ended log is never signed again, so its key must not go in the policy
+	if published.Epoch == s.EndedTimeline { // an ended log is never signed again, so its key must not go in the policy
 		return nil
 	}
 
@@ -166,7 +166,7 @@ func (s *Signer) checkFirstKey() error {
 	if s.LogSigner == nil || s.Replica || log.Published() != nil {
 		return nil
 	}
-	first, due := log.Unpublished(s.LogSigner.Host)
+	first, due := log.UnpublishedCheckpoint(s.LogSigner.Host)
 	if !due {
 		return nil
 	}
@@ -191,7 +191,7 @@ func (s *Signer) checkKey(key string) error {
 	}
 
 	advice := "Fix the settings 'checkpoint-key' and 'log-host', or allow the key with dcann policy next --checkpoint"
-	forSameLog := func(other string) bool { return epochOf(other) == epochOf(key) }
+	forSameLog := func(other string) bool { return timelineOf(other) == timelineOf(key) }
 	if !slices.ContainsFunc(allowed, forSameLog) {
 		advice = "The policy's keys are for the log before a restore or a recovery: allow this key with dcann policy next --checkpoint. " +
 			"In a federation, submit that policy once the root zone lists the key"
@@ -201,7 +201,7 @@ func (s *Signer) checkKey(key string) error {
 }
 
 // timelineOf returns the timeline number in a verifier key's origin. The key has the form ORIGIN+HASH+KEY.
-func epochOf(key string) uint64 {
+func timelineOf(key string) uint64 {
 	origin, _, _ := strings.Cut(key, "+")
 	_, timeline := proof.SplitOrigin(origin)
 	return timeline

@@ -46,7 +46,7 @@ type WitnessProbe struct {
 func (w *WitnessProbe) Fault() error { return w.fault.Get() }
 
 // ReachedQuorum reports whether the last round probed the witnesses and reached a quorum of them.
-func (w *WitnessProbe) Reached() bool { return w.reached.Load() }
+func (w *WitnessProbe) ReachedQuorum() bool { return w.reached.Load() }
 
 // Run probes the witnesses while a checkpoint is overdue or lacks the root zone's cosignature quorum, and while this node has a
 // fault. A checkpoint is overdue if one was pending in two consecutive rounds, and none was published in between. Run returns
@@ -60,7 +60,7 @@ func (w *WitnessProbe) Run() {
 	wasPending := false
 	w.Life.Repeat(witnessProbeInterval, func() {
 		published := w.State.Log().Published()
-		_, pending := w.State.Log().Unpublished(w.LogSigner.Host)
+		_, pending := w.State.Log().UnpublishedCheckpoint(w.LogSigner.Host)
 		overdue := pending && wasPending && published == lastPublished
 		lastPublished = published
 		wasPending = pending

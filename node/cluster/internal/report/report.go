@@ -22,26 +22,26 @@ const (
 	MaxAge = 3 * time.Second
 )
 
-// Report is the status of one node. It is the request of peerrpc.MethodFollow, so the CBOR keys are a wire format.
+// Report is the status of one node. It is the request of peerrpc.MethodFollowerReport, so the CBOR keys are a wire format.
 type Report struct {
-	Term              uint64          `cbor:"1,keyasint"`
-	Applied           uint64          `cbor:"2,keyasint"`
-	Durable           uint64          `cbor:"3,keyasint"` // index up to which the state is flushed to disk
-	Last              uint64          `cbor:"4,keyasint"` // index of the last Raft entry, stored or applied
-	LastTerm          uint64          `cbor:"5,keyasint"` // term of that entry
-	Clock             registry.Millis `cbor:"6,keyasint"` // the node's wall clock
-	MaxClusterVersion uint32          `cbor:"7,keyasint"` // highest cluster version that its release supports
-	Version           string          `cbor:"8,keyasint"`
-	Replica           bool            `cbor:"9,keyasint"`
-	Reach             startup.Reach   `cbor:"10,keyasint"`           // last applied entry, to detect a later rollback
-	Process           uint64          `cbor:"11,keyasint"`           // detects two processes that use one node name
-	ClockWarning      string          `cbor:"12,keyasint,omitempty"` // why the node's clock may be wrong
-	Unlogged          uint64          `cbor:"13,keyasint,omitempty"` // log entries not yet in its Merkle tree
+	Term              uint64                `cbor:"1,keyasint"`
+	Applied           uint64                `cbor:"2,keyasint"`
+	DurableIndex      uint64                `cbor:"3,keyasint"` // index up to which the state is flushed to disk
+	LastIndex         uint64                `cbor:"4,keyasint"` // index of the last Raft entry, stored or applied
+	LastTerm          uint64                `cbor:"5,keyasint"` // term of that entry
+	Clock             registry.Millis       `cbor:"6,keyasint"` // the node's wall clock
+	MaxClusterVersion uint32                `cbor:"7,keyasint"` // highest cluster version that its release supports
+	Version           string                `cbor:"8,keyasint"`
+	Replica           bool                  `cbor:"9,keyasint"`
+	Reach             startup.HighWaterMark `cbor:"10,keyasint"`           // last applied entry, to detect a later rollback
+	ProcessID         uint64                `cbor:"11,keyasint"`           // detects two processes that use one node name
+	ClockWarning      string                `cbor:"12,keyasint,omitempty"` // why the node's clock may be wrong
+	UnloggedEntries   uint64                `cbor:"13,keyasint,omitempty"` // log entries not yet in its Merkle tree
 
-	Grade     wire.Fitness       `cbor:"14,keyasint,omitempty"` // the node's overall health
-	Faults    []wire.HealthFault `cbor:"15,keyasint,omitempty"`
-	Recovered bool               `cbor:"16,keyasint,omitempty"` // all of Faults have just ended
-	Suspected []wire.Ability     `cbor:"17,keyasint,omitempty"` // abilities that are slow, but may not be faults yet
+	Health        wire.Fitness       `cbor:"14,keyasint,omitempty"` // the node's overall health
+	Faults        []wire.HealthFault `cbor:"15,keyasint,omitempty"`
+	Recovered     bool               `cbor:"16,keyasint,omitempty"` // all of Faults have just ended
+	SlowAbilities []wire.Ability     `cbor:"17,keyasint,omitempty"` // abilities that are slow, but may not be faults yet
 
 	// Settings lists the node's optional settings that matter on a leader.
 	Settings []string `cbor:"20,keyasint"`

@@ -14,7 +14,7 @@ type Base struct {
 }
 
 // NewLoopback returns the transport of a standalone node, which has no network.
-func Loopback(name string) *Base {
+func NewLoopback(name string) *Base {
 	address, own := raft.NewInmemTransport(raft.ServerAddress(name))
 	_, sender := raft.NewInmemTransport("")
 	sender.Connect(address, own)
@@ -27,7 +27,7 @@ func Loopback(name string) *Base {
 
 // NewNetwork returns a transport that reaches the other nodes over links. It receives messages only from the nodes for which
 // accepts returns true.
-func Network(links peerrpc.Links, accepts func(from string) bool) (*Base, error) {
+func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*Base, error) {
 	if guard, ok := links.(peerrpc.RaftGuard); ok {
 		guard.GuardRaft(accepts)
 	}

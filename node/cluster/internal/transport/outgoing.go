@@ -113,7 +113,7 @@ func (f *Filter) RequestPreVote(
 			f.Name)
 	}
 
-	granted, err := f.EarlyElection.Canvass(id, request.Term, func() (bool, error) {
+	granted, err := f.EarlyElection.RequestPreVote(id, request.Term, func() (bool, error) {
 		if err := f.Candidacy.CheckPreVote(); err != nil {
 			return false, err
 		}

@@ -87,7 +87,7 @@ func (r *Replication) check() error {
 		return nil
 	}
 
-	voters := startup.VotersAmong(r.Raft.Members())
+	voters := startup.VoterNames(r.Raft.Members())
 	term := r.Raft.CurrentTerm()
 	var stalled errtext.List
 	for _, name := range voters {

@@ -63,7 +63,7 @@ type RecentMembers struct {
 }
 
 // Record notes that these nodes are members now.
-func (r *RecentMembers) Note(members raft.Configuration) {
+func (r *RecentMembers) Record(members raft.Configuration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 

@@ -94,8 +94,8 @@ func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte
 
 // Metric returns the value of a metric without labels.
 func (c *client) Metric(name string) (float64, error) {
-	page, err := probe.Body(c.http.Get(c.url + "/metrics"))
-	value, found := probe.Metric(page, name+" ")
+	page, err := probe.ReadOKBody(c.http.Get(c.url + "/metrics"))
+	value, found := probe.SumMetric(page, name+" ")
 	if err == nil && !found {
 		return 0, fmt.Errorf("this release has no metric %s", name)
 	}
@@ -103,7 +103,7 @@ func (c *client) Metric(name string) (float64, error) {
 }
 
 func (c *client) post(path, contentType string, body []byte) ([]byte, error) {
-	response, answer, err := probe.Read(c.http.Post(c.url+path, contentType, bytes.NewReader(body)))
+	response, answer, err := probe.ReadResponse(c.http.Post(c.url+path, contentType, bytes.NewReader(body)))
 	if err != nil {
 		return nil, err
 	}

@@ -9,28 +9,28 @@ import (
 
 // Cost holds the time, CPU time and disk writes that a node spent on a number of write operations.
 type Cost struct {
-	Writes     int
-	Elapsed    time.Duration
-	Processor  time.Duration
-	LogBytes   int64
-	TableBytes int64
-	Reference  reference
+	Writes       int
+	Elapsed      time.Duration
+	CPUTime      time.Duration
+	RaftLogBytes int64
+	TableBytes   int64
+	Reference    reference
 }
 
 func (c *Cost) Add(other Cost) {
 	c.Writes += other.Writes
 	c.Elapsed += other.Elapsed
-	c.Processor += other.Processor
-	c.LogBytes += other.LogBytes
+	c.CPUTime += other.CPUTime
+	c.RaftLogBytes += other.RaftLogBytes
 	c.TableBytes += other.TableBytes
 	c.Reference.Add(other.Reference)
 }
 
 // PerWrite divides a total by the number of writes.
-func (c Cost) Each(total int64) float64 { return float64(total) / float64(c.Writes) }
+func (c Cost) PerWrite(total int64) float64 { return float64(total) / float64(c.Writes) }
 
 // MeasureBatchWrites submits count operations in batches, and returns their cost.
-func (n *Node) Write(count int, operation func(i int) []byte) (Cost, error) {
+func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Cost, error) {
 	return n.CostOf(count, func() error { return n.SubmitAll(count, operation) })
 }
 
@@ -57,15 +57,15 @@ func (n *Node) CostOf(count int, load func() error) (Cost, error) {
 		return Cost{}, err
 	}
 	c := Cost{
-		Writes:     count,
-		Elapsed:    ended.Sub(began),
-		Processor:  after.Processor - before.Processor,
-		LogBytes:   after.Written - before.Written - tableBytes - n.received.Load(),
-		TableBytes: tableBytes,
-		Reference:  machine,
+		Writes:       count,
+		Elapsed:      ended.Sub(began),
+		CPUTime:      after.CPUTime - before.CPUTime,
+		RaftLogBytes: after.Written - before.Written - tableBytes - n.received.Load(),
+		TableBytes:   tableBytes,
+		Reference:    machine,
 	}
 	log.Printf("    %d writes in %.1f s; each %.0f µs, %.0f bytes to the Raft log and %.0f to tables", count, c.Elapsed.Seconds(),
-		c.Each(c.Processor.Microseconds()), c.Each(c.LogBytes), c.Each(c.TableBytes))
+		c.PerWrite(c.CPUTime.Microseconds()), c.PerWrite(c.RaftLogBytes), c.PerWrite(c.TableBytes))
 	return c, nil
 }
 
@@ -150,13 +150,13 @@ func (n *Node) StateBytes() (total int64, err error) {
 
 // Usage is a process's resource usage since its start, as reported by the kernel.
 type Usage struct {
-	Processor time.Duration
-	Written   int64 // bytes of all write calls
+	CPUTime time.Duration
+	Written int64 // bytes of all write calls
 }
 
 // Usage returns the node's resource usage, from /proc/PID/stat and /proc/PID/io: see proc(5).
 func (n *Node) Usage() (u Usage, err error) {
-	u.Processor, err = n.Process.CPUTime()
+	u.CPUTime, err = n.Process.CPUTime()
 	if err != nil {
 		return u, err
 	}

@@ -15,12 +15,12 @@ import (
 // The lookups and writes per second under which latency is measured. The load is fixed, so that registry sizes and releases can
 // be compared.
 const (
-	MixedLookups = 1000
-	MixedWrites  = 200
+	MixedLookupsPerSecond = 1000
+	MixedWritesPerSecond  = 200
 )
 
 // MixedLoadResult is the result of running lookups concurrently with single creates.
-type Mixed struct {
+type MixedLoadResult struct {
 	Lookups         BenchResult
 	WritesPerSecond float64
 
@@ -30,32 +30,32 @@ type Mixed struct {
 
 // MeasureMixedLoad concurrently sends MixedWritesPerSecond creates and MixedLookupsPerSecond random lookups a second. The new
 // passports have the same country and provider as like.
-func (n *Node) LookupsBesideWrites(like *population.Population, duration time.Duration) (Mixed, error) {
-	people, err := population.New(like.Country, like.Provider, int(MixedWrites*duration.Seconds()))
+func (n *Node) MeasureMixedLoad(like *population.Population, duration time.Duration) (MixedLoadResult, error) {
+	people, err := population.New(like.Country, like.Provider, int(MixedWritesPerSecond*duration.Seconds()))
 	if err != nil {
-		return Mixed{}, err
+		return MixedLoadResult{}, err
 	}
 	before, err := readMachineTicks()
 	if err != nil {
-		return Mixed{}, err
+		return MixedLoadResult{}, err
 	}
 
 	var writer errgroup.Group
 	var writing time.Duration
 	writer.Go(func() error {
 		began := time.Now()
-		err := n.SubmitAtRate(people.Size, MixedWrites, people.Create)
+		err := n.SubmitAtRate(people.Size, MixedWritesPerSecond, people.Create)
 		writing = time.Since(began)
 		return err
 	})
 
-	lookups, lookupErr := n.Bench("resolve", "--ids", n.Path("ids"), "--rate", MixedLookups, "--duration", duration)
+	lookups, lookupErr := n.Bench("resolve", "--ids", n.Path("ids"), "--rate", MixedLookupsPerSecond, "--duration", duration)
 	writeErr := writer.Wait()
 	after, ticksErr := readMachineTicks()
 	if err := errors.Join(lookupErr, writeErr, ticksErr); err != nil {
-		return Mixed{}, err
+		return MixedLoadResult{}, err
 	}
-	return Mixed{
+	return MixedLoadResult{
 		Lookups:         lookups,
 		WritesPerSecond: float64(people.Size) / writing.Seconds(),
 		IdlePercent:     after.idlePercentSince(before),

@@ -3,7 +3,7 @@ package measure
 import "testing"
 
 // Of the 200 ticks between the samples, 40 are idle and 10 are iowait. The 30 guest ticks are included in the 100 user ticks.
-func TestIdleShareCoversOnlyTheInterval(t *testing.T) {
+func TestIdleCPUPercentIsComputedBetweenTwoSamples(t *testing.T) {
 	before, err := parseMachineTicks("cpu  1000 0 500 9000 0 0 0 0 0 0\ncpu0 1 1 1 1 1 1 1 1 1 1\n")
 	if err != nil {
 		t.Fatal(err)

@@ -29,10 +29,10 @@ func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	dir, err := filepath.Abs(dir)
 	s.Must(err)
 	n := &Node{site: s, dir: dir}
-	s.Must(cgroup.Evict(n.Path("data")))
+	s.Must(cgroup.DropPageCache(n.Path("data")))
 
 	if memoryMiB > 0 {
-		limited, err := s.Limited(memoryMiB << 20)
+		limited, err := s.WithMemoryLimit(memoryMiB << 20)
 		if err != nil {
 			log.Printf("measuring WITHOUT a memory limit: %v", err)
 		} else {
@@ -66,11 +66,11 @@ type BenchResult struct {
 
 // Command runs a dcann command against the node, and returns its output.
 func (n *Node) Command(args ...any) (string, error) {
-	cmd := n.site.With("DCANN_REGISTRY=" + n.url).CommandOf(n.site.Program)
+	cmd := n.site.WithEnv("DCANN_REGISTRY=" + n.url).CommandOf(n.site.Program)
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, fmt.Sprint(arg))
 	}
-	return proc.Check(n.site.T.Context(), cmd)
+	return proc.ExecOutput(n.site.T.Context(), cmd)
 }
 
 // Bench runs dcann bench against the node. A single failed request is an error.

@@ -17,7 +17,7 @@ type LookupCost struct {
 const allocatedMetric = "go_memstats_alloc_bytes_total"
 
 // MeasureLookups resolves random passports as fast as the node responds, and returns the rate and cost.
-func (n *Node) Lookups(duration time.Duration) (LookupCost, error) {
+func (n *Node) MeasureLookups(duration time.Duration) (LookupCost, error) {
 	allocatedBefore, err := n.Metric(allocatedMetric)
 	if err != nil {
 		return LookupCost{}, err
@@ -41,7 +41,7 @@ func (n *Node) Lookups(duration time.Duration) (LookupCost, error) {
 		return LookupCost{}, err
 	}
 
-	used := after.Processor - before.Processor
+	used := after.CPUTime - before.CPUTime
 	count := max(result.Requests, 1)
 	return LookupCost{
 		PerSecond: result.PerSecond,
@@ -52,7 +52,7 @@ func (n *Node) Lookups(duration time.Duration) (LookupCost, error) {
 
 // MeasureRestart creates these passports, so that the node has writes to replay. Then it kills and restarts the node, and returns
 // the time until it is ready again.
-func (n *Node) Restart(people *population.Population) (time.Duration, error) {
+func (n *Node) MeasureRestart(people *population.Population) (time.Duration, error) {
 	if err := n.SubmitAll(people.Size, people.Create); err != nil {
 		return 0, err
 	}

@@ -14,7 +14,7 @@ func UntilSteady(series func() (Cost, error)) (Cost, error) {
 		if err != nil {
 			return Cost{}, err
 		}
-		if c.Processor <= previous.Processor*11/10 && c.TableBytes <= previous.TableBytes*5/4 {
+		if c.CPUTime <= previous.CPUTime*11/10 && c.TableBytes <= previous.TableBytes*5/4 {
 			return c, nil
 		}
 		previous = c

@@ -7,7 +7,7 @@ import (
 
 // UntilSteady repeats a measurement until its cost stops rising noticeably, at most five times, and returns the last
 // one. Each row has the costs of successive runs, and ends where UntilSteady must stop.
-func TestUntilSteadyRepeatsWhileProcessorTimeRises(t *testing.T) {
+func TestUntilSteadyRepeatsWhileCPUTimeRises(t *testing.T) {
 	tests := [][]time.Duration{
 		// A rise of up to 10% counts as steady, and so does a fall.
 		{100, 105},
@@ -19,10 +19,10 @@ func TestUntilSteadyRepeatsWhileProcessorTimeRises(t *testing.T) {
 		ran := 0
 		got, err := UntilSteady(func() (Cost, error) {
 			ran++
-			return Cost{Processor: costs[ran-1]}, nil
+			return Cost{CPUTime: costs[ran-1]}, nil
 		})
-		if err != nil || got.Processor != costs[len(costs)-1] {
-			t.Errorf("costs %d: got %d, %v, want the last one", costs, got.Processor, err)
+		if err != nil || got.CPUTime != costs[len(costs)-1] {
+			t.Errorf("costs %d: got %d, %v, want the last one", costs, got.CPUTime, err)
 		}
 	}
 }
@@ -33,7 +33,7 @@ func TestUntilSteadyRepeatsWhileWrittenBytesRise(t *testing.T) {
 	ran := 0
 	got, err := UntilSteady(func() (Cost, error) {
 		ran++
-		return Cost{Processor: time.Second, TableBytes: written[ran-1]}, nil
+		return Cost{CPUTime: time.Second, TableBytes: written[ran-1]}, nil
 	})
 	if err != nil || got.TableBytes != 210 {
 		t.Errorf("got the series with %d bytes, %v, want 210", got.TableBytes, err)

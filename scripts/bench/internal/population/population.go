@@ -148,13 +148,13 @@ func (p *Passport) Create() []byte { return p.sign(p.createInput()) }
 func (p *Passport) UnsignedCreate() []byte { return p.operation(p.createInput(), p.noise[:]) }
 
 // ReplaceGrantKey returns the passport's second operation, which replaces its grant key.
-func (p *Passport) Change() []byte {
+func (p *Passport) ReplaceGrantKey() []byte {
 	return p.sign(p.signingInput(p.updateMembers(), "grant-2", p.keys[nextGrantKey]))
 }
 
 // RemoveStrand returns an alternative second operation, which replaces the strand with a decoy. The strongest key signs it, so
 // the registry erases the strand immediately.
-func (p *Passport) Removal() []byte {
+func (p *Passport) RemoveStrand() []byte {
 	without := *p
 	for i := range without.digests {
 		decoy := sha256.Sum256(p.digests[i][:])

@@ -15,7 +15,7 @@ import (
 
 // callAdmin sends one request to the node's admin socket, and decodes the reply into response. Both request and response may be
 // nil.
-func (n *Node) ask(ctx context.Context, method, path string, request, response any) error {
+func (n *Node) callAdmin(ctx context.Context, method, path string, request, response any) error {
 	if err := admin(n.DataDir()).Call(ctx, method, path, request, response); err != nil {
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
@@ -40,12 +40,12 @@ func Overview(ctx context.Context, data string) (wire.Overview, error) {
 
 // Join makes other a member. n must be a member already.
 func (n *Node) Join(ctx context.Context, other *Node) error {
-	return n.ask(ctx, http.MethodPost, wire.PathJoin, wire.Join{Name: other.Name, Address: other.Address, Replica: other.Replica}, nil)
+	return n.callAdmin(ctx, http.MethodPost, wire.PathJoin, wire.Join{Name: other.Name, Address: other.Address, Replica: other.Replica}, nil)
 }
 
 // Remove takes other out of the cluster.
 func (n *Node) Remove(ctx context.Context, other *Node) error {
-	return n.ask(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: other.Name}, nil)
+	return n.callAdmin(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: other.Name}, nil)
 }
 
 // Transfer transfers leadership to the node to, or to any voter if to is nil.
@@ -54,7 +54,7 @@ func (n *Node) Transfer(ctx context.Context, to *Node) error {
 	if to != nil {
 		name = to.Name
 	}
-	return n.ask(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: name}, nil)
+	return n.callAdmin(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: name}, nil)
 }
 
 // Leader queries all nodes, and returns the leader of the highest term reported, and that term. It returns nil if no node reports
@@ -101,7 +101,7 @@ func (n *Node) Ready(ctx context.Context) bool {
 
 // WaitHealthy waits until every node is a healthy, ready member, and all but the replica are voters. If ctx is done first, the
 // error names the unmet condition.
-func (f *Fleet) Well(ctx context.Context) error {
+func (f *Fleet) WaitHealthy(ctx context.Context) error {
 	return retry.Run(ctx, retry.Policy{For: retry.Forever, First: 100 * time.Millisecond}, func() error {
 		if missing := f.missing(ctx); missing != "" {
 			return fmt.Errorf("the nodes are not well: %s", missing)

@@ -38,7 +38,7 @@ func builtForChaos(binary string) (bool, error) {
 }
 
 // HasClockFile reports whether the node has written raft/clock.json, which records when its clock was last correct.
-func (n *Node) RemembersClock() bool {
+func (n *Node) HasClockFile() bool {
 	_, err := os.Stat(filepath.Join(n.DataDir(), "raft", "clock.json"))
 	return err == nil
 }

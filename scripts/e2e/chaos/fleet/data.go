@@ -14,22 +14,22 @@ import (
 )
 
 // savedDir returns the directory on the node's disk in which SaveData puts its copy.
-func (n *Node) kept() string { return filepath.Join(n.dir, "kept") }
+func (n *Node) savedDir() string { return filepath.Join(n.dir, "kept") }
 
 // CopyData kills the node and copies its data into a new directory. The caller has to start the node again.
 func (n *Node) CopyData(to string) error {
-	return n.atRest(func() error { return copyData(n.DataDir(), to) })
+	return n.whileStopped(func() error { return copyData(n.DataDir(), to) })
 }
 
 // SaveData kills the node and saves a copy of its data for RollBack. The caller has to start the node again.
-func (n *Node) KeepData() error {
-	return n.atRest(func() error {
-		err := copyData(n.DataDir(), n.kept())
+func (n *Node) SaveData() error {
+	return n.whileStopped(func() error {
+		err := copyData(n.DataDir(), n.savedDir())
 		if err == nil {
 			err = syncDisk(n.dir) // a power cut must not damage the copy
 		}
 		if err != nil {
-			return errors.Join(err, os.RemoveAll(n.kept()))
+			return errors.Join(err, os.RemoveAll(n.savedDir()))
 		}
 		return nil
 	})
@@ -37,11 +37,11 @@ func (n *Node) KeepData() error {
 
 // RollBack kills the node and replaces its data with the copy that SaveData made. The caller has to start the node again.
 func (n *Node) RollBack() error {
-	return n.atRest(func() error {
-		if _, err := os.Stat(n.kept()); err != nil {
+	return n.whileStopped(func() error {
+		if _, err := os.Stat(n.savedDir()); err != nil {
 			return err
 		}
-		return errors.Join(os.RemoveAll(n.DataDir()), os.Rename(n.kept(), n.DataDir()), syncDisk(n.dir))
+		return errors.Join(os.RemoveAll(n.DataDir()), os.Rename(n.savedDir(), n.DataDir()), syncDisk(n.dir))
 	})
 }
 
@@ -74,31 +74,31 @@ func syncDisk(dir string) error {
 const ExitUsage = 2
 
 // Exit is the result of a process that was started on the wrong data.
-type End struct {
-	Code int // the exit status; -1 if it had to be killed
-	Said string
+type Exit struct {
+	Code   int // the exit status; -1 if it had to be killed
+	Stderr string
 }
 
 // LastError returns the error message that the process printed as it exited. It is empty if the process had to be killed.
-func (e End) Verdict() string {
-	i := max(strings.LastIndex(e.Said, "dcann: "), strings.LastIndex(e.Said, `"msg":"exiting"`)) // text or JSON log format
+func (e Exit) LastError() string {
+	i := max(strings.LastIndex(e.Stderr, "dcann: "), strings.LastIndex(e.Stderr, `"msg":"exiting"`)) // text or JSON log format
 	if e.Code < 0 || i < 0 {
 		return ""
 	}
-	return strings.TrimSpace(e.Said[i:])
+	return strings.TrimSpace(e.Stderr[i:])
 }
 
-func (e End) String() string {
+func (e Exit) String() string {
 	if e.Code < 0 {
 		return "it did not end, but ran on these data"
 	}
-	return fmt.Sprintf("exit status %d: %s", e.Code, e.Verdict())
+	return fmt.Sprintf("exit status %d: %s", e.Code, e.LastError())
 }
 
 // RunOnForeignData kills the node and runs it on a data directory that is not its own, until it exits, becomes ready, or ctx is
 // done. The caller has to start the node again.
-func (n *Node) RunOn(ctx context.Context, data string) (end End, err error) {
-	err = n.atRest(func() (err error) {
+func (n *Node) RunOnForeignData(ctx context.Context, data string) (end Exit, err error) {
+	err = n.whileStopped(func() (err error) {
 		end, err = n.runUnready(ctx, data)
 		return err
 	})
@@ -107,9 +107,9 @@ func (n *Node) RunOn(ctx context.Context, data string) (end End, err error) {
 
 // RunOnSwappedData kills two nodes and runs each on the other's data, as RunOnForeignData does. The caller has to start both
 // again.
-func (f *Fleet) Swap(ctx context.Context, a, b *Node) (ofA, ofB End, err error) {
-	err = a.atRest(func() error {
-		return b.atRest(func() error {
+func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (ofA, ofB Exit, err error) {
+	err = a.whileStopped(func() error {
+		return b.whileStopped(func() error {
 			other := make(chan error, 1)
 			go func() {
 				var err error
@@ -126,13 +126,13 @@ func (f *Fleet) Swap(ctx context.Context, a, b *Node) (ofA, ofB End, err error) 
 
 // RunClone runs a second process with the node's name, on a copy of its data and at a spare address, until that process exits or
 // ctx is done. The original node keeps running.
-func (n *Node) RunClone(ctx context.Context, data string) (End, error) {
-	peer, http := n.fleet.wires.Addresses(elsewhere)
-	return n.runOnce(ctx, elsewhere, "DCANN_DATA="+data, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
+func (n *Node) RunClone(ctx context.Context, data string) (Exit, error) {
+	peer, http := n.fleet.wires.Addresses(spareHost)
+	return n.runOnce(ctx, spareHost, "DCANN_DATA="+data, "DCANN_NODE_LISTEN="+peer, "DCANN_HTTP="+http)
 }
 
 // runUnready runs a stopped node on a data directory that is not its own, until it exits, becomes ready, or ctx is done.
-func (n *Node) runUnready(ctx context.Context, data string) (End, error) {
+func (n *Node) runUnready(ctx context.Context, data string) (Exit, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
 	watch.Go(func() {
@@ -147,17 +147,17 @@ func (n *Node) runUnready(ctx context.Context, data string) (End, error) {
 }
 
 // runOnce runs dcann serve for the node, unsupervised, until it exits or ctx is done. See command for host and env.
-func (n *Node) runOnce(ctx context.Context, host int, env ...string) (End, error) {
+func (n *Node) runOnce(ctx context.Context, host int, env ...string) (Exit, error) {
 	log, err := n.openLog()
 	if err != nil {
-		return End{}, err
+		return Exit{}, err
 	}
 	defer log.Close()
 	cmd := n.command(host, env...)
 	r, err := proc.Exec(ctx, cmd)
 	if cmd.ProcessState == nil { // if the process started, err only means that ctx is done
-		return End{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
+		return Exit{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
 	}
 	_, err = log.WriteString(r.Stdout + r.Stderr)
-	return End{r.Code, r.Stderr}, err
+	return Exit{r.Code, r.Stderr}, err
 }

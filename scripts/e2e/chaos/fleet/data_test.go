@@ -39,7 +39,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := n.KeepData(); err != nil {
+	if err := n.SaveData(); err != nil {
 		t.Fatal(err)
 	}
 	write("raft/log", "new")
@@ -62,13 +62,13 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 }
 
 // A process that was killed has no last error.
-func TestVerdictIsLastPrintedError(t *testing.T) {
+func TestExitReportsLastPrintedError(t *testing.T) {
 	t.Parallel()
 	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
-	if got, want := (End{ExitUsage, output}).Verdict(), "dcann: usage: the data of node n1\nsecond line"; got != want {
+	if got, want := (Exit{ExitUsage, output}).LastError(), "dcann: usage: the data of node n1\nsecond line"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := (End{-1, output}).Verdict(); got != "" {
+	if got := (Exit{-1, output}).LastError(); got != "" {
 		t.Errorf("killed process: got the verdict %q, want none", got)
 	}
 }

@@ -68,7 +68,7 @@ func (d *disk) attach() error {
 			return unix.Close(f)
 		case !errors.Is(err, unix.EIO): // only EIO shows a broken instance; the disk may also be full
 			return nil
-		case time.Since(began) > attachPatience:
+		case time.Since(began) > attachTimeout:
 			return fmt.Errorf("write to %s, just mounted: %w", d.mount, err)
 		}
 
@@ -79,7 +79,7 @@ func (d *disk) attach() error {
 	}
 }
 
-const attachPatience = 30 * time.Second
+const attachTimeout = 30 * time.Second
 
 func (d *disk) detach() error {
 	for range 100 { // files of a process that has just ended may still be closing
@@ -227,5 +227,5 @@ func (n *Node) ThawDisk() error { return n.disk.thaw() }
 // PowerCut kills the node, and its disk loses everything that was not synced. The caller has to start the
 // node again.
 func (n *Node) PowerCut() error {
-	return n.atRest(n.disk.powerCut)
+	return n.whileStopped(n.disk.powerCut)
 }

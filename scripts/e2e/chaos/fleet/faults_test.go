@@ -20,7 +20,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	proc.Isolate()
+	proc.ReexecInNamespaces()
 	m.Run()
 }
 

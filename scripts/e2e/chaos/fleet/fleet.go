@@ -22,14 +22,14 @@ const Country = registry.Country("xa")
 const Voters = 3
 
 // spareHost is the number of a network host that no node uses. The nodes have the lower numbers.
-const elsewhere = Voters + 1
+const spareHost = Voters + 1
 
 // Config describes the environment in which the nodes run.
 type Config struct {
-	Wires bool         // a network namespace for each node: needs root
-	Disks bool         // a file system for each node: needs root
-	Env   []string     // extra environment variables for all nodes
-	Log   *slog.Logger // logs unexpected node exits; may be nil
+	Namespaces bool         // a network namespace for each node: needs root
+	Disks      bool         // a file system for each node: needs root
+	Env        []string     // extra environment variables for all nodes
+	Log        *slog.Logger // logs unexpected node exits; may be nil
 
 	Init        []string // extra arguments for dcann cluster init
 	MemoryBytes int64    // memory limit per node, or 0 for none: needs root
@@ -39,7 +39,7 @@ type Config struct {
 type Fleet struct {
 	site   *sitetest.Site
 	config Config
-	wires  Wires
+	wires  Network
 	nodes  []*Node
 	clocks bool // whether the binary supports clock faults
 	quit   chan struct{}
@@ -51,7 +51,7 @@ func New(s *sitetest.Site, c Config) *Fleet {
 	s.T.Helper()
 	s.KeepLogs()
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
-	f := &Fleet{site: s, config: c, quit: make(chan struct{}), wires: NewWires(s, elsewhere+1, c.Wires)}
+	f := &Fleet{site: s, config: c, quit: make(chan struct{}), wires: NewNetwork(s, spareHost+1, c.Namespaces)}
 
 	var err error
 	f.clocks, err = builtForChaos(s.Program)
@@ -94,13 +94,13 @@ func (f *Fleet) provision(n *Node) {
 	}
 
 	// All clients share one IP address, so the per-address rate limits are disabled.
-	n.site = s.With("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFree), fmt.Sprint("DCANN_LOG_BYTES=", LogBytes),
+	n.site = s.WithEnv("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFree), fmt.Sprint("DCANN_LOG_BYTES=", LogBytes),
 		"DCANN_REQUESTS_PER_SECOND=-1", "DCANN_CREATIONS_PER_HOUR=-1")
 	if f.clocks {
-		n.site = n.site.With("DCANN_CHAOS_CLOCK=" + n.clockFile())
+		n.site = n.site.WithEnv("DCANN_CHAOS_CLOCK=" + n.clockFile())
 	}
 	if f.config.MemoryBytes > 0 {
-		n.site, err = n.site.Limited(f.config.MemoryBytes)
+		n.site, err = n.site.WithMemoryLimit(f.config.MemoryBytes)
 		s.Must(err)
 	}
 }
@@ -118,7 +118,7 @@ func (f *Fleet) VoterNodes() []*Node { return f.nodes[:Voters] }
 func (f *Fleet) Replica() *Node { return f.nodes[Voters] }
 
 // HasNamespaces reports whether each node has its own network namespace, so that links can be cut.
-func (f *Fleet) HasWires() bool { return f.config.Wires }
+func (f *Fleet) HasNamespaces() bool { return f.config.Namespaces }
 
 // HasDisks reports whether the nodes have file systems of their own.
 func (f *Fleet) HasDisks() bool { return f.config.Disks }
@@ -147,7 +147,7 @@ func (f *Fleet) Mend(from, to *Node) error { return f.wires.Mend(from.number, to
 func (f *Fleet) Heal(ctx context.Context) error {
 	var errs []error
 	for _, n := range f.nodes {
-		if f.config.Wires {
+		if f.config.Namespaces {
 			for _, other := range f.nodes {
 				if n != other {
 					errs = append(errs, f.Mend(n, other))

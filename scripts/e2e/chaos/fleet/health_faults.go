@@ -83,10 +83,10 @@ func (n *Node) RestartWith(file string, edit func(old []byte) []byte) (undo func
 // Metric returns the value of a metric without labels.
 func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
 	var text []byte
-	if err := n.ask(ctx, "GET", wire.PathMetrics, nil, &text); err != nil {
+	if err := n.callAdmin(ctx, "GET", wire.PathMetrics, nil, &text); err != nil {
 		return 0, err
 	}
-	value, found := probe.Metric(text, name+" ")
+	value, found := probe.SumMetric(text, name+" ")
 	if !found {
 		return 0, fmt.Errorf("%s has no metric %s", n.Name, name)
 	}

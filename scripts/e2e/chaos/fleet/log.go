@@ -59,4 +59,4 @@ func (n *Node) StallLog() {
 }
 
 // ResumeLog undoes StallLog.
-func (n *Node) ReadLog() { n.reading.Unlock() }
+func (n *Node) ResumeLog() { n.reading.Unlock() }

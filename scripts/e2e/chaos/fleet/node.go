@@ -102,7 +102,7 @@ func (n *Node) spawn() error {
 // command returns the node's dcann serve command. host is the number of the network host on which it runs, usually n.number. env
 // overrides the node's usual environment.
 func (n *Node) command(host int, env ...string) *exec.Cmd {
-	s := n.site.Under(n.fleet.wires.Prefix(host)...).With(slices.Concat(n.fleet.config.Env, n.Env, env)...)
+	s := n.site.WithPrefix(n.fleet.wires.Prefix(host)...).WithEnv(slices.Concat(n.fleet.config.Env, n.Env, env)...)
 	return s.CommandOf(s.Program, "serve", "--config", n.ConfigFile())
 }
 
@@ -227,12 +227,12 @@ func (n *Node) Exits() map[string]int {
 // Wipe kills the node and removes its data. If another fault calls Start meanwhile, the start is deferred until the data is
 // removed.
 func (n *Node) Wipe() error {
-	return n.atRest(func() error { return os.RemoveAll(n.DataDir()) })
+	return n.whileStopped(func() error { return os.RemoveAll(n.DataDir()) })
 }
 
 // whileStopped kills the node and calls do, during which the node cannot start. Calls of do are serialised. If Start was called
 // meanwhile, whileStopped starts the node afterwards.
-func (n *Node) atRest(do func() error) error {
+func (n *Node) whileStopped(do func() error) error {
 	n.mu.Lock()
 	n.held++
 	n.mu.Unlock()
@@ -252,7 +252,7 @@ func (n *Node) atRest(do func() error) error {
 }
 
 // PeakMemory returns the peak RAM use of the running process, in bytes.
-func (n *Node) MostMemory() (int64, error) {
+func (n *Node) PeakMemory() (int64, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {
@@ -264,7 +264,7 @@ func (n *Node) MostMemory() (int64, error) {
 
 // ExitBlockedOnDisk reports whether the process is exiting, but its remaining threads are blocked on the disk in the kernel.
 // Nothing can kill them until the disk works again.
-func (n *Node) Dying() bool {
+func (n *Node) ExitBlockedOnDisk() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // Network connects the nodes, which are numbered from 0.
-type Wires interface {
+type Network interface {
 	// Addresses returns where a node listens for other nodes, and for clients.
 	Addresses(node int) (peer, http string)
 	// Prefix returns the command prefix that runs a program in the node's network namespace.
@@ -34,7 +34,7 @@ func newLoopback(s *sitetest.Site, nodes int) loopback {
 	found := make(loopback, 2*nodes)
 	host := testkit.Loopback()
 	for i := range found {
-		found[i] = s.AddressOn(host)
+		found[i] = s.FreeAddressOn(host)
 	}
 	return found
 }
@@ -144,12 +144,12 @@ func (n *namespaces) remove() error {
 
 // run runs a system command and returns its output.
 func run(name string, args ...string) (string, error) {
-	return proc.Check(context.Background(), exec.Command(name, args...))
+	return proc.ExecOutput(context.Background(), exec.Command(name, args...))
 }
 
 // NewNetwork returns a network for the given number of nodes, which lasts until the test ends. If netns is set, it uses network
 // namespaces, which need root. Otherwise it uses loopback.
-func NewWires(s *sitetest.Site, nodes int, netns bool) Wires {
+func NewNetwork(s *sitetest.Site, nodes int, netns bool) Network {
 	if netns {
 		return newNamespaces(s.T, nodes)
 	}

@@ -20,7 +20,7 @@ import (
 const auditors = 16
 
 // Audit runs after all faults are repaired. It checks that every node holds every acknowledged operation, and reports missing
-// ones to Config.Violation. It also appends a final linearizable read at each node to every subject's history, for history.Judge.
+// ones to Config.Violation. It also appends a final linearizable read at each node to every subject's history, for history.Check.
 // It returns an error if a node does not respond.
 func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
 	all, working := errgroup.WithContext(ctx)
@@ -48,9 +48,9 @@ func (l *Load) audit(ctx context.Context, s *history.Subject) error {
 		}
 		for _, op := range slices.Sorted(maps.Keys(acked)) {
 			if held, ok := ops[op]; !ok || held.Seq != acked[op].Seq {
-				l.config.Violation(history.Violation{Kind: history.Lost, ID: s.ID, Detail: fmt.Sprintf(
+				l.config.Violation(history.Violation{Kind: history.AckedWriteLost, ID: s.ID, Detail: fmt.Sprintf(
 					"%s does not have operation %s, seq %d, which %s acknowledged at %v", n.Name, op, acked[op].Seq, acked[op].Node, acked[op].Return.Round(time.Millisecond))})
-			} else if v, ok := s.Timely(op, held.Time.Millis(), l.config.Start); !ok {
+			} else if v, ok := s.CheckRegistryTime(op, held.Time.Millis(), l.config.Start); !ok {
 				l.config.Violation(v)
 			}
 		}
@@ -70,8 +70,8 @@ func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *hist
 	for range 5 {
 		*e = history.Event{Client: auditor}
 		err := l.caller.read(ctx, n, s.ID, wire.Linearizable, 0, e)
-		if broken, ok := errors.AsType[*brokenAnswer](err); ok {
-			l.config.Violation(history.Violation{Kind: history.Broken, ID: s.ID, Detail: broken.detail})
+		if broken, ok := errors.AsType[*invalidResponse](err); ok {
+			l.config.Violation(history.Violation{Kind: history.InvalidResponse, ID: s.ID, Detail: broken.detail})
 			return nil
 		}
 		if err == nil && e.Outcome != history.Unknown {

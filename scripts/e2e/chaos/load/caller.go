@@ -27,25 +27,25 @@ type Node struct {
 // caller makes the requests of all clients. Unlike registry/client it retries nothing and keeps every header,
 // so that one request is one event. It is safe for concurrent use.
 type caller struct {
-	http  *http.Client
-	start time.Time
-	owed  map[string]*atomic.Int64 // requests in flight, by node name; the map itself never changes
+	http     *http.Client
+	start    time.Time
+	inFlight map[string]*atomic.Int64 // requests in flight, by node name; the map itself never changes
 }
 
 // errNotSent is the error of a call that certainly reached no node.
 var errNotSent = errors.New("not sent")
 
 // invalidResponse is the error for a response that no correct node may send.
-type brokenAnswer struct{ detail string }
+type invalidResponse struct{ detail string }
 
-func (b *brokenAnswer) Error() string { return b.detail }
+func (b *invalidResponse) Error() string { return b.detail }
 
 func newCaller(nodes []Node, start time.Time) *caller {
 	owed := map[string]*atomic.Int64{}
 	for _, n := range nodes {
 		owed[n.Name] = new(atomic.Int64)
 	}
-	return &caller{start: start, owed: owed, http: &http.Client{
+	return &caller{start: start, inFlight: owed, http: &http.Client{
 		// The transport may repeat a read whose connection broke. That is harmless.
 		Transport: &http.Transport{
 			DialContext:         (&net.Dialer{Timeout: time.Second}).DialContext,
@@ -56,7 +56,7 @@ func newCaller(nodes []Node, start time.Time) *caller {
 	}}
 }
 
-func (c *caller) waiting(n Node) int64 { return c.owed[n.Name].Load() }
+func (c *caller) waiting(n Node) int64 { return c.inFlight[n.Name].Load() }
 
 func (c *caller) now() time.Duration { return time.Since(c.start) }
 
@@ -80,7 +80,7 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	}
 	sameOperation := done.ID == op.ID && done.Op == op.Name && done.Seq == op.Seq
 	if !sameOperation || e.Index == 0 {
-		return &brokenAnswer{fmt.Sprintf("%s: operation %s, seq %d of %s, is answered with index %d and %+v", n.Name, op.Name, op.Seq, op.ID, e.Index, done)}
+		return &invalidResponse{fmt.Sprintf("%s: operation %s, seq %d of %s, is answered with index %d and %+v", n.Name, op.Name, op.Seq, op.ID, e.Index, done)}
 	}
 	e.Seq = done.Seq
 	e.Position = done.Position
@@ -105,7 +105,7 @@ func (c *caller) read(
 		return err
 	}
 	if r.ID != id || r.Status != registry.Active || r.Head == "" {
-		return &brokenAnswer{fmt.Sprintf("%s: asked for %s: answered with %s, %s, head %q", n.Name, id, r.ID, r.Status, r.Head)}
+		return &invalidResponse{fmt.Sprintf("%s: asked for %s: answered with %s, %s, head %q", n.Name, id, r.ID, r.Status, r.Head)}
 	}
 	e.Head = r.Head
 	e.Seq = r.Seq
@@ -136,7 +136,7 @@ func (c *caller) history(ctx context.Context, n Node, id registry.ID) (map[regis
 }
 
 // maxResponseBytes limits the size of a response. It is far above what these passports need.
-const maxAnswer = 4 << 20
+const maxResponseBytes = 4 << 20
 
 // call sends one request, and records it in e. The error is errNotSent, an *invalidResponse or nil: every other failure is
 // recorded in e.Outcome.
@@ -144,7 +144,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	e.Node = n.Name
 	e.Staleness = history.NoStaleness
 	e.Call = c.now()
-	e.Return = history.Open
+	e.Return = history.NeverReturned
 	e.Skew = c.skew()
 	e.Outcome = history.Unknown
 
@@ -156,8 +156,8 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 		req.Header.Set("Content-Type", wire.TypeOperation)
 	}
 
-	c.owed[n.Name].Add(1)
-	defer c.owed[n.Name].Add(-1)
+	c.inFlight[n.Name].Add(1)
+	defer c.inFlight[n.Name].Add(-1)
 	res, err := c.http.Do(req)
 	if err != nil {
 		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
@@ -166,7 +166,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 		return nil
 	}
 	defer res.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
+	text, err := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes))
 	if err != nil {
 		return nil
 	}
@@ -178,7 +178,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	e.Staleness = staleness(res.Header.Get(wire.HeaderStaleness))
 	if res.StatusCode/100 == 2 {
 		if err := wire.Decode(text, answer); err != nil {
-			return &brokenAnswer{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, err)}
+			return &invalidResponse{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, err)}
 		}
 		e.Outcome = history.OK
 		e.Return = returned
@@ -190,7 +190,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	case registry.Unavailable:
 		return nil
 	case registry.Internal, registry.Unverifiable, registry.Unauthorised, registry.Misdirected:
-		return &brokenAnswer{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, problem)}
+		return &invalidResponse{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, problem)}
 	}
 	e.Outcome = history.Refused
 	e.Return = returned

@@ -77,7 +77,7 @@ func (c *counts) snapshot() Counts {
 }
 
 // CallKinds returns the keys of Counts.Calls, in the order in which the summary prints them.
-func Kinds() []string {
+func CallKinds() []string {
 	b := string(wire.Bounded)
 	s := string(wire.Stale)
 	return []string{"write", string(wire.Linearizable), b, b + " min_index", s, s + " min_index"}

@@ -23,8 +23,8 @@ const (
 // These are the clients' request timeouts. The read timeout is longer than a leader freeze, so pending reads are among the first
 // requests that the leader serves when it resumes.
 const (
-	writePatience = 4 * time.Second
-	readPatience  = 6 * time.Second
+	writeTimeout = 4 * time.Second
+	readTimeout  = 6 * time.Second
 )
 
 // file is the passport that a desk works on, with its recorded history.
@@ -155,13 +155,13 @@ func (c *client) run(ctx context.Context) error {
 
 		e := &history.Event{Client: c.number}
 		err = c.act(ctx, f, e)
-		var broken *brokenAnswer
+		var broken *invalidResponse
 		switch {
 		case errors.Is(err, errNotSent):
 			e = nil
 			l.count.add(&l.count.NotSent)
 		case errors.As(err, &broken):
-			l.config.Violation(history.Violation{Kind: history.Broken, ID: f.holder.create.ID, Detail: broken.detail})
+			l.config.Violation(history.Violation{Kind: history.InvalidResponse, ID: f.holder.create.ID, Detail: broken.detail})
 		case err != nil:
 			return err
 		}
@@ -203,17 +203,17 @@ func (c *client) probe(f *file) {
 
 	d.load.probes.Go(func() {
 		defer func() { <-d.probes }()
-		ctx, cancel := context.WithTimeout(context.Background(), readPatience)
+		ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 		defer cancel()
 		e := &history.Event{Client: number}
 		err := d.load.caller.read(ctx, n, f.holder.create.ID, wire.Linearizable, 0, e)
-		var broken *brokenAnswer
+		var broken *invalidResponse
 		switch {
 		case errors.Is(err, errNotSent):
 			e = nil
 			d.load.count.add(&d.load.count.NotSent)
 		case errors.As(err, &broken):
-			d.load.config.Violation(history.Violation{Kind: history.Broken, ID: f.holder.create.ID, Detail: broken.detail})
+			d.load.config.Violation(history.Violation{Kind: history.InvalidResponse, ID: f.holder.create.ID, Detail: broken.detail})
 		}
 		d.leave(f, e)
 	})
@@ -252,7 +252,7 @@ func (c *client) act(ctx context.Context, f *file, e *history.Event) error {
 }
 
 func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *history.Event) error {
-	ctx, cancel := context.WithTimeout(ctx, writePatience)
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	err := c.desk.load.caller.submit(ctx, n, op, e)
 	switch {
@@ -268,7 +268,7 @@ func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *
 }
 
 func (c *client) read(ctx context.Context, n Node, f *file, e *history.Event) error {
-	ctx, cancel := context.WithTimeout(ctx, readPatience)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	consistency := wire.Linearizable
 	index := uint64(0)

@@ -29,8 +29,8 @@ func newHolder(country registry.Country) (*holder, error) {
 	return h, nil
 }
 
-// NewCreate returns a signed create operation for a new passport, which the load's clients do not use.
-func NewCreate(country registry.Country) (*registry.Operation, error) {
+// NewCreateOperation returns a signed create operation for a new passport, which the load's clients do not use.
+func NewCreateOperation(country registry.Country) (*registry.Operation, error) {
 	h, err := newHolder(country)
 	if err != nil {
 		return nil, err

@@ -31,11 +31,11 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 		return err
 	}
 
-	l.distrusted(ctx, n, by)
+	l.expectUnready(ctx, n, by)
 	l.recovered(ctx, WrongClock) // the other nodes must keep accepting writes
 	l.pause(ctx, 500, 2500)
 	if n.Ready(ctx) {
-		l.trusted(n, by)
+		l.reportWrongClock(n, by)
 	}
 
 	if err := n.SetClock(0); err != nil {
@@ -62,10 +62,10 @@ func wrongBy(part float64, back bool) time.Duration {
 }
 
 // expectUnready waits for n, whose clock is wrong, to report that it is not ready.
-func (l *lane) distrusted(ctx context.Context, n *fleet.Node, by time.Duration) {
-	for deadline := time.Now().Add(patience); n.Ready(ctx); l.pause(ctx, 50, 50) {
+func (l *lane) expectUnready(ctx context.Context, n *fleet.Node, by time.Duration) {
+	for deadline := time.Now().Add(recoveryTimeout); n.Ready(ctx); l.pause(ctx, 50, 50) {
 		if time.Now().After(deadline) {
-			l.trusted(n, by)
+			l.reportWrongClock(n, by)
 			return
 		}
 	}
@@ -74,8 +74,8 @@ func (l *lane) distrusted(ctx context.Context, n *fleet.Node, by time.Duration) 
 // reportWrongClock reports the violation that n is ready although its clock is wrong. A node that has lost its disk meanwhile is
 // exempt, because it has no stored time to compare with. Such a node is also harmless: the other nodes' clocks disagree with it,
 // so it never becomes the leader.
-func (l *lane) trusted(n *fleet.Node, by time.Duration) {
-	if !n.RemembersClock() {
+func (l *lane) reportWrongClock(n *fleet.Node, by time.Duration) {
+	if !n.HasClockFile() {
 		return
 	}
 	l.config.Violation(history.Violation{Kind: history.WrongClock, Detail: fmt.Sprintf("%s is ready, and its clock is wrong by %v", n.Name, by)})

@@ -25,16 +25,16 @@ func copiedData(ctx context.Context, l *lane) error {
 
 	l.config.Log.Info("copied data", "node", n.Name, "of", owner.Name)
 	return l.withCopy(ctx, CopiedData, owner, func(data string) error {
-		trying, stop := context.WithTimeout(ctx, patience)
+		trying, stop := context.WithTimeout(ctx, recoveryTimeout)
 		defer stop()
-		end, err := n.RunOn(trying, data)
+		end, err := n.RunOnForeignData(trying, data)
 		if err := errors.Join(err, n.Start()); err != nil {
 			return err
 		}
 		if ctx.Err() != nil {
 			return errSkipped
 		}
-		l.refused(n, owner, end)
+		l.expectDataRejected(n, owner, end)
 		l.recovered(ctx, CopiedData, n)
 		return nil
 	})
@@ -49,9 +49,9 @@ func swappedData(ctx context.Context, l *lane) error {
 	defer l.claims.free(nil)
 
 	l.config.Log.Info("swapped data", "node", a.Name, "other", b.Name)
-	trying, stop := context.WithTimeout(ctx, patience)
+	trying, stop := context.WithTimeout(ctx, recoveryTimeout)
 	defer stop()
-	endOfA, endOfB, err := l.fleet.Swap(trying, a, b)
+	endOfA, endOfB, err := l.fleet.RunOnSwappedData(trying, a, b)
 	if err := errors.Join(err, a.Start(), b.Start()); err != nil {
 		return err
 	}
@@ -59,8 +59,8 @@ func swappedData(ctx context.Context, l *lane) error {
 		return errSkipped
 	}
 
-	l.refused(a, b, endOfA)
-	l.refused(b, a, endOfB)
+	l.expectDataRejected(a, b, endOfA)
+	l.expectDataRejected(b, a, endOfB)
 	l.recovered(ctx, SwappedData, a, b)
 	return nil
 }
@@ -76,7 +76,7 @@ func clonedNode(ctx context.Context, l *lane) error {
 	l.config.Log.Info("cloned node", "node", n.Name)
 	return l.withCopy(ctx, ClonedNode, n, func(data string) error {
 		exits := fmt.Sprint(n.Exits())
-		trying, stop := context.WithTimeout(ctx, patience)
+		trying, stop := context.WithTimeout(ctx, recoveryTimeout)
 		defer stop()
 		end, err := n.RunClone(trying, data)
 		switch {
@@ -84,11 +84,11 @@ func clonedNode(ctx context.Context, l *lane) error {
 			return err
 		case ctx.Err() != nil:
 			return errSkipped
-		case end.Code <= 0 || !strings.Contains(end.Verdict(), "under the name"):
-			l.config.Violation(history.Violation{Kind: history.TwoOfOneName, Detail: fmt.Sprintf(
-				"a clone of %s ran beside it: expected that it ends by itself and says why, within %v: %s", n.Name, patience, end)})
+		case end.Code <= 0 || !strings.Contains(end.LastError(), "under the name"):
+			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf(
+				"a clone of %s ran beside it: expected that it ends by itself and says why, within %v: %s", n.Name, recoveryTimeout, end)})
 		case fmt.Sprint(n.Exits()) != exits:
-			l.config.Violation(history.Violation{Kind: history.TwoOfOneName, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.Exits())})
+			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.Exits())})
 		}
 
 		l.recovered(ctx, ClonedNode, n)
@@ -118,8 +118,8 @@ func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(d
 }
 
 // expectDataRejected reports a violation unless n refused to start on owner's data, with an error that names owner.
-func (l *lane) refused(n, owner *fleet.Node, end fleet.End) {
-	if end.Code != fleet.ExitUsage || !strings.Contains(end.Verdict(), "node "+owner.Name) {
+func (l *lane) expectDataRejected(n, owner *fleet.Node, end fleet.Exit) {
+	if end.Code != fleet.ExitUsage || !strings.Contains(end.LastError(), "node "+owner.Name) {
 		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(
 			"%s was started on the data of %s: expected exit status %d and an error that names %s: %s", n.Name, owner.Name, fleet.ExitUsage, owner.Name, end)})
 	}

@@ -15,11 +15,11 @@ import (
 type HealthFault struct {
 	Name    string
 	MayLead bool // the fault does not prevent a leader from working
-	Begin   func(context.Context, Patient) (heal func() error, _ error)
+	Begin   func(context.Context, Target) (heal func() error, _ error)
 }
 
 // Target is the voter into which a HealthFault is injected.
-type Patient struct {
+type Target struct {
 	*fleet.Node
 	Fleet *fleet.Fleet
 	Peer  *fleet.Node // the leader, or a follower if the target is the leader
@@ -44,23 +44,23 @@ var HealthFaults = []HealthFault{
 	{Name: "one-link-cut", Begin: oneLinkCut, MayLead: true},
 }
 
-func diskWith(left int64) func(context.Context, Patient) (func() error, error) {
-	return func(_ context.Context, p Patient) (func() error, error) { return p.FreeDisk, p.FillDisk(left) }
+func diskWith(left int64) func(context.Context, Target) (func() error, error) {
+	return func(_ context.Context, p Target) (func() error, error) { return p.FreeDisk, p.FillDisk(left) }
 }
 
-func readOnlyDisk(_ context.Context, p Patient) (func() error, error) {
+func readOnlyDisk(_ context.Context, p Target) (func() error, error) {
 	return func() error { return errors.Join(p.PowerCut(), p.Start()) }, p.AbortDisk()
 }
 
-func hungDisk(_ context.Context, p Patient) (func() error, error) { return p.ThawDisk, p.FreezeDisk() }
+func hungDisk(_ context.Context, p Target) (func() error, error) { return p.ThawDisk, p.FreezeDisk() }
 
 // crawlingDisk keeps the disk frozen, but lets the blocked writes through every two seconds.
-func crawlingDisk(_ context.Context, p Patient) (func() error, error) {
+func crawlingDisk(_ context.Context, p Target) (func() error, error) {
 	return keepUp(2*time.Second, func() error { return errors.Join(p.ThawDisk(), p.FreezeDisk()) }, p.ThawDisk), nil
 }
 
 // noDescriptors reapplies the descriptor limit every second, so that it also hits a restarted process.
-func noDescriptors(_ context.Context, p Patient) (func() error, error) {
+func noDescriptors(_ context.Context, p Target) (func() error, error) {
 	starve := func() error { return p.StarveOfDescriptors(true) }
 	return keepUp(time.Second, starve, func() error { return p.StarveOfDescriptors(false) }), nil
 }
@@ -85,13 +85,13 @@ func keepUp(every time.Duration, strike, undo func() error) (heal func() error) 
 	}
 }
 
-func clockOff(by time.Duration) func(context.Context, Patient) (func() error, error) {
-	return func(_ context.Context, p Patient) (func() error, error) {
+func clockOff(by time.Duration) func(context.Context, Target) (func() error, error) {
+	return func(_ context.Context, p Target) (func() error, error) {
 		return func() error { return p.SetClock(0) }, p.SetClock(by)
 	}
 }
 
-func wrongKey(ctx context.Context, p Patient) (func() error, error) {
+func wrongKey(ctx context.Context, p Target) (func() error, error) {
 	key, err := testkit.Key().PEM()
 	if err != nil {
 		return nil, err
@@ -99,44 +99,44 @@ func wrongKey(ctx context.Context, p Patient) (func() error, error) {
 	return misconfigure(ctx, p, "checkpoint-key.pem", func([]byte) []byte { return key })
 }
 
-func noKey(ctx context.Context, p Patient) (func() error, error) {
+func noKey(ctx context.Context, p Target) (func() error, error) {
 	settings := regexp.MustCompile(`(?m)^(checkpoint-key|log-host):.*\n`)
 	return misconfigure(ctx, p, "node.yaml", func(old []byte) []byte { return settings.ReplaceAll(old, nil) })
 }
 
 // misconfigure restarts a node with a wrong configuration file. If the node was the leader, misconfigure then tries to transfer
 // leadership back to it.
-func misconfigure(ctx context.Context, p Patient, file string, edit func([]byte) []byte) (func() error, error) {
+func misconfigure(ctx context.Context, p Target, file string, edit func([]byte) []byte) (func() error, error) {
 	undo, err := p.RestartWith(file, edit)
 	if err == nil {
-		err = testkit.Poll(ctx, patience, testkit.Condition(p.Name+" is ready", func() bool { return p.Ready(ctx) }))
+		err = testkit.Poll(ctx, recoveryTimeout, testkit.Condition(p.Name+" is ready", func() bool { return p.Ready(ctx) }))
 	}
 	if err == nil && p.Leads {
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 		defer cancel()
 		_ = p.Peer.Transfer(ctx, p.Node) // the cluster may refuse
 	}
 	return undo, err
 }
 
-func frozen(ctx context.Context, p Patient) (func() error, error) {
+func frozen(ctx context.Context, p Target) (func() error, error) {
 	heal := func() error {
 		p.Continue()
 		return nil
 	}
-	return heal, testkit.Poll(ctx, patience, testkit.Condition(p.Name+" is frozen", p.Freeze))
+	return heal, testkit.Poll(ctx, recoveryTimeout, testkit.Condition(p.Name+" is frozen", p.Freeze))
 }
 
-func cannotBeCalled(_ context.Context, p Patient) (func() error, error) { return p.BlockPort() }
+func cannotBeCalled(_ context.Context, p Target) (func() error, error) { return p.BlockPort() }
 
-func cannotSend(_ context.Context, p Patient) (func() error, error) {
+func cannotSend(_ context.Context, p Target) (func() error, error) {
 	return p.cutFrom(slices.DeleteFunc(slices.Clone(p.Fleet.Nodes()), func(n *fleet.Node) bool { return n == p.Node })...)
 }
 
-func oneLinkCut(_ context.Context, p Patient) (func() error, error) { return p.cutFrom(p.Peer) }
+func oneLinkCut(_ context.Context, p Target) (func() error, error) { return p.cutFrom(p.Peer) }
 
 // cutFrom drops all packets from the target to the given nodes.
-func (p Patient) cutFrom(others ...*fleet.Node) (mend func() error, _ error) {
+func (p Target) cutFrom(others ...*fleet.Node) (mend func() error, _ error) {
 	each := func(do func(from, to *fleet.Node) error) (err error) {
 		for _, other := range others {
 			err = errors.Join(err, do(p.Node, other))

@@ -6,26 +6,26 @@ import (
 
 // The kinds of fault.
 const (
-	KillLeader   Kind = "kill leader"       // SIGKILL
-	KillFollower Kind = "kill follower"     // SIGKILL
-	StopLeader   Kind = "freeze leader"     // SIGSTOP for longer than an election, then SIGCONT
-	StopFollower Kind = "freeze follower"   // SIGSTOP, then SIGCONT, for a follower or the replica
-	PowerCut     Kind = "power cut"         // SIGKILL, and the disk loses what was not synced
-	RestartAll   Kind = "restart all"       // all nodes go down at once, by SIGKILL or a power cut
-	Partition    Kind = "partition"         // a voter, usually the leader, is cut off from all other nodes
-	OneWay       Kind = "one-way loss"      // messages between some nodes are lost in one direction only
-	FullDisk     Kind = "full disk"         // a node's disk is nearly or completely full
-	SlowDisk     Kind = "slow disk"         // writes block, occasionally for long enough to trigger the watchdog
-	DiskLost     Kind = "disk lost"         // a voter loses all its data, and is started again
-	CopiedData   Kind = "copied data"       // a node is started on a copy of another node's data
-	SwappedData  Kind = "swapped data"      // two nodes are started on each other's data
-	RolledBack   Kind = "rolled back"       // a voter is started on an older copy of its own data
-	ClonedNode   Kind = "cloned node"       // a clone of a node runs beside it, under the same name
-	WrongClock   Kind = "wrong clock"       // a voter's clock is wrong for a while, by seconds to years
-	StalledLog   Kind = "stalled log"       // a voter's server log is not read, so its pipe is full
-	Members      Kind = "membership"        // a member is removed, loses all its data, and joins again
-	HalfOpen     Kind = "half-open clients" // many connections to both ports of a node send nothing
-	Transfer     Kind = "transfer"          // leadership is transferred to another voter
+	KillLeader         Kind = "kill leader"       // SIGKILL
+	KillFollower       Kind = "kill follower"     // SIGKILL
+	StopLeader         Kind = "freeze leader"     // SIGSTOP for longer than an election, then SIGCONT
+	StopFollower       Kind = "freeze follower"   // SIGSTOP, then SIGCONT, for a follower or the replica
+	PowerCut           Kind = "power cut"         // SIGKILL, and the disk loses what was not synced
+	RestartAll         Kind = "restart all"       // all nodes go down at once, by SIGKILL or a power cut
+	Partition          Kind = "partition"         // a voter, usually the leader, is cut off from all other nodes
+	OneWayLoss         Kind = "one-way loss"      // messages between some nodes are lost in one direction only
+	FullDisk           Kind = "full disk"         // a node's disk is nearly or completely full
+	SlowDisk           Kind = "slow disk"         // writes block, occasionally for long enough to trigger the watchdog
+	DiskLost           Kind = "disk lost"         // a voter loses all its data, and is started again
+	CopiedData         Kind = "copied data"       // a node is started on a copy of another node's data
+	SwappedData        Kind = "swapped data"      // two nodes are started on each other's data
+	RolledBack         Kind = "rolled back"       // a voter is started on an older copy of its own data
+	ClonedNode         Kind = "cloned node"       // a clone of a node runs beside it, under the same name
+	WrongClock         Kind = "wrong clock"       // a voter's clock is wrong for a while, by seconds to years
+	StalledLog         Kind = "stalled log"       // a voter's server log is not read, so its pipe is full
+	RemoveAndRejoin    Kind = "membership"        // a member is removed, loses all its data, and joins again
+	HalfOpen           Kind = "half-open clients" // many connections to both ports of a node send nothing
+	TransferLeadership Kind = "transfer"          // leadership is transferred to another voter
 )
 
 // lanes run at the same time. Their pauses are chosen so that all kinds are about equally frequent.
@@ -43,15 +43,15 @@ var lanes = []struct {
 		{RestartAll, nil, restartAll},
 	}},
 	{"wires", 1000, 3000, []fault{
-		{Partition, (*fleet.Fleet).HasWires, partition},
-		{OneWay, (*fleet.Fleet).HasWires, oneWay},
+		{Partition, (*fleet.Fleet).HasNamespaces, partition},
+		{OneWayLoss, (*fleet.Fleet).HasNamespaces, oneWay},
 	}},
 	{"disks", 2500, 5000, []fault{
 		{FullDisk, (*fleet.Fleet).HasDisks, fullDisk},
 		{SlowDisk, (*fleet.Fleet).HasDisks, slowDisk},
 	}},
 	{"members", 4000, 8000, []fault{
-		{Members, nil, members},
+		{RemoveAndRejoin, nil, members},
 	}},
 	{"losses", 5000, 9000, []fault{
 		{DiskLost, nil, diskLost},
@@ -72,6 +72,6 @@ var lanes = []struct {
 		{StalledLog, nil, stalledLog},
 	}},
 	{"leadership", 3000, 8000, []fault{
-		{Transfer, nil, transfer},
+		{TransferLeadership, nil, transfer},
 	}},
 }

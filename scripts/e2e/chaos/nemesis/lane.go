@@ -75,7 +75,7 @@ func Kinds() []Kind {
 }
 
 // PossibleKinds returns the kinds of fault that f supports.
-func Possible(f *fleet.Fleet) []Kind {
+func PossibleKinds(f *fleet.Fleet) []Kind {
 	var kinds []Kind
 	for _, lane := range lanes {
 		for _, fault := range lane.faults {
@@ -89,7 +89,7 @@ func Possible(f *fleet.Fleet) []Kind {
 
 func New(c Config) *Nemesis {
 	if c.Kinds == nil {
-		c.Kinds = Possible(c.Fleet)
+		c.Kinds = PossibleKinds(c.Fleet)
 	}
 	return &Nemesis{config: c, fleet: c.Fleet, claims: newClaims(), done: map[Kind]int{}}
 }
@@ -115,7 +115,7 @@ func (n *Nemesis) Run(ctx context.Context) error {
 }
 
 // Injected returns how many faults of each kind were injected so far.
-func (n *Nemesis) Done() map[Kind]int {
+func (n *Nemesis) Injected() map[Kind]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return maps.Clone(n.done)
@@ -123,7 +123,7 @@ func (n *Nemesis) Done() map[Kind]int {
 
 // LimitPerKind stops each kind of fault once it has been injected the given number of times. The kinds that are still short of
 // that number then compete with fewer others for the nodes.
-func (n *Nemesis) Finish(times int) {
+func (n *Nemesis) LimitPerKind(times int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.goal = times
@@ -223,13 +223,13 @@ func (l *lane) others(n *fleet.Node) []*fleet.Node {
 // recoveryTimeout is how long the registry may take to recover after a fault is repaired. It is generous because four nodes, all
 // clients and all lanes share the machine, and because other faults may hit the same node meanwhile: a slow disk, a cut link, a
 // leader change. The summary's longest gap between writes shows the actual recovery time.
-const patience = time.Minute
+const recoveryTimeout = time.Minute
 
 // recovered waits until another write is acknowledged and the given nodes are ready. If that takes longer than recoveryTimeout,
 // it reports a violation.
 func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) {
 	before := l.config.Acknowledged()
-	missing := retry.Run(ctx, retry.Policy{For: patience, First: 20 * time.Millisecond}, func() error {
+	missing := retry.Run(ctx, retry.Policy{For: recoveryTimeout, First: 20 * time.Millisecond}, func() error {
 		for _, n := range nodes {
 			if !n.Ready(ctx) {
 				return errors.New(n.Name + " is not ready")
@@ -242,6 +242,6 @@ func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) 
 	})
 
 	if missing != nil && ctx.Err() == nil {
-		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after %s, %v", patience, after, missing)})
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after %s, %v", recoveryTimeout, after, missing)})
 	}
 }

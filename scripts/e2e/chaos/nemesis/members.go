@@ -37,7 +37,7 @@ func members(ctx context.Context, l *lane) error {
 
 	join := func(ctx context.Context, leader *fleet.Node) error { return leader.Join(ctx, n) }
 	if l.insist(ctx, n.Name+" was removed and wiped, and cannot join again", join) {
-		l.recovered(ctx, Members, n)
+		l.recovered(ctx, RemoveAndRejoin, n)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func transfer(ctx context.Context, l *lane) error {
 // run has ended. After recoveryTimeout it reports a violation with the text failure, and returns false.
 func (l *lane) insist(ctx context.Context, failure string, what func(context.Context, *fleet.Node) error) bool {
 	ctx = context.WithoutCancel(ctx)
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); l.pause(ctx, 100, 100) {
+	for deadline := time.Now().Add(recoveryTimeout); time.Now().Before(deadline); l.pause(ctx, 100, 100) {
 		leader, _ := l.fleet.Leader(ctx)
 		if leader == nil {
 			continue

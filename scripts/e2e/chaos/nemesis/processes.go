@@ -126,7 +126,7 @@ func stalledLog(ctx context.Context, l *lane) error {
 	}
 	l.config.Log.Info("stalled log", "node", n.Name)
 	n.StallLog()
-	defer n.ReadLog()
+	defer n.ResumeLog()
 	l.pause(ctx, 500, 3000)
 	l.recovered(ctx, StalledLog)
 	return nil

@@ -20,7 +20,7 @@ func rolledBack(ctx context.Context, l *lane) error {
 		return err
 	}
 	l.config.Log.Info("data kept", "node", n.Name)
-	err = errors.Join(n.KeepData(), n.Start())
+	err = errors.Join(n.SaveData(), n.Start())
 	if err == nil {
 		l.recovered(ctx, RolledBack, n)
 	}
@@ -38,13 +38,13 @@ func rolledBack(ctx context.Context, l *lane) error {
 		return errSkipped
 	}
 	defer l.claims.free(nil)
-	well, cancel := context.WithTimeout(ctx, patience)
+	well, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
-	if err := l.fleet.Well(well); err != nil && ctx.Err() == nil {
-		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after every fault was repaired: %v", patience, err)})
+	if err := l.fleet.WaitHealthy(well); err != nil && ctx.Err() == nil {
+		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: fmt.Sprintf("%v after every fault was repaired: %v", recoveryTimeout, err)})
 		return errSkipped
 	}
-	l.pause(ctx, remembered, remembered)
+	l.pause(ctx, progressExchangeMillis, progressExchangeMillis)
 	if ctx.Err() != nil {
 		return errSkipped
 	}
@@ -65,7 +65,7 @@ func rolledBack(ctx context.Context, l *lane) error {
 
 // progressExchangeMillis is how long the nodes may need to store how far each node's data extends. They exchange this every
 // second. A rollback that loses only data newer than the last exchange cannot be detected.
-const remembered = 4000
+const progressExchangeMillis = 4000
 
 // rollBackTogether rolls n back past writes that only one other voter holds. It then starts n together with the voter that lacks
 // them. If n voted, those two would form a quorum, and the writes would be lost. The other nodes start last.

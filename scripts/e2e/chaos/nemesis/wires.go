@@ -51,7 +51,7 @@ func oneWay(ctx context.Context, l *lane) error {
 			cables = append(cables, cable{other, n})
 		}
 	}
-	return l.cut(ctx, OneWay, cables, 800, 1800)
+	return l.cut(ctx, OneWayLoss, cables, 800, 1800)
 }
 
 func (l *lane) cut(ctx context.Context, kind Kind, cables []cable, least, most int) (err error) {

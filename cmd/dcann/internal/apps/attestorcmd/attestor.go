@@ -36,8 +36,8 @@ import (
 )
 
 // Kind describes the attestor server to the shared settings and startup code.
-var Kind = settings.Kind{Name: "attestor", Organisation: "attestor", HTTP: "127.0.0.1:7460", Grace: 10 * time.Second,
-	Store: accountsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
+var Kind = settings.Kind{Name: "attestor", OrgSetting: "attestor", DefaultAddress: "127.0.0.1:7460", Grace: 10 * time.Second,
+	StorePattern: accountsFile, New: func() settings.Role { return orgrole.NewKeyVerified(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -66,21 +66,21 @@ time. For in-person checks, see dcann attest.`,
 }
 
 func newReleaseCommand(a *program.Session) *cobra.Command {
-	return serving.Operating(Kind, a, &cobra.Command{
+	return serving.AdminCommand(Kind, a, &cobra.Command{
 		Use:   "release ACCOUNT|PASSPORT",
 		Short: "unlink a customer's lost passport, so that a new one can be linked",
 		Long: `Unlinks an account, given by its sub at your provider, or all accounts of a passport. Verify first
 that the request comes from your customer. The old passport's links stay valid until they expire, so
 the customer has two linked passports until then.`,
 		Example:     "  dcann attestor release --config attestor.yaml customer-4711",
-		Args:        cli.Exactly("ACCOUNT|PASSPORT"),
+		Args:        cli.ExactArgs("ACCOUNT|PASSPORT"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
-	}, func(ctx context.Context, o *settings.Operator, args []string) error {
+	}, func(ctx context.Context, o *settings.AdminClient, args []string) error {
 		if err := cli.ConfirmLoss(ctx, a, "after this, the account can be linked to a second passport while the first link is valid"); err != nil {
 			return err
 		}
 
-		var links []attestor.Link
+		var links []attestor.AccountLink
 		path := pathRelease + "?who=" + url.QueryEscape(program.CleanID(args[0]))
 		if err := o.Call(ctx, http.MethodPost, path, nil, &links); err != nil {
 			return err
@@ -219,7 +219,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	text := input.Trim(typed)
 	u, err := url.Parse(text)
 	plain := err == nil && u.Host != "" && u.User == nil
-	secure := plain && (u.Scheme == "https" || attest.OnLoopback(text))
+	secure := plain && (u.Scheme == "https" || attest.IsLoopbackURL(text))
 	if !secure || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL {
 		return nil, errtag.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
 			setting)
@@ -257,7 +257,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 	handler.Refresh(ctx) // now, so that a healthy start logs no warning
 
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathRelease, adminrpc.Handle(func(call *http.Request) ([]attestor.Link, error) {
+	admin.Handle("POST "+pathRelease, adminrpc.Handle(func(call *http.Request) ([]attestor.AccountLink, error) {
 		links, err := c.Accounts.Release(call.FormValue("who"))
 		if err == nil && links == nil {
 			err = registry.Errorf(registry.NotFound, "%.80q is not an account or passport that has an identity link at this attestor",
@@ -267,7 +267,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 		return links, err
 	}))
 
-	return &orgserver.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
+	return &orgserver.Parts{Public: handler, Admin: admin, Run: server.AsJob(handler.Run), Close: c.Accounts.Close,
 		Checks: func() readiness.List {
 			return readiness.List{
 				readiness.Fail.Check("attesting", handler.NotReady()),

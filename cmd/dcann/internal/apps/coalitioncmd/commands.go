@@ -49,15 +49,15 @@ Like a gate, it needs --trust, or --zone and --zone-root.`,
 }
 
 func newStatusCommand(a *program.Session) *cobra.Command {
-	return serving.Operating(Kind, a, &cobra.Command{
+	return serving.AdminCommand(Kind, a, &cobra.Command{
 		Use:   "status",
 		Short: "show the members at each vault, and when the next table is due",
 		Long: `Shows the results of the running coalition's last poll of the vaults. Keep these numbers private:
 they have no added noise, so they reveal when a single person joins.`,
 		Example:     "  dcann coalition status --config coalition.yaml",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
-	}, func(ctx context.Context, o *settings.Operator, _ []string) error {
+	}, func(ctx context.Context, o *settings.AdminClient, _ []string) error {
 		var s coalition.Status
 		if err := o.Call(ctx, http.MethodPost, pathStatus, nil, &s); err != nil {
 			return err
@@ -96,17 +96,17 @@ func membersIn(s coalition.Status) (all int) {
 
 // warnIfFew warns if n members are too few for any comparison, and reports whether it warned.
 func warnIfFew(a *program.Session, n int) bool {
-	if n < compare.MinGroup {
+	if n < compare.MinGroupSize {
 		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. Once this table is published, "+
 			"no larger one can replace it in the same period.",
-			compare.MinGroup, n)
+			compare.MinGroupSize, n)
 	}
-	return n < compare.MinGroup
+	return n < compare.MinGroupSize
 }
 
 // askIfFew prompts before the period's only table is published with too few members. It polls the vaults first for a current
 // count.
-func askIfFew(ctx context.Context, a *program.Session, o *settings.Operator) (asked bool, _ error) {
+func askIfFew(ctx context.Context, a *program.Session, o *settings.AdminClient) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {
 		return false, err
@@ -128,18 +128,18 @@ command warns, and prompts in a terminal.
 
 If a vault is unreachable, nothing is published and the exit code is 3.`,
 		Example:     "  dcann coalition publish --config coalition.yaml",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 	}
 	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
-	return serving.Operating(Kind, a, c, func(ctx context.Context, o *settings.Operator, _ []string) (err error) {
+	return serving.AdminCommand(Kind, a, c, func(ctx context.Context, o *settings.AdminClient, _ []string) (err error) {
 		var asked bool
-		if (&cli.Prompt{Session: a}).Asks() {
+		if (&cli.Prompt{Session: a}).Interactive() {
 			if asked, err = askIfFew(ctx, a, o); err != nil {
 				return err
 			}
 		}
-		var count coalition.Count
+		var count coalition.CountResult
 		if err := o.Call(ctx, http.MethodPost, fmt.Sprintf("%s?partial=%t", pathPublish, *partial), nil, &count); err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 	})
 }
 
-func inWords(c *coalition.Count) string {
+func inWords(c *coalition.CountResult) string {
 	var parts []string
 	for _, o := range coalition.Outcomes {
 		if n := c.Outcomes[o]; n > 0 || o == coalition.Counted {

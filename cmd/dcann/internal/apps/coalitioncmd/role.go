@@ -36,13 +36,13 @@ import (
 )
 
 // Kind describes the coalition server to the shared settings and startup code.
-var Kind = settings.Kind{Name: "coalition", Organisation: "coalition", HTTP: "127.0.0.1:7470", Grace: 10 * time.Second,
-	Store: rowsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
+var Kind = settings.Kind{Name: "coalition", OrgSetting: "coalition", DefaultAddress: "127.0.0.1:7470", Grace: 10 * time.Second,
+	StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewKeyVerified(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
 	markerFile   = "published"
-	listTakes    = 5 * time.Minute // for listing one country's providers
+	listTimeout  = 5 * time.Minute // for listing one country's providers
 	maxProviders = 2000            // per country
 )
 
@@ -96,7 +96,7 @@ func (r *role) Check(*settings.Settings) (err error) {
 }
 
 func (r *role) Load(*settings.Settings) error {
-	text, err := program.ReadJSON(r.Questions, 4*compare.MaxQuestions)
+	text, err := program.ReadJSON(r.Questions, 4*compare.MaxQuestionsSize)
 	if err == nil {
 		r.config.Questions, err = parseQuestions(text)
 	}
@@ -158,12 +158,12 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 		err := c.PollNow(r.Context())
 		return c.Status(), err
 	}))
-	admin.Handle("POST "+pathPublish, adminrpc.Handle(func(r *http.Request) (*coalition.Count, error) {
+	admin.Handle("POST "+pathPublish, adminrpc.Handle(func(r *http.Request) (*coalition.CountResult, error) {
 		httpservice.NoteCall(r, "partial", r.FormValue("partial"))
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")
 	}))
 
-	return &orgserver.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
+	return &orgserver.Parts{Public: c.Handler(), Admin: admin, Run: server.AsJob(c.Run),
 		Checks: func() readiness.List { return checks(c.Status()) },
 		Close: func() error {
 			config.Company.Close()
@@ -196,7 +196,7 @@ func checks(s coalition.Status) readiness.List {
 	var vaults []string
 	for provider, gate := range s.Gates {
 		if gate.Problem != "" {
-			vaults = append(vaults, text.Visible(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
+			vaults = append(vaults, text.EscapeControls(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
 		}
 	}
 	return readiness.List{
@@ -225,7 +225,7 @@ func providersIn(ctx context.Context, r *orgserver.Registries, country registry.
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, listTakes)
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	nodes := client.Directory{Country: country, Nodes: home.Nodes, Transport: cmp.Or(home.Transport, r.Options.Transport)}
 	return nodes.Active(ctx, registry.RoleProvider, maxProviders)

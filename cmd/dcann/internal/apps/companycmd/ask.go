@@ -56,7 +56,7 @@ func (r *askFlags) signInAlone() bool {
 
 // AddRequestFlags adds to f the flags that describe the access which a company requests. Call the returned function after parsing
 // to get their values.
-func AddAsk(f *pflag.FlagSet) func() (grant.Ask, error) {
+func AddRequestFlags(f *pflag.FlagSet) func() (grant.Ask, error) {
 	r := new(askFlags)
 	r.add(f)
 	return r.ask
@@ -70,8 +70,8 @@ func (r *askFlags) ask() (grant.Ask, error) {
 		return ask, nil
 	}
 
-	ask.Purpose = cli.Expand(dpv.PurposePrefix, []string{r.Purpose})[0]
-	ask.Class = cli.Expand(dpv.PersonalDataPrefix, r.Class)
+	ask.Purpose = cli.ExpandTerms(dpv.PurposePrefix, []string{r.Purpose})[0]
+	ask.Class = cli.ExpandTerms(dpv.PersonalDataPrefix, r.Class)
 	shapes, classes, since, err := r.shapes.Read()
 	if err != nil {
 		return ask, err

@@ -33,8 +33,10 @@ func (a *companyOptions) addKeyFlags(c *cobra.Command) {
 func (a *companyOptions) addVaultFlags(c *cobra.Command) *cobra.Command {
 	a.addKeyFlags(c)
 	c.Flags().BoolVar(&a.private, "allow-private", false, "allow vaults at private or loopback addresses (DCANN_ALLOW_PRIVATE)")
-	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.session.FromEnv(c.Flags().Lookup("allow-private")) }
-	cli.Required(c, "key")
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		return a.session.SetFromEnv(c.Flags().Lookup("allow-private"))
+	}
+	cli.RequireFlags(c, "key")
 	return c
 }
 
@@ -65,7 +67,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 	if err != nil {
 		return err
 	}
-	by, err := proving.SignKeyOf(own, key)
+	by, err := proving.SignerFor(own, key)
 	if err != nil {
 		return err
 	}
@@ -89,7 +91,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	}
 
 	text := string(saved)
-	signed := program.LastSigned(text)
+	signed := program.LastJWS(text)
 	if signed == "" {
 		return errtag.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
 	}

@@ -53,7 +53,7 @@ If LINK requests a sign-in, that is verified too, and the grant may be an existi
 the request. For a sign-in alone, the command prints the holder's passport identifier. It keeps no
 state, so you must accept each LINK only once, and only from the session that it was created for.`,
 		Example:     `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
-		Args:        cli.Exactly("LINK", "ANSWER"),
+		Args:        cli.ExactArgs("LINK", "ANSWER"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.link = args[0]
@@ -121,7 +121,7 @@ func showGranted(s *program.Session, access *company.Access, asks []grant.LinkAs
 		l := access.Link(asked.Kind).Attested
 		links = append(links, l)
 		s.Say("verified: %s link issued by the attestor %s, assurance %s%s",
-			l.Kind, l.Iss, l.Assurance, text.After(": ", attest.InWords(l)))
+			l.Kind, l.Iss, l.Assurance, text.PrefixIfSet(": ", attest.FormatClaims(l)))
 	}
 
 	return s.Show(struct {

@@ -50,7 +50,7 @@ func newFetchListCommand(s *program.Session) *cobra.Command {
 		Short:       "list the files that a grant lets you read",
 		Long:        `Prints each file's URL; -o json adds the name, size and time. A listing counts as an access.`,
 		Example:     `  dcann fetch ls --key sign.pem alice.grant`,
-		Args:        cli.Exactly("GRANT"),
+		Args:        cli.ExactArgs("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
@@ -93,7 +93,7 @@ func newFetchGetCommand(s *program.Session) *cobra.Command {
 		Long: `Prints a file unchanged, even with -o json. In a terminal, it prints only displayable content. If
 the grant covers one strand, the file name is enough.`,
 		Example:     `  dcann fetch get --key sign.pem alice.grant 2026.json`,
-		Args:        cli.Exactly("GRANT", "NAME|URL"),
+		Args:        cli.ExactArgs("GRANT", "NAME|URL"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
@@ -125,11 +125,11 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 	}
 
 	transport := stall.Idle{Next: access.Client().Transport, Limit: s.Timeout,
-		Broken:  func(_ string, err error) error { return unreached(err) },
-		Stalled: fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)}
+		WrapBodyError: func(_ string, err error) error { return asUnreachable(err) },
+		StallError:    fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)}
 	answer, err := transport.RoundTrip(r) // http.Client would add the URL to every error
 	if err != nil {
-		return unreached(err)
+		return asUnreachable(err)
 	}
 	if answer.StatusCode != http.StatusOK {
 		return vault.Refusal(answer)
@@ -140,7 +140,7 @@ func printFile(ctx context.Context, s *program.Session, access *company.Access, 
 }
 
 // asUnreachable gives a network error the reason vault.Unreachable, unless it already has a reason.
-func unreached(err error) error {
+func asUnreachable(err error) error {
 	if grant.ReasonOf(err) != "" {
 		return err
 	}
@@ -168,7 +168,7 @@ access. -o json prints one receipt per line. Rerunning is safe, because dcann fe
 duplicate signed lines.`,
 		Example: `  dcann fetch append --key sign.pem alice.grant order.json
   dcann fetch append --key sign.pem --shape purchase alice.grant orders.ndjson`,
-		Args:        cli.Exactly("GRANT", "FILE"),
+		Args:        cli.ExactArgs("GRANT", "FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]

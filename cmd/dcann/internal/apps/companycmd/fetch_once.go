@@ -38,7 +38,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	}
 
 	path := fmt.Sprintf("%s.%.8x.unanswered", opts.grantFile, sha256.Sum256([]byte(opts.location+" "+string(digest))))
-	r, found, err := settleAppend(ctx, c, path, digest)
+	r, found, err := findAppendReceipt(ctx, c, path, digest)
 	if err != nil {
 		return nil, fmt.Errorf("an earlier command may have added this file: %w. To add it anyway, delete %s", err, path)
 	}
@@ -66,7 +66,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 }
 
 // findAppendReceipt reads the appendNote at path, if there is one, and searches the vault's receipts for that append.
-func settleAppend(ctx context.Context, c *company.Company, path string, digest registry.Digest) (_ *grant.Receipt, found bool, _ error) {
+func findAppendReceipt(ctx context.Context, c *company.Company, path string, digest registry.Digest) (_ *grant.Receipt, found bool, _ error) {
 	text, err := hostfs.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil

@@ -41,7 +41,7 @@ receipt per line.
 If a receipt is missing, out of order, or void because its key was stolen, the listing continues and
 the exit code is 1.`,
 		Example:     `  dcann fetch receipts --key sign.pem alice.grant`,
-		Args:        cli.Exactly("GRANT"),
+		Args:        cli.ExactArgs("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
@@ -85,11 +85,11 @@ func printReceipt(s *program.Session, r company.Receipt) error {
 
 	event := string(r.Event)
 	if r.Event == grant.EventRestored {
-		event += ": " + render.RestoredMeans
+		event += ": " + render.RestoredReceiptNote
 	}
 	return program.PrintLine(s.Stdout, "%s  %s  %s%s%s%s%s", time.Unix(r.Iat, 0).UTC().Format(time.RFC3339), r.Grant, event,
-		text.After(" ", r.Path), text.After("/", r.File), text.After(" by ", string(r.Successor)),
-		text.After("  FAULT: ", line.Fault))
+		text.PrefixIfSet(" ", r.Path), text.PrefixIfSet("/", r.File), text.PrefixIfSet(" by ", string(r.Successor)),
+		text.PrefixIfSet("  FAULT: ", line.Fault))
 }
 
 func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
@@ -100,7 +100,7 @@ func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
 		Long: `Permanently ends the grant. If the grant was replaced, it ends the successor. The holder sees this
 in their receipts.`,
 		Example:     `  dcann fetch give-up --key sign.pem alice.grant`,
-		Args:        cli.Exactly("GRANT"),
+		Args:        cli.ExactArgs("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
@@ -118,6 +118,6 @@ func runFetchGiveUp(ctx context.Context, opts *grantOptions) error {
 		if err != nil {
 			return err
 		}
-		return opts.session.Did(receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text()}, "the grant %s has ended", r.Grant)
+		return opts.session.ReportDone(receiptLine{ReceiptContent: r.ReceiptContent, Receipt: r.Text()}, "the grant %s has ended", r.Grant)
 	})
 }

@@ -38,7 +38,7 @@ month is rejected. If a signer's record cannot be verified now, or a file is dam
 records are printed and the exit code is nonzero.`,
 		Example: `  dcann fetch records --key sign.pem alice.grant purchase
   dcann fetch records --key sign.pem --from 2026-01 --to 2026-03 -o csv alice.grant purchase > alice.csv`,
-		Args:        cli.Exactly("GRANT", "SHAPE"),
+		Args:        cli.ExactArgs("GRANT", "SHAPE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads, cli.PrintsCSV: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
@@ -63,7 +63,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 	s := opts.session
 	write := recordtext.NDJSON(s.Stdout)
 	if s.Output == "csv" {
-		write = recordtext.CSV(s.Stdout, sh, !s.PrintsToTerminal())
+		write = recordtext.CSV(s.Stdout, sh, !s.StdoutIsTerminal())
 	}
 
 	return opts.withAccess(ctx, func(access *company.Access) error {

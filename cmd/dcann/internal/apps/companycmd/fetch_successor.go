@@ -27,7 +27,7 @@ func newFetchSuccessorCommand(s *program.Session) *cobra.Command {
 NAME and PROVIDER from the holder. If the holder signed it as the successor of GRANT, with the same
 terms, it is printed and appended to the GRANT file.`,
 		Example:     `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
-		Args:        cli.Exactly("GRANT", "NAME", "PROVIDER"),
+		Args:        cli.ExactArgs("GRANT", "NAME", "PROVIDER"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]

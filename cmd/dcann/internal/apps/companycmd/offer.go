@@ -54,7 +54,7 @@ func newOfferListCommand(s *program.Session) *cobra.Command {
 		Short:       "list the offers in your file",
 		Long:        "Lists the offers in the file, offline. To see which ones wallets accept, use dcann offer check.",
 		Example:     "  dcann offer list --file /srv/www" + grant.PathOffers,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	addFileFlag(c, &opts.file)
@@ -84,12 +84,12 @@ func newOfferWithdrawCommand(s *program.Session) *cobra.Command {
 		Long: `Removes offers from the file. Wallet hosts drop them at their next poll, usually within ten minutes.
 Existing grants, and your promises in them, stay in force.`,
 		Example:     "  dcann offer withdraw city-bike",
-		Args:        cli.AtLeast("ID"),
+		Args:        cli.MinimumArgs("ID"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
 	addFileFlag(c, &opts.file)
-	program.Edited.Declare(c.Flags(), "file")
+	program.EditedFile.Declare(c.Flags(), "file")
 	c.RunE = func(_ *cobra.Command, ids []string) error {
 		opts.ids = ids
 		return runOfferWithdraw(opts)
@@ -154,7 +154,7 @@ func showOfferLines(session *program.Session, lines []grant.OfferLine) error {
 			s.ID = o.ID
 			s.Title = o.Title
 			s.Tags = o.Tags
-			s.Gives = render.Gives(o)
+			s.Gives = render.OfferConsideration(o)
 			s.Expires = o.Expires.UTC()
 			if !session.Now().Before(o.Expires) {
 				s.Status = "expired"

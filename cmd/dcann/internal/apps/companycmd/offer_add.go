@@ -38,7 +38,7 @@ Wallets match the tags and title against holders' wishes, so use tags in your cu
 		Example: `  dcann offer add --key sign.pem --id city-bike --title "10 % off a city bicycle" --tag bicycle,fahrrad \
       --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --life P90D --discount 10 \
       --redirect-uri https://shop.example/accepted did:dcann:xz:b…`,
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	opts.add(c.Flags())
@@ -46,14 +46,14 @@ Wallets match the tags and title against holders' wishes, so use tags in your cu
 	c.Flags().StringVar(&opts.listing.Title, "title", "", "title shown to holders, at most 100 characters")
 	c.Flags().StringSliceVar(&opts.listing.Tags, "tag", nil, "1 to 16 keywords, using a-z, 0-9 and -")
 	addFileFlag(c, &opts.file)
-	program.Edited.Declare(c.Flags(), "file")
+	program.EditedFile.Declare(c.Flags(), "file")
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.company = args[0]
 		return runOfferAdd(c.Context(), opts)
 	}
-	cli.Required(c, "key", "id", "title", "tag", "purpose", "life", "redirect-uri")
+	cli.RequireFlags(c, "key", "id", "title", "tag", "purpose", "life", "redirect-uri")
 	cli.Choices(c, "shape", cli.ShapeNames()...)
 	cli.Choices(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
 	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
@@ -91,7 +91,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 func tidyListing(l grant.Listing) grant.Listing {
 	label := func(typed string) string { return strings.Join(strings.Fields(names.Fold(input.Trim(typed))), "-") }
 	l.ID = label(l.ID)
-	l.Title = names.Normal(strings.Join(strings.Fields(l.Title), " "))
+	l.Title = names.Normalize(strings.Join(strings.Fields(l.Title), " "))
 
 	typed := l.Tags
 	l.Tags = nil

@@ -28,7 +28,7 @@ func newOfferCheckCommand(s *program.Session) *cobra.Command {
 validates each line. If a wallet would skip an offer, the command says why, and the exit code is 1.
 --file validates a local file instead.`,
 		Example:     "  dcann offer check did:dcann:xz:b…",
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 

@@ -37,14 +37,14 @@ unchanged, and the exit code is 1.`,
 	}
 
 	addFileFlag(c, &opts.file)
-	program.Edited.Declare(c.Flags(), "file")
+	program.EditedFile.Declare(c.Flags(), "file")
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, ids []string) error {
 		opts.ids = ids
 		return runOfferRenew(c.Context(), opts)
 	}
-	cli.Required(c, "key")
+	cli.RequireFlags(c, "key")
 	return c
 }
 
@@ -56,7 +56,7 @@ func runOfferRenew(ctx context.Context, opts *offerRenewOptions) error {
 
 	var refused error
 	err := editExistingOffers(s, opts.file, func(f *offers.File) error {
-		due, err := f.Named(opts.ids)
+		due, err := f.OffersByID(opts.ids)
 		if len(opts.ids) == 0 {
 			due = slices.DeleteFunc(f.Offers(), func(o *grant.Offer) bool { return !s.Now().Before(o.Expires) })
 		}

@@ -30,7 +30,7 @@ offer's redirect URI.
 Do not attach the grant to that browser's session or account, because holders can forward their
 links. Use the passport named in the grant.`,
 		Example:     `  dcann offer take --key sign.pem "$answer" > alice.grant`,
-		Args:        cli.Exactly("ANSWER"),
+		Args:        cli.ExactArgs("ANSWER"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	addFileFlag(c, &opts.file)

@@ -52,7 +52,7 @@ covers the request. For a sign-in alone, omit all flags that describe a grant.`,
   dcann request --key sign.pem --purpose AgeVerification --link 'passport:age_over_18,given_name?' \
       --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…
   dcann request --key sign.pem --sign-in --redirect-uri https://shop.example/back did:dcann:xz:b…`,
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	f := c.Flags()
@@ -68,7 +68,7 @@ covers the request. For a sign-in alone, omit all flags that describe a grant.`,
 		return runRequest(c.Context(), opts)
 	}
 	alone := c.RunE
-	cli.Required(c, "purpose", "life")
+	cli.RequireFlags(c, "purpose", "life")
 	withGrantFlags := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if opts.signInAlone() {
@@ -76,7 +76,7 @@ covers the request. For a sign-in alone, omit all flags that describe a grant.`,
 		}
 		return withGrantFlags(c, args)
 	}
-	cli.Required(c, "key", "redirect-uri")
+	cli.RequireFlags(c, "key", "redirect-uri")
 	cli.Choices(c, "shape", cli.ShapeNames()...)
 	cli.Choices(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
 	cli.Choices(c, "assurance", cli.AssuranceLevels...)

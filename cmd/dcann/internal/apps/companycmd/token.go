@@ -22,7 +22,7 @@ func NewTokenCommand(s *program.Session) *cobra.Command {
 		Long: `Prints a bearer token that is valid for a few minutes, and the locations that accept it. Anyone with
 the token can use the grant, so send it nowhere else. For GRANT, see dcann fetch.`,
 		Example:     `  curl -H "Authorization: Bearer $(dcann token --key sign.pem alice.grant)" https://vault.example/s/k3v…/`,
-		Args:        cli.Exactly("GRANT"),
+		Args:        cli.ExactArgs("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]

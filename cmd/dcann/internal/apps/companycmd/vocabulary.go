@@ -51,10 +51,10 @@ func runVocabulary(opts *vocabularyOptions) error {
 	var names []string
 	for _, v := range []input.Vocabulary{input.Classes, input.Purposes} {
 		for _, t := range v.Search(strings.Fields(typed)...) {
-			found = append(found, termView{v, input.Name(t.IRI), t.IRI, t.Label, t.Broader, t.Special})
+			found = append(found, termView{v, input.TermName(t.IRI), t.IRI, t.Label, t.Broader, t.Special})
 		}
 		for _, t := range v.Terms() {
-			names = append(names, input.Name(t.IRI))
+			names = append(names, input.TermName(t.IRI))
 		}
 	}
 
@@ -69,7 +69,7 @@ func printTerms(w io.Writer, terms []termView) {
 	for _, t := range terms {
 		var broader []string
 		for _, iri := range t.Broader {
-			broader = append(broader, input.Name(iri))
+			broader = append(broader, input.TermName(iri))
 		}
 		kind := string(t.Kind)
 		if t.Special {

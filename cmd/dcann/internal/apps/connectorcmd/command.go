@@ -15,8 +15,8 @@ import (
 )
 
 // Kind describes the connector server to the shared settings and startup code.
-var Kind = settings.Kind{Name: "connector", Organisation: "company", HTTP: "127.0.0.1:7480", Grace: 10 * time.Second,
-	Secrets: true, Backups: true, Store: rowsFile, New: func() settings.Role { return orgrole.Proved(new(role)) }}
+var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddress: "127.0.0.1:7480", Grace: 10 * time.Second,
+	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewKeyVerified(new(role)) }}
 
 // NewCommand returns dcann connector.
 func NewCommand(a *program.Session) *cobra.Command {

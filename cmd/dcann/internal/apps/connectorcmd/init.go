@@ -62,29 +62,29 @@ If the company is already registered, pass --company and --sign-key instead of -
       --scope profile,address,purchases --redirect-uri https://shop.example/callback \
       --webhook https://shop.example/webhook --wallet-url https://wallet.example/
   dcann connector init --dir connector`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	f := c.Flags()
 	o := &initOptions{session: a, flags: f, dir: orginit.Dir{Session: a}}
 	f.StringVar(&o.dir.Name, "dir", "", "directory for the settings, the keys and the data")
-	program.Edited.Declare(f, "dir")
+	program.EditedFile.Declare(f, "dir")
 	f.StringVar(&o.name, "name", "", "the company's legal name")
-	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+orginit.RotationFile+")")
+	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+orginit.RotationKeyFile+")")
 	o.first.add(f)
 	a.Zone.Add(f)
 	c.RunE = func(c *cobra.Command, _ []string) error { return program.ConfigError(o.run(c.Context())) }
-	cli.Required(c, "dir")
+	cli.RequireFlags(c, "dir")
 	return c
 }
 
 func (o *initOptions) path(name string) string { return o.dir.Path(name) }
 
 func (o *initOptions) run(ctx context.Context) error {
-	o.rotation = cmp.Or(o.rotation, o.path(orginit.RotationFile))
+	o.rotation = cmp.Or(o.rotation, o.path(orginit.RotationKeyFile))
 	text, err := os.ReadFile(o.path(settingsFile))
 	isNew := errors.Is(err, fs.ErrNotExist)
-	if err := o.session.RefusePassphrase(cli.SealAfterwards, o.rotation, o.first.SignKey); err != nil && isNew {
+	if err := o.session.RejectUnusedPassphrase(cli.EncryptKeysAdvice, o.rotation, o.first.SignKey); err != nil && isNew {
 		return err
 	}
 
@@ -133,7 +133,7 @@ func (o *initOptions) run(ctx context.Context) error {
 
 // read parses and validates the settings text as the connector will. id is empty if the settings name no company yet.
 func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, none connector.Settings, _ error) {
-	s := Kind.Share(o.session, nil)
+	s := Kind.ShareFlags(o.session, nil)
 	r := roleOf(s)
 	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), o.path(settingsFile)); err != nil {
 		return "", none, err
@@ -167,7 +167,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 func usesOf(s connector.Settings) (uses []registry.Purpose, _ error) {
 	classes := map[string][]string{}
 	for name := range s.Scopes {
-		ask, err := s.Scopes.Ask([]string{name}, time.Now())
+		ask, err := s.Scopes.Merge([]string{name}, time.Now())
 		if err != nil {
 			return nil, err
 		}
@@ -240,7 +240,7 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 	}
 
 	root := issuer.Scheme + "://" + has.Domain
-	paths := []string{s.URL + "/*", root + accreditation.WellKnownOrganisation, root + "/.well-known/dcann-notices"}
+	paths := []string{s.URL + "/*", root + accreditation.DomainFilePath, root + "/.well-known/dcann-notices"}
 	if len(s.Offers) > 0 {
 		paths = append(paths, root+grant.PathOffers)
 	}
@@ -249,9 +249,9 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 	for _, use := range uncovered(uses, r.AccreditedUses) {
 		var classes []string
 		for _, class := range use.Class {
-			classes = append(classes, input.Name(class))
+			classes = append(classes, input.TermName(class))
 		}
-		waiting = append(waiting, input.Name(use.Purpose[0])+":"+strings.Join(classes, "+"))
+		waiting = append(waiting, input.TermName(use.Purpose[0])+":"+strings.Join(classes, "+"))
 	}
 
 	file := o.path(settingsFile)

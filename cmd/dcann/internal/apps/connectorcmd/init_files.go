@@ -83,13 +83,13 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 
 	files := map[string][]byte{"app.secret": []byte(rand.Text() + rand.Text() + "\n"),
 		"app.webhook-secret": []byte(webhooks.NewSecret() + "\n")}
-	if s.Trust, err = o.dir.Trust(files); err != nil {
+	if s.Trust, err = o.dir.TrustSettings(files); err != nil {
 		return nil, err
 	}
 	if s.Company != "" {
 		err = o.adopt(ctx)
 	} else {
-		s.SignKey = orginit.SignFile
+		s.SignKey = orginit.SigningKeyFile
 	}
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 		return nil, err
 	}
 	if s.Company == "" {
-		if err := errors.Join(orginit.MakeKey(o.rotation), orginit.MakeKey(o.path(orginit.SignFile))); err != nil {
+		if err := errors.Join(orginit.MakeKey(o.rotation), orginit.MakeKey(o.path(orginit.SigningKeyFile))); err != nil {
 			return nil, err
 		}
 	}
@@ -115,7 +115,7 @@ func (s firstSettings) BehindProxy() bool { return strings.HasPrefix(s.URL, "htt
 // derive validates the flags, and computes the remaining fields from them.
 func (s *firstSettings) derive() (err error) {
 	s.URL = strings.TrimSuffix(input.Trim(s.URL), "/")
-	s.HTTP = Kind.HTTP
+	s.HTTP = Kind.DefaultAddress
 	s.Shapes = datedScopes
 	s.Wallets = map[string]string{}
 	if port, local := strings.CutPrefix(s.URL, "http://localhost:"); local { // no reverse proxy, so listen on that port

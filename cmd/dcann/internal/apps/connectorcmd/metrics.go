@@ -20,7 +20,7 @@ func metrics(c *connector.Connector) metric.Func {
 			s.Counter("dcann_connector_logins_total", "Logins by outcome: signed-in, denied, refused or failed.", n, "result", result)
 		}
 
-		n := c.News.Stats()
+		n := c.Updates.Stats()
 		s.Counter("dcann_connector_notices_total", "Notices from vaults.", n.Notices)
 		s.Counter("dcann_connector_notices_refused_total", "Notices that their senders must repeat.", n.NoticesRefused)
 		s.Counter("dcann_connector_fetches_total", "Pages of grant feeds that were requested from vaults.", n.Fetches)

@@ -27,7 +27,7 @@ import (
 // succeeds.
 func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.Public(t)
+		w := gatetest.NewWithHTTPS(t)
 		v := w.Vault(nil)
 		shop := w.Company(nil)
 		alice := w.Passport()
@@ -75,7 +75,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		// A new customer causes a webhook, which fails until the receiver is repaired.
 		path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 		rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID,
-			Grant: alice.Give(v, w.Draft(v, shop, path))}))
+			Grant: alice.GiveGrant(v, w.DraftGrant(v, shop, path))}))
 		after(4*time.Minute, "", "0")
 		after(2*time.Minute, "the webhook of the application shop keeps failing: "+
 			"the application answered with status 410: expected 2xx", "1")

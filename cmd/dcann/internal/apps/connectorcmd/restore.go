@@ -42,7 +42,7 @@ delete them again. The login keys are new, so logins in progress must start agai
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
-	s := Kind.Share(a, c, "config", "data", "store")
+	s := Kind.ShareFlags(a, c, "config", "data", "store")
 	o := new(backupflags.Restore)
 	o.AddTo(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -58,14 +58,14 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 	if err := s.Configure(); err != nil {
 		return err
 	}
-	if s.Service.Data == "" && !o.Rehearsing && !o.PlanOnly {
+	if s.Service.Data == "" && !o.IsTestRestore && !o.PlanOnly {
 		return errtag.Usagef("--config or --data is required to locate the connector's data")
 	}
 
 	if err := o.Locate(s.Backups, args); err != nil {
 		return err
 	}
-	company := registry.ID(input.Token(s.Flags.Lookup(Kind.Organisation).Value.String()))
+	company := registry.ID(input.Token(s.Flags.Lookup(Kind.OrgSetting).Value.String()))
 	if err := o.PlanConnector(ctx, company); err != nil || o.PlanOnly {
 		return err
 	}
@@ -76,9 +76,9 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 	}
 	defer backup.Close()
 
-	if o.Rehearsing {
-		return o.Rehearsal.Run(ctx, s.Service.Data, func(ctx context.Context, dir string) (backups.Findings, error) {
-			return rehearse(ctx, dir, backup)
+	if o.IsTestRestore {
+		return o.TestRestore.Run(ctx, s.Service.Data, func(ctx context.Context, dir string) (backups.TestRestoreResult, error) {
+			return runTestRestore(ctx, dir, backup)
 		})
 	}
 
@@ -89,10 +89,10 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 
 	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
 	a.Say("the connector will make new login keys: restart your applications once it runs")
-	return a.Did(done, "restored the %s", describeBackup(done))
+	return a.ReportDone(done, "restored the %s", describeBackup(done))
 }
 
-func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) (none connector.Backup, err error) {
+func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) (none connector.BackupInfo, err error) {
 	lock, err := httpservice.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
 	if err != nil {
 		return none, err
@@ -120,7 +120,7 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
 
-	contacts, err := customers.ReadContacts(ctx, rows)
+	contacts, err := customers.ReadOutboundContacts(ctx, rows)
 	if err != nil {
 		a.Say("WARNING: cannot tell which webhooks and vaults the connector will call: %v", err)
 		return
@@ -168,7 +168,7 @@ func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 }
 
 // runTestRestore restores the backup into a database file in dir, ignoring the store setting, and verifies the rows.
-func rehearse(ctx context.Context, dir string, backup *backups.Reader) (none backups.Findings, err error) {
+func runTestRestore(ctx context.Context, dir string, backup *backups.Reader) (none backups.TestRestoreResult, err error) {
 	rows, err := openRows(ctx, "", dir)
 	if err != nil {
 		return none, err
@@ -184,11 +184,11 @@ func rehearse(ctx context.Context, dir string, backup *backups.Reader) (none bac
 		return none, fmt.Errorf("the backup is whole, but the check of its content failed: %w", err)
 	}
 
-	return backups.Findings{
+	return backups.TestRestoreResult{
 		Summary: fmt.Sprintf("%s; customers: %d; permissions: %d; events: %d",
 			describeBackup(restored), counts.Customers, counts.Permissions, counts.Events),
 		Details: map[string]any{"company": restored.Company, "created": restored.Time, "rows": restored.Rows,
 			"customers": counts.Customers, "permissions": counts.Permissions, "events": counts.Events},
-		Points: []backups.RecoveryPoint{{Of: "the connector", Time: restored.Time, MaxAge: backups.MaxFullAge}},
+		RecoveryPoints: []backups.RecoveryPoint{{DataName: "the connector", Time: restored.Time, MaxAge: backups.MaxFullAge}},
 	}, nil
 }

@@ -26,7 +26,7 @@ import (
 const rowsFile = "connector.db"
 
 func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, err error) {
-	settings.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each rejection to the default logger
+	settings.SetDefaultLog(login.RateLimitLog(env.Log)) // zitadel/oidc logs each rejection to the default logger
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
@@ -45,7 +45,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 	if config.Rows, err = openRows(ctx, r.store, env.Service.Data); err != nil {
 		return nil, err
 	}
-	config.ReadResolver = env.NewOutageResolver(connector.Outage)
+	config.ReadResolver = env.NewOutageResolver(connector.MaxStaleDuringOutage)
 	defer func() {
 		if err != nil {
 			config.ReadResolver.Close()
@@ -60,7 +60,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 	listener, err := httpservice.ListenTCP(r.api)
 	if err != nil {
 		c.Close()
-		return nil, httpservice.Unopened("api "+r.api, err)
+		return nil, httpservice.OpenError("api "+r.api, err)
 	}
 
 	env.Metrics.MustRegister(metrics(c))

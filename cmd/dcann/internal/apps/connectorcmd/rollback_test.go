@@ -72,7 +72,7 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 	}
 }
 
-func TestSharedStoreIsHeldOnlyBehindBackups(t *testing.T) {
+func TestConnectorOnSharedStoreIsOnHoldOnlyAfterRollback(t *testing.T) {
 	for _, row := range []struct {
 		name                string
 		lostOwn, lostOthers bool // whose latest backup the rollback undoes
@@ -113,7 +113,7 @@ func TestSharedStoreIsHeldOnlyBehindBackups(t *testing.T) {
 	}
 }
 
-func TestRollbackIsNoticedAfterBackupInFarFuture(t *testing.T) {
+func TestFutureDatedBackupDoesNotDisableRollbackDetection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newBackedUpStore(t, "postgres:")
 		data := t.TempDir()
@@ -133,7 +133,7 @@ func TestRollbackIsNoticedAfterBackupInFarFuture(t *testing.T) {
 	})
 }
 
-func TestHeldConnectorRunsNoJobs(t *testing.T) {
+func TestRolledBackConnectorRunsNoBackgroundJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newBackedUpStore(t, "")
 		data := t.TempDir()

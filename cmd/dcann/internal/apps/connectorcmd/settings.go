@@ -118,7 +118,7 @@ func (r *role) readTrees() error {
 
 func (r *role) addScope(e settings.Entry) error {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	read := companycmd.AddAsk(f)
+	read := companycmd.AddRequestFlags(f)
 	months := f.Int("months", 0, "")
 	f.Lookup("since").Hidden = true
 	f.Lookup("redirect-uri").Hidden = true
@@ -261,7 +261,7 @@ func (r *role) addOffer(e settings.Entry) (err error) {
 		return err
 	}
 
-	if o.Ask, err = r.settings.Scopes.Ask(strings.Fields(strings.Join(*scopes, " ")), time.Now()); err != nil {
+	if o.Ask, err = r.settings.Scopes.Merge(strings.Fields(strings.Join(*scopes, " ")), time.Now()); err != nil {
 		return err
 	}
 	o.ID = e.Name

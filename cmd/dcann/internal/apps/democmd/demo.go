@@ -17,7 +17,7 @@ import (
 )
 
 // NewCommand returns dcann demo.
-func NewCommand(s *program.Session, dcann demo.Dcann) *cobra.Command {
+func NewCommand(s *program.Session, dcann demo.CommandRunner) *cobra.Command {
 	var o demo.Options
 	c := &cobra.Command{
 		Use:   "demo",
@@ -47,7 +47,7 @@ No data leaves this machine, and nothing is kept without --data.`,
   dcann demo --no-story --data demo    then, in another terminal: . demo/env
   dcann demo --full
   dcann demo --once && echo it works`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Serves},
 	}
 
@@ -56,7 +56,7 @@ No data leaves this machine, and nothing is kept without --data.`,
 	c.Flags().BoolVar(&o.NoStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
 	c.Flags().StringVar(&o.Data, "data", "", "directory for the registry's data and keys (default: a temporary directory)")
 	c.Flags().StringVar(&o.HTTP, "http", "", "address of the first node (default "+settingtag.WithDefaults(node.Config{}).HTTP+", or a free port)")
-	c.Flags().StringVar(&o.App, "app", demo.DefaultApp, "`URL` of your own web application, which may use /callback and /webhook under it")
+	c.Flags().StringVar(&o.App, "app", demo.DefaultAppURL, "`URL` of your own web application, which may use /callback and /webhook under it")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if o.NoStory && (o.Once || o.Full) {
@@ -64,7 +64,7 @@ No data leaves this machine, and nothing is kept without --data.`,
 		}
 		o.App = strings.TrimSuffix(strings.TrimSpace(o.App), "/")
 		if !isLocalApp(o.App) {
-			return errtag.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultApp)
+			return errtag.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultAppURL)
 		}
 
 		return demo.Run(c.Context(), demo.Env{Dcann: dcann, Stdout: s.Stdout, Say: s.Say, Variables: serverVariables(s)}, o)
@@ -90,5 +90,5 @@ func isLocalApp(app string) bool {
 	if err != nil || u.Scheme != "http" {
 		return false
 	}
-	return limit.NamesLoopback(u.Host) && !strings.ContainsAny(app, "?#")
+	return limit.IsLoopbackHost(u.Host) && !strings.ContainsAny(app, "?#")
 }

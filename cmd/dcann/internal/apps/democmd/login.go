@@ -19,16 +19,16 @@ func newLoginCommand(s *program.Session) *cobra.Command {
 		Long: `Serves a mock login that accepts any identity, client ID and secret, and prints its issuer URL.
 Because it checks nothing, it listens only on loopback.`,
 		Example:     "  dcann demo login --http localhost:7461",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Serves},
 	}
 
 	address := c.Flags().String("http", "localhost:7461", "loopback listen address, host:port")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if !attest.OnLoopback("http://" + *address) {
+		if !attest.IsLoopbackURL("http://" + *address) {
 			return errtag.Usagef("--http %q: expected localhost:PORT or 127.0.0.1:PORT", *address)
 		}
-		issuer, err := demo.ServeLogin(c.Context(), *address)
+		issuer, err := demo.ServeFakeLogin(c.Context(), *address)
 		if err != nil {
 			return errtag.Usage(err)
 		}

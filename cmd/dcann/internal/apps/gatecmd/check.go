@@ -32,10 +32,10 @@ Each test passes, fails, or has a note that explains a server's behaviour and it
 upstream's failure names the request and the expected response. The exit code is 1 if a test fails.`,
 		Example: `  dcann gate check --config gate.yaml
   dcann gate check --upstream https://dav.internal/vault/ --upstream-auth-file credential`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
-	s := Kind.Share(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
+	s := Kind.ShareFlags(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
 		"upstream-auth-file")
 	stores := &roleOf(s).stores
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -129,7 +129,7 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 
 	if s.vault != nil {
 		for _, f := range s.vault.Check(ctx) {
-			r.add("upstream", f.Test, f.Habit, f.Err)
+			r.add("upstream", f.Test, f.Quirk, f.Err)
 		}
 	}
 	return r

@@ -20,8 +20,8 @@ type operator struct {
 	client adminrpc.Client
 }
 
-func newOperator(a *program.Session, o *settings.Operator) *operator {
-	o.Gate = true
+func newOperator(a *program.Session, o *settings.AdminClient) *operator {
+	o.IsGate = true
 	return &operator{a, o.Client}
 }
 

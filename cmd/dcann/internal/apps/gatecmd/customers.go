@@ -30,10 +30,10 @@ func newCustomerCommand(a *program.Session) *cobra.Command {
 }
 
 // passportCommand is like adminCommand, for a command whose only argument is a passport identifier.
-func ofCustomer(a *program.Session, c *cobra.Command, run func(context.Context, *operator, registry.ID) error) *cobra.Command {
-	c.Args = cli.Exactly("PASSPORT")
+func passportCommand(a *program.Session, c *cobra.Command, run func(context.Context, *operator, registry.ID) error) *cobra.Command {
+	c.Args = cli.ExactArgs("PASSPORT")
 	c.Example = cmp.Or(c.Example, "  dcann gate customer "+c.Name()+" --config gate.yaml did:dcann:fr:b…")
-	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
+	return adminCommand(a, c, func(ctx context.Context, o *operator, args []string) error {
 		id, err := program.ParseID(args[0])
 		if err != nil {
 			return err
@@ -45,8 +45,8 @@ func ofCustomer(a *program.Session, c *cobra.Command, run func(context.Context, 
 // writeCSV writes rows as CSV, with rows[0] as the header. It escapes cells that a spreadsheet would run as formulas.
 func writeCSV(a *program.Session, rows [][]string) error {
 	out := table.NewWriter(a.Stdout, "", rows[0], nil)
-	if a.PrintsToTerminal() {
-		out.Escape = text.Visible
+	if a.StdoutIsTerminal() {
+		out.Escape = text.EscapeControls
 	} else if _, err := io.WriteString(a.Stdout, table.BOM); err != nil {
 		return err
 	}
@@ -99,12 +99,12 @@ Customers who joined after that month are omitted. The status is "left" if a cus
 closed their passport before that month. To determine that, the gate looks up every passport, at up
 to 100 per second. With --retry, the listing resumes after a gate restart.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 	}
 	var month cli.MonthFlag
 	c.Flags().Var(&month, "month", "month to report, such as 2026-07 (default: this month)")
-	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		billed := cmp.Or(string(month), thisMonth())
 		all, err := fetchCustomers(ctx, o, billed)
 		if err != nil {
@@ -162,7 +162,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 		for _, c := range all {
 			u := admin.UsageIn(c, month)
 			text = append(text, []string{string(c.Passport), c.Label, c.Plan, describeStatus(c), storedSize(c, c.Bytes),
-				storedSize(c, c.DeletedBytes), storedSize(c, u.Peak), program.ByteCount(u.Sent), program.ByteCount(u.Received)})
+				storedSize(c, c.DeletedBytes), storedSize(c, u.Peak), program.FormatBytes(u.Sent), program.FormatBytes(u.Received)})
 		}
 		program.PrintTable(w, text)
 	})
@@ -182,7 +182,7 @@ func describeStatus(c gate.Customer) string {
 }
 
 func newCustomerShowCommand(a *program.Session) *cobra.Command {
-	return ofCustomer(a, &cobra.Command{
+	return passportCommand(a, &cobra.Command{
 		Use:         "show PASSPORT",
 		Short:       "show a customer's details and monthly usage",
 		Long:        "Shows a customer's label, plan, quota, stored data and usage. -o csv prints one row per month.",
@@ -205,14 +205,14 @@ func showCustomer(a *program.Session, c gate.Customer) error {
 	}
 	for _, u := range months {
 		csv = append(csv, customerCells(c, u))
-		text = append(text, []string{u.Month, storedSize(c, u.Peak), program.ByteCount(u.Sent), program.ByteCount(u.Received)})
+		text = append(text, []string{u.Month, storedSize(c, u.Peak), program.FormatBytes(u.Sent), program.FormatBytes(u.Received)})
 	}
 
 	if a.Output == "csv" {
 		return writeCSV(a, csv)
 	}
 	return a.Show(customerForJSON(c), func(w io.Writer) {
-		program.PrintNamed(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
+		program.PrintLabelled(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
 			{"plan", c.Plan}, {"status", describeStatus(c)}, {"since", date(c.Since)},
 			{"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
 		}, func(row []string) bool { return row[1] == "" }))
@@ -226,7 +226,7 @@ func describeData(c gate.Customer) string {
 		return fmt.Sprintf("places: %d, live grants: %d, files: not counted at an upstream", c.Places, c.Grants)
 	}
 	return fmt.Sprintf("places: %d, live grants: %d, files: %d with %s, deleted versions: %s", c.Places, c.Grants, c.Files,
-		program.ByteCount(c.Bytes), program.ByteCount(c.DeletedBytes))
+		program.FormatBytes(c.Bytes), program.FormatBytes(c.DeletedBytes))
 }
 
 func newCustomerSetCommand(a *program.Session) *cobra.Command {
@@ -241,7 +241,7 @@ stores quotas, but does not enforce them.`,
 	}
 	profile := addProfileFlags(c)
 
-	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
+	return passportCommand(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		in := admin.Call{Passport: id, Profile: profile()}
 		changed := gate.Customer{}
 		if in.Profile == (admin.ProfileChanges{}) {
@@ -277,7 +277,7 @@ Verify independently that the request comes from the customer. Wallets cannot pu
 with the device could then destroy data permanently.`,
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
-	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
+	return passportCommand(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var before, after gate.Customer
 		if err := o.call(ctx, admin.PathCustomer, admin.Call{Passport: id}, &before); err != nil {
 			return err
@@ -288,6 +288,6 @@ with the device could then destroy data permanently.`,
 		if err := o.longCall(ctx, admin.PathPurge, admin.Call{Passport: id}, &after); err != nil {
 			return err
 		}
-		return a.Did(after, "purged; %s now has %s", id, describeData(after))
+		return a.ReportDone(after, "purged; %s now has %s", id, describeData(after))
 	})
 }

@@ -43,10 +43,10 @@ func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	})}
 	go server.Serve(listener)
 	t.Cleanup(func() { server.Close() })
-	return &operator{Session: new(program.Session), client: adminrpc.Client{Address: "unix:" + socket, Gate: true}}
+	return &operator{Session: new(program.Session), client: adminrpc.Client{Address: "unix:" + socket, IsGate: true}}
 }
 
-func TestCustomerListGoesOnAfterABreak(t *testing.T) {
+func TestCustomerListResumesAfterTruncatedResponse(t *testing.T) {
 	o := breakingGate(t, map[registry.ID]string{"": `[{"passport":"a"},{"passport":"b"},{"pass`, "b": `[{"passport":"c"}]`})
 	all, err := fetchCustomers(t.Context(), o, "2026-07")
 
@@ -59,7 +59,7 @@ func TestCustomerListGoesOnAfterABreak(t *testing.T) {
 	}
 }
 
-func TestCustomerListThatGetsNoFurtherFails(t *testing.T) {
+func TestCustomerListFailsIfRetryMakesNoProgress(t *testing.T) {
 	o := breakingGate(t, map[registry.ID]string{"": `[{"passport":"a"},`, "a": `[`})
 	if all, err := fetchCustomers(t.Context(), o, "2026-07"); all != nil || err == nil {
 		t.Errorf("got %v and %v, want only an error", all, err)

@@ -22,14 +22,14 @@ cause, blob, passport and file name. To repair a file, copy a good version of it
 bucket or DATA/files. The gate rechecks it within an hour. With --upstream, the gate cannot detect
 damage.`,
 		Example:     "  dcann gate file damaged --config gate.yaml --scrub",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	scrub := c.Flags().Bool("scrub", false, "first run an integrity check of all files, at full speed")
 
-	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var all []gate.DamagedFile
-		if err := o.longCall(ctx, admin.PathDamaged, admin.Call{Scrub: *scrub}, &all); err != nil {
+		if err := o.longCall(ctx, admin.PathDamagedFiles, admin.Call{Scrub: *scrub}, &all); err != nil {
 			return err
 		}
 		if *scrub {

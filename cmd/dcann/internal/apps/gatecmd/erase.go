@@ -38,7 +38,7 @@ rerun.`,
 	}
 	wait := c.Flags().Bool("wait", false, "scan the whole vault for leftovers now, at full speed")
 	deleted := c.Flags().Bool("files-deleted", false, "confirm that you have deleted the upstream's folders that an earlier run named")
-	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
+	return passportCommand(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var found []gate.Customer
 		if err := o.call(ctx, admin.PathCustomers, admin.Call{Passport: id}, &found); err != nil {
 			return err
@@ -60,7 +60,7 @@ rerun.`,
 }
 
 func runErase(ctx context.Context, o *operator, in admin.Call) error {
-	var done admin.Erased
+	var done admin.EraseResponse
 	if err := o.longCall(ctx, admin.PathErase, in, &done); err != nil {
 		return fmt.Errorf("the erase has not finished, so run it again: %w", err)
 	}
@@ -81,7 +81,7 @@ func runErase(ctx context.Context, o *operator, in admin.Call) error {
 	}
 	if done.Undecided != "" {
 		o.Say("WARNING: the customer's grants give no access, but have not ended yet: %s", done.Undecided)
-		return o.Did(done, "erased the files of %s. The customer has the status erasing until the passport's registry responds, "+
+		return o.ReportDone(done, "erased the files of %s. The customer has the status erasing until the passport's registry responds, "+
 			"and then the gate finishes the erase", in.Passport)
 	}
 	if done.Searching {
@@ -97,10 +97,10 @@ func runErase(ctx context.Context, o *operator, in admin.Call) error {
 			"If a restore has lost this customer, a folder that you gave them at an upstream still has its files: " +
 			`repeat "dcann gate place add", and erase again`)
 		if done.Searching {
-			return o.Did(done, "the store has no customer %s. The gate will delete any orphaned files of that passport", in.Passport)
+			return o.ReportDone(done, "the store has no customer %s. The gate will delete any orphaned files of that passport", in.Passport)
 		}
-		return o.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", in.Passport)
+		return o.ReportDone(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", in.Passport)
 	}
-	return o.Did(done, "erased %s; earlier backups still have the customer's data, "+
+	return o.ReportDone(done, "erased %s; earlier backups still have the customer's data, "+
 		"so keep the revocation journal while you keep them", in.Passport)
 }

@@ -44,7 +44,7 @@ func given[V any](changed bool, v *V) *V {
 func describeQuota(t gate.Profile) string {
 	var parts []string
 	if t.QuotaBytes != 0 {
-		parts = append(parts, program.ByteCount(t.QuotaBytes))
+		parts = append(parts, program.FormatBytes(t.QuotaBytes))
 	}
 	if t.QuotaFiles != 0 {
 		parts = append(parts, fmt.Sprintf("%d files", t.QuotaFiles))
@@ -80,7 +80,7 @@ command at any time: it skips accounts with an open or redeemed invitation, and 
 If two accounts have the same folder, or one's folder is inside the other's, neither gets a code.`,
 		Example: `  dcann gate invite --config gate.yaml accounts.csv --class PersonalDocuments --out invitations.csv
   dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
-		Args:        cli.AtMost("LIST"),
+		Args:        cli.OptionalArg("LIST"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	f := c.Flags()
@@ -91,9 +91,9 @@ If two accounts have the same folder, or one's folder is inside the other's, nei
 	f.StringVar(&opts.strand, "strand", "", "the name of a folder in the customer's wallet (default files)")
 	f.StringVar(&opts.column, "column", "account", "`name` of the list's column that identifies an account")
 	f.StringVar(&opts.out, "out", "", "CSV `file` to which a list's codes are appended")
-	program.Resumed.Declare(f, "out")
+	program.ResumableFile.Declare(f, "out")
 
-	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
+	return adminCommand(a, c, func(ctx context.Context, o *operator, args []string) error {
 		if len(args) == 0 {
 			return inviteOne(ctx, o, opts)
 		}
@@ -102,10 +102,10 @@ If two accounts have the same folder, or one's folder is inside the other's, nei
 }
 
 func inviteOne(ctx context.Context, o *operator, opts *inviteOptions) error {
-	if err := o.RefuseTyped("without a list", "out", "column"); err != nil {
+	if err := o.RejectFlags("without a list", "out", "column"); err != nil {
 		return err
 	}
-	if err := o.RefuseTyped("without --folder", "class", "strand"); err != nil && len(opts.folders) == 0 {
+	if err := o.RejectFlags("without --folder", "class", "strand"); err != nil && len(opts.folders) == 0 {
 		return err
 	}
 
@@ -125,29 +125,29 @@ func inviteOne(ctx context.Context, o *operator, opts *inviteOptions) error {
 }
 
 func newInvitationCommand(a *program.Session) *cobra.Command {
-	list := atGate(a, &cobra.Command{
+	list := adminCommand(a, &cobra.Command{
 		Use:         "list",
 		Short:       "list invitations, and who has redeemed them",
 		Long:        "Lists the invitations from dcann gate invite, oldest first. The gate does not store their codes.",
 		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 	}, listInvitations)
 
-	cancel := atGate(a, &cobra.Command{
+	cancel := adminCommand(a, &cobra.Command{
 		Use:   "cancel ID",
 		Short: "cancel an unused invitation",
 		Long: `Invalidates the code, and deletes the invitation and its label. Get ID from
 dcann gate invitation list.`,
 		Example:     "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
-		Args:        cli.Exactly("ID"),
+		Args:        cli.ExactArgs("ID"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}, func(ctx context.Context, o *operator, args []string) error {
 		in := admin.Call{ID: args[0]}
-		if err := o.longCall(ctx, admin.PathCancel, in, nil); err != nil { // the gate may have to search for the id
+		if err := o.longCall(ctx, admin.PathCancelInvitation, in, nil); err != nil { // the gate may have to search for the id
 			return err
 		}
-		return o.Did(in, "cancelled the invitation %s", args[0])
+		return o.ReportDone(in, "cancelled the invitation %s", args[0])
 	})
 
 	c := cli.Group("invitation", "list and cancel invitations", "To create an invitation, use dcann gate invite.", list, cancel)

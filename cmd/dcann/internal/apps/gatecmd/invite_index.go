@@ -105,7 +105,7 @@ func (x *listIndex) addFolder(folder, label string, line int) error {
 
 // conflictingLine returns the number of a line on which another account names this folder, one of its parents, or a folder inside
 // it. The folder must already be in the index.
-func (x *listIndex) rivalLine(folder, label string) (line string, found bool) {
+func (x *listIndex) conflictingLine(folder, label string) (line string, found bool) {
 	key := folderKey(folder)
 	if key == "//" { // an empty cell, which the gate refuses
 		return "", false

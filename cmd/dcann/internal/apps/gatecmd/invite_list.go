@@ -52,7 +52,7 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 	if opts.out == "" {
 		return errtag.Usagef("a list needs --out FILE, which gets the only copy of its codes")
 	}
-	if err := o.RefuseTyped("with a list, which has a column for it", "label", "folder"); err != nil {
+	if err := o.RejectFlags("with a list, which has a column for it", "label", "folder"); err != nil {
 		return err
 	}
 
@@ -128,7 +128,7 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 // either row may be the wrong one.
 func (a *account) refuseSharedFolder(index *listIndex) {
 	for _, folder := range a.Request.Folders {
-		if line, found := index.rivalLine(folder.Path, a.Request.Profile.Label); found && a.Problem == "" {
+		if line, found := index.conflictingLine(folder.Path, a.Request.Profile.Label); found && a.Problem == "" {
 			a.Problem = fmt.Sprintf("the folder %.80q repeats or overlaps with another account's, on line %s: correct the wrong row",
 				folder.Path, line)
 		}
@@ -170,7 +170,7 @@ func (c *inviteCounts) add(o *operator, batch []account, results []admin.Invitat
 		switch {
 		case result.Refusal != "":
 			c.Refused++
-			o.Say("%s: %s", a.lines(), text.Visible(result.Refusal))
+			o.Say("%s: %s", a.lines(), text.EscapeControls(result.Refusal))
 		case result.Code == "":
 			c.Earlier++
 		default:
@@ -180,7 +180,7 @@ func (c *inviteCounts) add(o *operator, batch []account, results []admin.Invitat
 }
 
 func reportInvited(o *operator, c inviteCounts, out string) error {
-	err := o.Did(c, "accounts invited: %d; invited before: %d; refused: %d. Keep %s private: it has the only copy of the codes",
+	err := o.ReportDone(c, "accounts invited: %d; invited before: %d; refused: %d. Keep %s private: it has the only copy of the codes",
 		c.Invited, c.Earlier, c.Refused, out)
 	if err == nil && c.Refused > 0 {
 		return errtag.Usagef("some accounts got no invitation: correct the lines above, and run the command again. " +
@@ -202,7 +202,7 @@ type accountList struct {
 // customer.
 func openAccounts(o *operator, in io.Reader, opts *inviteOptions) (*accountList, error) {
 	byNameOnly := func(string) bool { return false }
-	t, err := table.Open(in, table.Column{What: "accounts", Holds: byNameOnly, Flag: "--column", Told: opts.column})
+	t, err := table.Open(in, table.Column{What: "accounts", Matches: byNameOnly, Flag: "--column", FlagValue: opts.column})
 	if err != nil {
 		return nil, err
 	}

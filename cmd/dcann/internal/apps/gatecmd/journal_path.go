@@ -100,7 +100,7 @@ func (r *role) forecastHold(s *settings.Settings) []error {
 	if why == "" || !r.acceptLoss.at.IsZero() {
 		return nil
 	}
-	return []error{settings.Warning(settings.WillHold + why)}
+	return []error{settings.Warning(settings.HeldAtStartPrefix + why)}
 }
 
 func (r *role) adminEnv(s *settings.Settings) admin.Env {

@@ -23,11 +23,11 @@ customer's only copy.
 Erasing a customer deletes the orphans that can be traced to them. For an untraceable orphan,
 written by another program, inspect the content, and return or delete it yourself.`,
 		Example:     "  dcann gate file orphans --config gate.yaml",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	passport := c.Flags().String("passport", "", "list only this passport's orphans")
-	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
+	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
 		var in admin.Call
 		if c.Flags().Changed("passport") {
 			if in.Passport, err = program.ParseID(*passport); err != nil {

@@ -25,12 +25,12 @@ whether the original is lost or only stopped.
 The command watches the bucket for 30 seconds, and refuses if the original is still running. Run it
 on one of the gates that share --store. It is safe to rerun.`,
 		Example:     "  dcann gate promote --config gate.yaml",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 	prompt := &cli.Prompt{Session: a}
 
-	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
+	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		lines := []string{"this gate will delete the files that its own store no longer needs, even if the original still needs them"}
 		if err := prompt.Require(ctx, lines, "Does it replace the original for good?"); err != nil {
 			return err
@@ -39,6 +39,6 @@ on one of the gates that share --store. It is safe to rerun.`,
 		if err := o.longCall(ctx, admin.PathPromote, admin.Call{}, nil); err != nil {
 			return err
 		}
-		return o.Did(admin.Call{}, "this gate is the original, and its jobs may delete files")
+		return o.ReportDone(admin.Call{}, "this gate is the original, and its jobs may delete files")
 	})
 }

@@ -76,10 +76,10 @@ journal. The command rejects a backup that is older than the gate's last write.`
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
-	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
+	s := Kind.ShareFlags(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
 	o := &restoreOptions{settings: s, role: roleOf(s)}
-	o.PlansNamed = true
+	o.AllowSingleBackupPlan = true
 
 	o.AddTo(c)
 	c.Flags().StringArrayVar(&o.replay, "replay", nil,
@@ -104,10 +104,10 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 	data := o.settings.Service.Data
 	stores := &o.role.stores
-	o.plan, err = gatebackups.NewPlan(ctx, &o.Choice, gatebackups.Options{Provider: providerIn(o.settings), Replay: o.replay,
-		Accepted: o.accepted,
-		Served:   servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges, Rehearsing: o.Rehearsing,
-		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.Rehearsing && data == ""})
+	o.plan, err = gatebackups.NewPlan(ctx, &o.RestoreSelector, gatebackups.Options{Provider: providerIn(o.settings), Replay: o.replay,
+		AcceptedCopyTime: o.accepted,
+		ServedTimelines:  servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges, IsTestRestore: o.IsTestRestore,
+		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.IsTestRestore && data == ""})
 	defer o.plan.Close()
 	if err != nil || o.PlanOnly {
 		return err
@@ -119,12 +119,12 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	}
 	defer backup.Close()
 
-	if o.Rehearsing {
-		return o.Rehearsal.Run(ctx, data, func(ctx context.Context, dir string) (backups.Findings, error) {
+	if o.IsTestRestore {
+		return o.TestRestore.Run(ctx, data, func(ctx context.Context, dir string) (backups.TestRestoreResult, error) {
 			// Use the default stores, which are all under dir, and ignore the gate's store settings.
 			done, err := o.restore(ctx, backup, new(storeSettings), dir)
 			if err != nil {
-				return backups.Findings{}, program.ConfigError(backup.Cause(err))
+				return backups.TestRestoreResult{}, program.ConfigError(backup.Cause(err))
 			}
 
 			found := o.findings(a, done)
@@ -152,13 +152,13 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	o.WaitUntil(ctx, nextSecond)
 
 	o.warn(a, done)
-	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
+	return a.ReportDone(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
 }
 
 // servedTimelines returns the timeline IDs recorded in the .origin files of these journals.
 func servedTimelines(journals []string) (served []string) {
 	for _, path := range journals {
-		origin := admin.ReadOrigin(path)
+		origin := admin.ReadJournalOrigin(path)
 		if id, err := gatebackups.ReadJournalID(path); err == nil && id == origin.Journal {
 			served = append(served, origin.Timeline)
 		}
@@ -168,7 +168,7 @@ func servedTimelines(journals []string) (served []string) {
 
 // testAlternative restores the plan's alternative backup, if any, into a subdirectory of dir, and then deletes the result. It
 // adds that backup's recovery point to found.
-func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found *backups.Findings) (err error) {
+func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found *backups.TestRestoreResult) (err error) {
 	if o.plan.Alternative == "" {
 		return nil
 	}
@@ -192,8 +192,8 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found 
 		return grant.Errorf(vault.Damaged, "some of its files or rows are damaged")
 	}
 
-	point := backups.RecoveryPoint{Of: "a gate with local files", Time: done.Time, MaxAge: backups.MaxFullAge}
-	found.Points = append(found.Points, point)
+	point := backups.RecoveryPoint{DataName: "a gate with local files", Time: done.Time, MaxAge: backups.MaxFullAge}
+	found.RecoveryPoints = append(found.RecoveryPoints, point)
 	return nil
 }
 
@@ -216,9 +216,9 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 		return errtag.Usagef("--no-changes restores one backup alone: name that backup, and leave out --timeline and --until")
 	case o.migrate && o.File == "":
 		return errtag.Usagef("--migrate needs the backup that you made while the gate was read-only: name that file")
-	case o.Rehearsing && o.migrate:
+	case o.IsTestRestore && o.migrate:
 		return errtag.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
-	case !o.Rehearsing && !o.PlanOnly && s.Service.Data == "":
+	case !o.IsTestRestore && !o.PlanOnly && s.Service.Data == "":
 		return errtag.Usagef("the restore needs the gate's data directory: give --config or --data")
 	case s.Service.Data == "" && o.role.revocations == "":
 		return nil // --plan or --rehearse without settings
@@ -242,7 +242,7 @@ func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *
 		return gate.Restored{}, err
 	}
 
-	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.Rehearsing}
+	options := gate.RestoreOptions{TempDir: data, IsTestRestore: o.IsTestRestore}
 	options.Journals, options.JournalCopies = o.plan.OpenJournals(ctx)
 
 	lock, err := httpservice.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
@@ -281,7 +281,7 @@ func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
 	}
 
 	if o.role.stores.upstream != "" && lackedJournal(done) {
-		a.Say("WARNING: %s", gatebackups.InvitationsEnd)
+		a.Say("WARNING: %s", gatebackups.InvitationsEndWarning)
 	}
 	if err := o.role.checkJournalDir(o.settings); err != nil {
 		a.Say("WARNING: %v", err)
@@ -303,7 +303,7 @@ func lackedJournal(done gate.Restored) bool {
 }
 
 // findings summarises a test restore, and warns about anything that it could not check.
-func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backups.Findings {
+func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backups.TestRestoreResult {
 	if done.Paused > 0 || len(o.replay)+len(o.plan.Copies) == 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so a restore would pause %d grants, "+
 			"and undo later deletions", done.Paused)
@@ -316,9 +316,9 @@ func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backup
 		a.Say("%s", verdict(done))
 	}
 
-	found := backups.Findings{Details: done}
-	found.Points = []backups.RecoveryPoint{{Of: "the gate", Time: done.Time, MaxAge: backups.MaxFullAge}}
-	found.Points = append(found.Points, o.journalPoints(done)...)
+	found := backups.TestRestoreResult{Details: done}
+	found.RecoveryPoints = []backups.RecoveryPoint{{DataName: "the gate", Time: done.Time, MaxAge: backups.MaxFullAge}}
+	found.RecoveryPoints = append(found.RecoveryPoints, o.journalPoints(done)...)
 	found.Summary = fmt.Sprintf("%s; customers: %d; damaged files: %d; damaged rows: %d; later revocations replayed: %d; other acts: %d",
 		describe(done), done.Customers, done.Damaged, done.DamagedRows, done.Revoked, done.Replayed)
 	if done.Damaged > 0 || done.DamagedRows > 0 {
@@ -331,11 +331,11 @@ func (o *restoreOptions) findings(a *program.Session, done gate.Restored) backup
 // journalPoints returns the recovery point of each journal that the restore needs, except for live journals.
 func (o *restoreOptions) journalPoints(done gate.Restored) (points []backups.RecoveryPoint) {
 	if len(done.Journals()) == 0 && len(o.plan.Journals) == 0 {
-		return []backups.RecoveryPoint{{Of: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge}}
+		return []backups.RecoveryPoint{{DataName: "the gate's journal", Time: o.plan.Accept, MaxAge: backups.MaxIncrementalAge}}
 	}
 
 	for _, j := range done.Journals() {
-		point := backups.RecoveryPoint{Of: "the journal " + j.ID, MaxAge: backups.MaxIncrementalAge}
+		point := backups.RecoveryPoint{DataName: "the journal " + j.ID, MaxAge: backups.MaxIncrementalAge}
 		i := slices.IndexFunc(o.plan.Copies, func(c gatebackups.JournalCopy) bool { return c.ID == j.ID })
 
 		switch {
@@ -372,14 +372,14 @@ func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
 	}
 
 	remedy := "each gate's journal as --replay"
-	if oldest := gatebackups.OldestTime(unaccepted); !missing && !oldest.IsZero() {
+	if oldest := gatebackups.OldestCopyTime(unaccepted); !missing && !oldest.IsZero() {
 		remedy = "--" + gatebackups.AcceptFlag + " " + oldest.Format(time.RFC3339)
 	} else if o.File != "" {
 		remedy += ", or with the directory or bucket of the backups in place of the file"
 	}
 
 	switch {
-	case o.Rehearsing:
+	case o.IsTestRestore:
 		a.Say("to avoid the pause, restore with %s", remedy)
 	case o.role.stores.store != "":
 		a.Say("to avoid the pause, do not start the gate: restore again into an empty database, with %s", remedy)

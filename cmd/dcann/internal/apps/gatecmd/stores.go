@@ -35,7 +35,7 @@ type storeSettings struct {
 	bucketOptions          bucket.Options
 	upstream, upstreamAuth string
 
-	vault *upstream.Vault // set by loadUpstream
+	vault *upstream.Client // set by loadUpstream
 }
 
 func (s *storeSettings) add(f *pflag.FlagSet) {
@@ -73,7 +73,7 @@ func CheckUpstream(url, authFile, data string) error {
 type stores struct {
 	rows     storage.Rows
 	blobs    storage.Blobs
-	upstream *upstream.Vault
+	upstream *upstream.Client
 }
 
 // open opens the stores. The caller must hold the lock on the data directory, and must have called loadUpstream.
@@ -96,7 +96,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 	if _, err := os.Stat(path); s.store == "" || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if used, err := gate.HasPlaces(ctx, rows); err != nil {
+	if used, err := gate.HasFolders(ctx, rows); err != nil {
 		return orgrole.RemoteError("--store", err)
 	} else if used {
 		return nil
@@ -107,7 +107,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 		return err
 	}
 	defer own.Close()
-	if used, err := gate.HasPlaces(ctx, own); !used {
+	if used, err := gate.HasFolders(ctx, own); !used {
 		return err
 	}
 	return errtag.Usagef(`--store has no folders, but %s has some. To take them along, run the gate with --read-only and without `+
@@ -121,7 +121,7 @@ func (s *storeSettings) loadUpstream(data string) (err error) {
 	if s.upstream == "" {
 		return nil
 	}
-	if s.vault, err = upstream.New(s.upstream, upstream.Options{AuthorizationFile: s.upstreamAuth, Spool: data}); err != nil {
+	if s.vault, err = upstream.New(s.upstream, upstream.Options{AuthorizationFile: s.upstreamAuth, SpoolDir: data}); err != nil {
 		return errtag.Usagef("--upstream: %v", err)
 	}
 	return nil

@@ -16,7 +16,7 @@ func ifCounted(uncounted bool, cell string) string {
 }
 
 func storedSize(c gate.Customer, bytes int64) string {
-	return ifCounted(c.Uncounted, program.ByteCount(bytes))
+	return ifCounted(c.Uncounted, program.FormatBytes(bytes))
 }
 
 func forJSON[T any](all []T, convert func(T) any) (shown []any) {
@@ -26,15 +26,15 @@ func forJSON[T any](all []T, convert func(T) any) (shown []any) {
 	return shown
 }
 
-func placeForJSON(p gate.PlaceInfo) any {
+func folderForJSON(p gate.FolderInfo) any {
 	if !p.Uncounted {
 		return p
 	}
 	return struct {
-		gate.PlaceInfo
+		gate.FolderInfo
 		Files *int64 `json:"files"`
 		Bytes *int64 `json:"bytes"`
-	}{PlaceInfo: p}
+	}{FolderInfo: p}
 }
 
 func customerForJSON(c gate.Customer) any {

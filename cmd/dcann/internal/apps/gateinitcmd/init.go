@@ -66,13 +66,13 @@ overwrites a file.`,
 		Example: `  dcann gate init --dir vault --trust trust.txt --name "Vault One" --url https://vault.example/ \
       --upstream https://storage.internal/ --upstream-auth-file credential
   dcann gate init --dir vault`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	dir := orginit.Dir{Session: a}
 	c.Flags().StringVar(&dir.Name, "dir", "", "directory for the settings, the keys and the data")
-	program.Edited.Declare(c.Flags(), "dir")
-	cli.Required(c, "dir")
+	program.EditedFile.Declare(c.Flags(), "dir")
+	cli.RequireFlags(c, "dir")
 	a.Zone.Add(c.Flags())
 
 	var s firstSettings
@@ -80,7 +80,7 @@ overwrites a file.`,
 	first.StringVar(&s.name, "name", "", "your organisation's legal name")
 	first.StringVar(&s.url, "url", "", "the gate's public `URL` on your domain, such as https://vault.example/")
 	first.StringVar(&s.Contact, "contact", "", "public e-mail address for the registry operator's questions")
-	first.StringVar(&s.HTTP, "http", "", "host:port to listen on (default "+gatecmd.Kind.HTTP+", or the port of --url with --tls-cert)")
+	first.StringVar(&s.HTTP, "http", "", "host:port to listen on (default "+gatecmd.Kind.DefaultAddress+", or the port of --url with --tls-cert)")
 	first.StringVar(&s.TLSCert, "tls-cert", "", "certificate `file`, if the gate itself terminates TLS")
 	first.StringVar(&s.TLSKey, "tls-key", "", "key `file` of --tls-cert")
 	first.StringVar(&s.Upstream, "upstream", "", "`URL` of your existing storage: WebDAV, Solid or another HTTP store")
@@ -105,9 +105,9 @@ overwrites a file.`,
 // create writes the keys, registers the provider, and writes and returns the settings. The settings file comes last, so its
 // presence means that init has finished.
 func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byte, err error) {
-	rotation := dir.Path(orginit.RotationFile)
-	sign := dir.Path(orginit.SignFile)
-	if err := dir.Session.RefusePassphrase(cli.SealAfterwards, rotation, sign); err != nil {
+	rotation := dir.Path(orginit.RotationKeyFile)
+	sign := dir.Path(orginit.SigningKeyFile)
+	if err := dir.Session.RejectUnusedPassphrase(cli.EncryptKeysAdvice, rotation, sign); err != nil {
 		return nil, err
 	}
 	if s.name == "" || s.url == "" {
@@ -118,7 +118,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byt
 	}
 
 	files := map[string][]byte{}
-	if s.Trust, err = dir.Trust(files); err != nil {
+	if s.Trust, err = dir.TrustSettings(files); err != nil {
 		return nil, err
 	}
 	if err := dir.Create(files); err != nil {
@@ -157,7 +157,7 @@ func (s *firstSettings) derive() error {
 	case u.Scheme == "http": // localhost in a test country
 		s.HTTP = cmp.Or(s.HTTP, "127.0.0.1:"+cmp.Or(u.Port(), "80"))
 	default:
-		s.HTTP = cmp.Or(s.HTTP, gatecmd.Kind.HTTP)
+		s.HTTP = cmp.Or(s.HTTP, gatecmd.Kind.DefaultAddress)
 		s.BehindProxy = true
 	}
 
@@ -192,7 +192,7 @@ func (s *firstSettings) check(dir orginit.Dir) error {
 // reportSteps prints the status of the provider named in the settings text, and the remaining setup steps.
 func reportSteps(ctx context.Context, dir orginit.Dir, text []byte) error {
 	file := dir.Path(settingsFile)
-	s := gatecmd.Kind.Share(dir.Session, nil)
+	s := gatecmd.Kind.ShareFlags(dir.Session, nil)
 	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), file); err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
 		Short:       "show a coalition's questions",
 		Long:        "Shows each question's name and text, and the lower bounds of its ranges.",
 		Example:     "  dcann compare questions did:dcann:xz:b…",
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, runCompareQuestions)
 }
@@ -70,9 +70,9 @@ var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`) // three digits after
 func roundedDown(typed string) (int64, error) {
 	m := decimals.FindStringSubmatch(input.Trim(typed))
 	if m == nil || strings.Contains(m[1], m[2]) {
-		return strconv.ParseInt(input.Whole(typed), 10, 64)
+		return strconv.ParseInt(input.NormaliseInt(typed), 10, 64)
 	}
-	n, err := strconv.ParseInt(input.Whole(m[1]), 10, 63)
+	n, err := strconv.ParseInt(input.NormaliseInt(m[1]), 10, 63)
 	if m[1][0] == '-' && strings.Trim(m[3], "0") != "" {
 		n--
 	}
@@ -131,7 +131,7 @@ func newCompareAnswerCommand(s *program.Session) *cobra.Command {
 shows the coalition's request, and prompts you to grant it. The coalition sees your ranges and your
 passport. Everyone else sees only counts with added noise.`,
 		Example:     "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
-		Args:        cli.AtLeast("DID", "NAME=NUMBER"),
+		Args:        cli.MinimumArgs("DID", "NAME=NUMBER"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
@@ -169,9 +169,9 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	}
 
 	for _, name := range q.Names() {
-		opts.session.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).Words(answer[name], answer[name]))
+		opts.session.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).FormatRanges(answer[name], answer[name]))
 	}
-	g, err := p.Coalitions.Answer(ctx, c, answer, registry.ID(program.CleanID(opts.provider)), opts.invitation)
+	g, err := p.Coalitions.SubmitAnswer(ctx, c, answer, registry.ID(program.CleanID(opts.provider)), opts.invitation)
 	if err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 		opts.session.Say("your answer counts only in comparison tables that are made before your identity link expires: " +
 			"after that, get a new link, and answer again")
 	}
-	return opts.session.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
+	return opts.session.ReportDone(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
 }
 
 func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
@@ -190,7 +190,7 @@ func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
 		Short:       "revoke your answer, and delete it",
 		Long:        "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
 		Example:     "  dcann compare withdraw did:dcann:xz:b…",
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}, runCompareWithdraw)
 }
@@ -203,5 +203,5 @@ func runCompareWithdraw(ctx context.Context, opts *argsOptions, p *holder.Passpo
 	if err := p.Coalitions.Withdraw(ctx, id); err != nil {
 		return err
 	}
-	return opts.session.Did(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
+	return opts.session.ReportDone(map[string]any{"withdrawn": id}, "your answer is deleted, and is in no later table")
 }

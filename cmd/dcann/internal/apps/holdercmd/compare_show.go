@@ -16,7 +16,7 @@ import (
 )
 
 // comparisonView is the result of dcann compare show.
-type standing struct {
+type comparisonView struct {
 	Period string        `json:"period"`
 	Edges  compare.Edges `json:"edges"`
 	Group  compare.Group `json:"group"`
@@ -35,7 +35,7 @@ TO, and NAME=NUMBER to one range.
 
 Groups of fewer than 200 get no chart or rank, because the noise would dominate.`,
 		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
-		Args:        cli.AtLeast("DID"),
+		Args:        cli.MinimumArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, runCompareShow)
 }
@@ -55,15 +55,15 @@ func runCompareShow(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	if err != nil {
 		return err
 	}
-	s := standing{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.Distribution(group)}
+	s := comparisonView{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.Distribution(group)}
 
-	answer, counts, err := p.Coalitions.Answered(ctx, c)
+	answer, counts, err := p.Coalitions.ReadAnswer(ctx, c)
 	if err != nil {
 		return err
 	}
 	s.Answer = answer
 	if answer != nil {
-		s.Rank = s.Distribution.Rank(answer[compare.Value])
+		s.Rank = s.Distribution.Rank(answer[compare.ValueQuestion])
 		if !counts {
 			opts.session.Say("your answer cannot be counted now: give the coalition access to it with dcann compare answer")
 		}
@@ -72,14 +72,14 @@ func runCompareShow(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	return opts.session.Show(s, func(w io.Writer) { s.print(w, c) })
 }
 
-func (s standing) print(w io.Writer, c *compare.Coalition) {
+func (s comparisonView) print(w io.Writer, c *compare.Coalition) {
 	q := c.Questions
 	texts := c.Questions.Texts["en"]
 
 	who := []string{}
 	for _, name := range q.Names() {
 		if span, ok := s.Group[name]; ok {
-			who = append(who, texts[name]+": "+q.By[name].Words(span[0], span[1]))
+			who = append(who, texts[name]+": "+q.By[name].FormatRanges(span[0], span[1]))
 		}
 	}
 	if len(who) == 0 {
@@ -87,20 +87,20 @@ func (s standing) print(w io.Writer, c *compare.Coalition) {
 	}
 
 	_ = program.PrintLine(w, "%s, %s, by %s", texts["title"], s.Period, c.Party.Record.Name)
-	if s.Size < compare.MinGroup {
-		_ = program.PrintLine(w, "%s. That is fewer than %d people: too few to compare.", strings.Join(who, "; "), compare.MinGroup)
+	if s.Size < compare.MinGroupSize {
+		_ = program.PrintLine(w, "%s. That is fewer than %d people: too few to compare.", strings.Join(who, "; "), compare.MinGroupSize)
 		return
 	}
 	_ = program.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
 
 	const width = 30 // length of the longest bar
-	rows := [][]string{{texts[compare.Value], fmt.Sprintf("People, ±%d", s.CountError), ""}}
+	rows := [][]string{{texts[compare.ValueQuestion], fmt.Sprintf("People, ±%d", s.CountError), ""}}
 	for i, n := range s.Counts {
 		bar := strings.Repeat("█", int(max(n, 0)*width/slices.Max(s.Counts)))
-		if s.Answer != nil && s.Answer[compare.Value] == i {
+		if s.Answer != nil && s.Answer[compare.ValueQuestion] == i {
 			bar += " ← you"
 		}
-		rows = append(rows, []string{q.Edges.Words(i, i), fmt.Sprint(max(n, 0)), bar})
+		rows = append(rows, []string{q.Edges.FormatRanges(i, i), fmt.Sprint(max(n, 0)), bar})
 	}
 	program.PrintTable(w, rows)
 

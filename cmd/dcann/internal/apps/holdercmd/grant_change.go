@@ -57,8 +57,8 @@ cannot read the grant. If a vault has lost the grant in a restore and refuses to
 your wallet drops the grant without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke "Corner Shop"`,
-		Args:        cli.AtLeast("GRANT"),
-		Annotations: map[string]string{cli.Effect: cli.Quick},
+		Args:        cli.MinimumArgs("GRANT"),
+		Annotations: map[string]string{cli.Effect: cli.Emergency},
 	}, runGrantRevoke)
 }
 
@@ -79,8 +79,8 @@ func sayRemaining(s *program.Session, held []*holder.Grant) (names []grant.Name)
 	if len(held) == 0 {
 		return nil
 	}
-	s.Say("the company %s still has %s:", held[0].Company, text.Counted(len(held), "grant", "grants"))
-	for _, line := range holder.Briefs(held) {
+	s.Say("the company %s still has %s:", held[0].Company, text.Plural(len(held), "grant", "grants"))
+	for _, line := range holder.SummarizeGrants(held) {
 		s.Say("%s", line)
 	}
 	s.Say("to revoke them all: dcann grant revoke %s", held[0].Grantee)
@@ -105,7 +105,7 @@ func newGrantRenewCommand(s *program.Session) *cobra.Command {
 redirects the company to the new grant, so it does not have to ask you again. An expired grant cannot
 be renewed: start again at the company's site.`,
 		Example:     `  dcann grant renew bciqk3v5xa2m --days 30`,
-		Args:        cli.AtLeast("GRANT"),
+		Args:        cli.MinimumArgs("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
@@ -139,7 +139,7 @@ func newGrantConfirmCommand(s *program.Session) *cobra.Command {
 because it may have missed revocations. Confirm the ones that you still want, and revoke the rest.
 If another device has replaced a lost grant, that grant is dropped and its successor applies.`,
 		Example:     `  dcann grant confirm bciqk3v5xa2m`,
-		Args:        cli.AtLeast("GRANT"),
+		Args:        cli.MinimumArgs("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 	}, runGrantConfirm)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-func short(g *holder.Grant) string { return string(g.Name[:holder.ShortName]) }
+func short(g *holder.Grant) string { return string(g.Name[:holder.ShortGrantIDLen]) }
 
 type grantListOptions struct {
 	Access
@@ -44,7 +44,7 @@ Any other status is the error that the vault returns to the company. Problems on
 such as epoch-changed after a sale, appear only with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runGrantList)
@@ -62,7 +62,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 		find = func(ctx context.Context) ([]*holder.Grant, error) { return p.Grants.History(ctx) }
 	}
 	list, unreached := find(ctx)
-	unreached = cmp.Or(p.Closing.Closed(), unreached)
+	unreached = cmp.Or(p.Closing.CheckNotClosed(), unreached)
 	list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !opts.all })
 
 	switch {
@@ -83,7 +83,7 @@ func showGrants(s *program.Session, list []*holder.Grant) error {
 	return render.ShowTable(s, list, "GRANT\tSTATUS\tUNTIL\tTO\tSTRANDS\tVAULT", func(g *holder.Grant) []string {
 		strands := strings.Join(g.Strands, ",")
 		if len(g.Shapes) > 0 {
-			strands += " (only " + strings.Join(g.Shapes, ",") + text.After(" since ", g.Since) + ")"
+			strands += " (only " + strings.Join(g.Shapes, ",") + text.PrefixIfSet(" since ", g.Since) + ")"
 		}
 		until := "?"
 		if !g.Expires.IsZero() {
@@ -98,7 +98,7 @@ func newGrantShowCommand(s *program.Session) *cobra.Command {
 		Use:         "show GRANT",
 		Short:       "describe a grant in plain language",
 		Example:     `  dcann grant show bciqk3v5xa2m`,
-		Args:        cli.Exactly("GRANT"),
+		Args:        cli.ExactArgs("GRANT"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, runGrantShow)
 }

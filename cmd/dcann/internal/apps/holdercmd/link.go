@@ -27,18 +27,18 @@ dcann grant approve. To find attestors, run dcann org list --role attestor.`,
 		newLinkGetCommand(s), newLinkAddCommand(s), newLinkListCommand(s), newLinkRemoveCommand(s))
 }
 
-func addLinkPlace(c *cobra.Command, at *holder.LinkPlace) {
+func addLinkFolderFlags(c *cobra.Command, at *holder.LinksVault) {
 	c.Flags().StringVar((*string)(&at.Provider), "provider", "", "vault provider for your first link (default: your strands' provider)")
 	c.Flags().StringVar(&at.Invitation, "invitation", "", invitationHelp)
 }
 
-func linked(s *program.Session, l *holder.Link) error {
-	return s.Did(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.InWords(l.Attested))
+func showLink(s *program.Session, l *holder.Link) error {
+	return s.ReportDone(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.FormatClaims(l.Attested))
 }
 
 type linkGetOptions struct {
 	Access
-	at       holder.LinkPlace
+	at       holder.LinksVault
 	kind     string
 	wait     time.Duration
 	attestor string
@@ -52,7 +52,7 @@ func newLinkGetCommand(s *program.Session) *cobra.Command {
 		Long: `Prints a URL and waits. Open it in a browser on this machine, and log in to the attestor as usual.
 The link is then verified and stored in your vault. The attestor learns your passport identifier.`,
 		Example:     `  dcann link get --kind mobile did:dcann:xz:b…`,
-		Args:        cli.Exactly("ATTESTOR"),
+		Args:        cli.ExactArgs("ATTESTOR"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.attestor = args[0]
@@ -64,7 +64,7 @@ The link is then verified and stored in your vault. The attestor learns your pas
 	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
 	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long to wait for the login")
 	cli.Choices(c, "kind", cli.LinkKinds...)
-	addLinkPlace(c, &opts.at)
+	addLinkFolderFlags(c, &opts.at)
 	return c
 }
 
@@ -74,7 +74,7 @@ func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) e
 		return err
 	}
 
-	l, err := p.Links.Get(ctx, id, grant.LinkKind(opts.kind), opts.at, opts.wait, func(name, url string) {
+	l, err := p.Links.Obtain(ctx, id, grant.LinkKind(opts.kind), opts.at, opts.wait, func(name, url string) {
 		opts.session.Say("to log in at %s, open this address in a browser on this machine:", name)
 		if opts.session.Output == "json" {
 			opts.session.Say("%s", url)
@@ -85,7 +85,7 @@ func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
-	return linked(opts.session, l)
+	return showLink(opts.session, l)
 }
 
 // attestationText matches an attestation within other text, such as quotes or the output of -o json.
@@ -93,7 +93,7 @@ var attestationText = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w~-]+`)
 
 type linkAddOptions struct {
 	Access
-	at   holder.LinkPlace
+	at   holder.LinksVault
 	file string
 }
 
@@ -105,7 +105,7 @@ func newLinkAddCommand(s *program.Session) *cobra.Command {
 		Long: `Verifies an identity link that dcann attest created for your passport, and stores it in your vault.
 FILE can be - for standard input.`,
 		Example:     `  dcann link add passport.sd-jwt`,
-		Args:        cli.Exactly("FILE"),
+		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
@@ -113,7 +113,7 @@ FILE can be - for standard input.`,
 		},
 	}
 	opts.AddFlags(s, c)
-	addLinkPlace(c, &opts.at)
+	addLinkFolderFlags(c, &opts.at)
 	return c
 }
 
@@ -135,7 +135,7 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
-	return linked(opts.session, l)
+	return showLink(opts.session, l)
 }
 
 func newLinkListCommand(s *program.Session) *cobra.Command {
@@ -145,7 +145,7 @@ func newLinkListCommand(s *program.Session) *cobra.Command {
 		Long: `Lists your identity links. The status is "live", or the reason why a company would reject the link,
 such as link-expired or attestor-inactive.`,
 		Example:     `  dcann link list`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, runLinkList)
 }
@@ -160,12 +160,12 @@ func runLinkList(ctx context.Context, opts *argsOptions, p *holder.Passport) err
 		opts.session.Say("you have no links that confirm your identity: see dcann link --help")
 	}
 	for _, l := range list {
-		p.Links.WarnOfEnd(l)
+		p.Links.WarnIfExpiring(l)
 	}
 
 	return render.ShowTable(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.Link) []string {
 		return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
-			attest.InWords(l.Attested)}
+			attest.FormatClaims(l.Attested)}
 	})
 }
 
@@ -176,7 +176,7 @@ func newLinkRemoveCommand(s *program.Session) *cobra.Command {
 		Long: `Deletes an identity link. LINK is a name from dcann link list, or a kind if you have only one link
 of that kind. Grants that disclose the link stay active: end them with dcann grant revoke.`,
 		Example:     `  dcann link remove mobile`,
-		Args:        cli.Exactly("LINK"),
+		Args:        cli.ExactArgs("LINK"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}, runLinkRemove)
 }
@@ -186,5 +186,5 @@ func runLinkRemove(ctx context.Context, opts *argsOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
-	return opts.session.Did(l, "deleted your %s link of %s", l.Kind, l.By)
+	return opts.session.ReportDone(l, "deleted your %s link of %s", l.Kind, l.By)
 }

@@ -20,29 +20,29 @@ import (
 )
 
 // namedOffer looks up the offer ID@DOMAIN or ID@DID at the wallet host, and verifies it.
-func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.Listed, error) {
+func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.ListedOffer, error) {
 	name := strings.ToLower(input.Token(typed))
 	if !strings.Contains(name, "@") {
-		return offers.Listed{}, errtag.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
+		return offers.ListedOffer{}, errtag.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
 	}
 
 	host := new(skew.Clock)
 	listed, err := listedOffers(ctx, s, host)
 	if err != nil {
-		return offers.Listed{}, err
+		return offers.ListedOffer{}, err
 	}
-	listed = slices.DeleteFunc(listed, func(o offers.Listed) bool {
+	listed = slices.DeleteFunc(listed, func(o offers.ListedOffer) bool {
 		return name != offerName(o) && name != o.ID+"@"+string(o.Company)
 	})
 
 	switch len(listed) {
 	case 0:
-		return offers.Listed{}, registry.Errorf(registry.NotFound,
+		return offers.ListedOffer{}, registry.Errorf(registry.NotFound,
 			"the wallet host lists no offer %.120q: dcann offer find --all shows those that it has", name)
 	case 1:
 		return listed[0], checkOffer(s, listed[0], host)
 	}
-	return offers.Listed{}, errtag.Usagef(
+	return offers.ListedOffer{}, errtag.Usagef(
 		"%d companies have the offer %s: choose one by typing ID@DID, "+
 			"where DID is the field 'companyId' in the output of dcann offer find -o json",
 		len(listed), name)
@@ -62,7 +62,7 @@ func NewOfferShowCommand(s *program.Session) *cobra.Command {
 		Long: `Shows what an offer requests and promises. It downloads the whole list, so nobody learns which offer
 you view.`,
 		Example:     "  dcann offer show city-bike@shop.example",
-		Args:        cli.Exactly("OFFER"),
+		Args:        cli.ExactArgs("OFFER"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
@@ -79,7 +79,7 @@ func runOfferShow(ctx context.Context, opts *offerShowOptions) error {
 		return err
 	}
 
-	o := foundOfferOf(offers.Ranked{Listed: listed})
+	o := foundOfferOf(offers.RankedOffer{ListedOffer: listed})
 	return opts.session.Show(o, func(w io.Writer) {
 		_ = program.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)
 		_ = program.PrintLine(w, "Your vault enforces:")
@@ -114,7 +114,7 @@ which learns nothing until then.
 OFFER is ID@DOMAIN, from dcann offer find. If you have already accepted the offer, the command
 prints the link again.`,
 		Example:     "  dcann offer accept city-bike@shop.example",
-		Args:        cli.Exactly("OFFER"),
+		Args:        cli.ExactArgs("OFFER"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]

@@ -31,9 +31,9 @@ func walletHostFlag(c *cobra.Command) {
 }
 
 // listedOffers fetches all offers from the wallet host at --wallet-url. It sets the clock host to the wallet host's time.
-func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]offers.Listed, error) {
+func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]offers.ListedOffer, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
-	if err := s.FromEnv(flag); err != nil {
+	if err := s.SetFromEnv(flag); err != nil {
 		return nil, err
 	}
 	u, err := url.Parse(input.Link(flag.Value.String()))
@@ -46,7 +46,7 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	if err != nil {
 		return nil, err
 	}
-	transport = s.Network().Retrying(stall.Transport{Next: clockReader{belowLocalhost{transport}, host}, Limit: s.Timeout})
+	transport = s.Network().Retrying(stall.Transport{Next: clockReader{localhostTransport{transport}, host}, Limit: s.Timeout})
 	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)+s.Retry) // the list may be long
 	defer cancel()
 	body, err := offers.Get(ctx, transport, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
@@ -57,9 +57,9 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 }
 
 // checkOffer verifies a listed offer, correcting for the skew between the local clock and the wallet host's.
-func checkOffer(s *program.Session, o offers.Listed, host *skew.Clock) error {
+func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.Clock) error {
 	clocks := skew.Read(s.Now(), host)
-	return clocks.Explain(o.Check(clocks.Correct()), "wallet host")
+	return clocks.AnnotateError(o.Check(clocks.CorrectedTime()), "wallet host")
 }
 
 // clockReader is a RoundTripper that updates clock from each response's headers.
@@ -78,9 +78,9 @@ func (t clockReader) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // localhostTransport sends requests for *.localhost to localhost, as browsers do. Not every DNS server resolves those names.
-type belowLocalhost struct{ http.RoundTripper }
+type localhostTransport struct{ http.RoundTripper }
 
-func (t belowLocalhost) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t localhostTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme == "http" && r.URL.Port() != "" && strings.HasSuffix(r.URL.Hostname(), ".localhost") {
 		r = r.Clone(r.Context())
 		r.URL.Host = net.JoinHostPort("localhost", r.URL.Port())
@@ -102,10 +102,10 @@ type foundOffer struct {
 	Text string `json:"offer"`
 }
 
-func offerName(o offers.Listed) string { return o.ID + "@" + o.Party.Record.Domain }
+func offerName(o offers.ListedOffer) string { return o.ID + "@" + o.Party.Record.Domain }
 
-func foundOfferOf(r offers.Ranked) foundOffer {
-	return foundOffer{offerName(r.Listed), r.Party.Record.Name, r.Company, r.Title, render.Gives(r.Offer), r.Expires.UTC(),
+func foundOfferOf(r offers.RankedOffer) foundOffer {
+	return foundOffer{offerName(r.ListedOffer), r.Party.Record.Name, r.Company, r.Title, render.OfferConsideration(r.Offer), r.Expires.UTC(),
 		r.Wishes, r.Tags, r.Words(), r.Text()}
 }
 
@@ -126,7 +126,7 @@ func NewOfferFindCommand(s *program.Session) *cobra.Command {
 
 Offers that pay are listed first, by their total over the grant's duration, followed by discounts.`,
 		Example:     "  dcann offer find --wallet-url https://wallet.example/",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runOfferFind)
@@ -159,7 +159,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 			opts.session.Say("there are more than %d offers: --limit 0 lists them all", opts.limit)
 			break
 		}
-		if err := checkOffer(opts.session, r.Listed, host); err != nil {
+		if err := checkOffer(opts.session, r.ListedOffer, host); err != nil {
 			opts.session.Say("WARNING: an offer of %s was skipped: %v", r.Company, err)
 			continue
 		}

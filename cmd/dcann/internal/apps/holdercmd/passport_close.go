@@ -32,7 +32,7 @@ Nothing is deleted unless every vault has responded and the export is complete. 
 interrupted, rerun it. After 72 hours, you can remove the passport from its registry with
 dcann passport erase.`,
 		Example:     `  dcann passport close --out last-copy.zip`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if opts.out == "-" || opts.out == "" {
@@ -45,22 +45,22 @@ dcann passport erase.`,
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "ZIP file for your files, grants and receipts")
-	program.Edited.Declare(c.Flags(), "out")
+	program.EditedFile.Declare(c.Flags(), "out")
 	c.Flags().BoolVar(&opts.abandon, "abandon", false, "close even if files are damaged or vaults are unreachable; you lose that data")
-	cli.Required(c, "out")
+	cli.RequireFlags(c, "out")
 	return c
 }
 
 func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *holder.Device) error {
 	closed := struct {
-		ID   registry.ID  `json:"id"`
-		Copy *holder.Copy `json:"copy,omitzero"` // nil unless this run wrote an export
+		ID   registry.ID         `json:"id"`
+		Copy *holder.CopySummary `json:"copy,omitzero"` // nil unless this run wrote an export
 	}{ID: dev.Owner.Passport}
 	p, err := dev.Open(ctx)
 	if err != nil {
 		return err
 	}
-	if err := opts.session.RefusePassphrase(encryptAfterwards); err != nil {
+	if err := opts.session.RejectUnusedPassphrase(encryptAfterwards); err != nil {
 		return err
 	}
 
@@ -72,6 +72,6 @@ func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *hold
 	if err != nil {
 		return err
 	}
-	return opts.session.Did(closed, "your passport is deactivated. After 72 hours you can erase it: dcann passport erase %s",
+	return opts.session.ReportDone(closed, "your passport is deactivated. After 72 hours you can erase it: dcann passport erase %s",
 		closed.ID)
 }

@@ -54,7 +54,7 @@ old grants.`,
 			if opts.list {
 				return nil
 			}
-			return cli.AtLeast("STRAND")(c, args)
+			return cli.MinimumArgs("STRAND")(c, args)
 		},
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
@@ -127,21 +127,21 @@ func runStrandMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 
 func runMoveFromCopy(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
 	done, err := p.Rescues.Move(ctx, opts.fromCopy, opts.strands, holder.RescueOptions{To: opts.move.To,
-		Invitation: opts.move.Invitation, Grants: opts.grants, Ask: opts.prompt.Asks(), Abandon: opts.move.Abandon})
+		Invitation: opts.move.Invitation, Grants: opts.grants, Ask: opts.prompt.Interactive(), Abandon: opts.move.Abandon})
 	if err != nil {
 		return err
 	}
-	return opts.report(done, done.Moved)
+	return opts.report(done, done.MoveResult)
 }
 
-func (opts *strandMoveOptions) report(result any, moved holder.Moved) error {
-	return opts.session.Did(result, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
-		text.Counted(len(moved.Strands), "strand", "strands"),
-		text.Counted(len(moved.Grants), "grant", "grants"))
+func (opts *strandMoveOptions) report(result any, moved holder.MoveResult) error {
+	return opts.session.ReportDone(result, "%s keeps %s now; %s went along", moved.Strands[0].Vault,
+		text.Plural(len(moved.Strands), "strand", "strands"),
+		text.Plural(len(moved.Grants), "grant", "grants"))
 }
 
 func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
-	var all []holder.Unfinished
+	var all []holder.UnfinishedMove
 	var failed error
 	for _, name := range opts.strands {
 		cancelled, err := p.Moves.Cancel(ctx, name, opts.move)
@@ -158,20 +158,20 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 	if failed != nil && all == nil {
 		return failed
 	}
-	return errors.Join(failed, opts.session.Did(all, "cancelled %s", text.Counted(len(all), "move", "moves")))
+	return errors.Join(failed, opts.session.ReportDone(all, "cancelled %s", text.Plural(len(all), "move", "moves")))
 }
 
 func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
 	list, unreached := p.Moves.Unfinished(ctx, opts.strands...)
-	err := render.ShowTable(opts.session, list, "STRAND\tSTAGE\tOTHER VAULT\tPROVIDER", func(u holder.Unfinished) []string {
+	err := render.ShowTable(opts.session, list, "STRAND\tSTAGE\tOTHER VAULT\tPROVIDER", func(u holder.UnfinishedMove) []string {
 		return []string{u.Strand, string(u.Stage), u.Vault, string(u.Other)}
 	})
-	return errors.Join(err, unreached, p.Vaults.Incomplete())
+	return errors.Join(err, unreached, p.Vaults.CheckStrandsComplete())
 }
 
 // warnOfMoves prints a warning for each unfinished move. The warning is incidental to other commands, which therefore ignore
 // unreachable vaults when they list the moves.
-func warnOfMoves(s *program.Session, list []holder.Unfinished) {
+func warnOfMoves(s *program.Session, list []holder.UnfinishedMove) {
 	for _, u := range list {
 		s.Say("WARNING: %v", u.Problem())
 	}

@@ -27,7 +27,7 @@ func TestCompareAnswerParsesTypedInput(t *testing.T) {
 		"-11":      "allows is -10",
 		"900..1":   "lower number first",
 	} {
-		group, err := typedRanges(q, []string{compare.Value}, []string{compare.Value + "=" + typed})
+		group, err := typedRanges(q, []string{compare.ValueQuestion}, []string{compare.ValueQuestion + "=" + typed})
 		if got := fmt.Sprint(group, err); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, expected %s", typed, got, want)
 		}

@@ -49,7 +49,7 @@ describe its data: a company can access the strand only if it requests all of th
 is interrupted, rerun it.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
   dcann vault add health --class Health`,
-		Args:        cli.Exactly("STRAND"),
+		Args:        cli.ExactArgs("STRAND"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.strand = args[0]
@@ -61,19 +61,19 @@ is interrupted, rerun it.`,
 	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: your other strands' provider)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
 	opts.flags.AddDescription(c)
-	cli.Required(c, "class")
+	cli.RequireFlags(c, "class")
 	return c
 }
 
 func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport) error {
 	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider),
 		Visibility: registry.Visibility(opts.flags.Visibility),
-		Class:      cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
+		Class:      cli.ExpandTerms(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
 	added, err := p.Vaults.Add(ctx, want, opts.invitation)
 	if err != nil {
 		return err
 	}
-	return opts.session.Did(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
+	return opts.session.ReportDone(added, "%s keeps your strand %s. Put files there with: dcann vault put %[2]s FILE", added.Vault,
 		added.ID)
 }
 
@@ -85,13 +85,13 @@ func newVaultJoinCommand(s *program.Session) *cobra.Command {
 strand of your passport, and the command lists what is in them. No company gets access. The code
 names its provider, and works for only one passport. If the command is interrupted, rerun it.`,
 		Example:     "  dcann vault join k3v…@did:dcann:fr:b…",
-		Args:        cli.Exactly("CODE"),
+		Args:        cli.ExactArgs("CODE"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 	}, runVaultJoin)
 }
 
 func runVaultJoin(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
-	joined, err := p.Vaults.Join(ctx, opts.args[0])
+	joined, err := p.Vaults.RedeemInvitation(ctx, opts.args[0])
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func runVaultJoin(ctx context.Context, opts *argsOptions, p *holder.Passport) er
 	var items []vault.Item
 	for _, strand := range joined {
 		opts.session.Say("%s keeps your strand %s, with the class %s", strand.Vault, strand.ID, classNames(strand))
-		s, path, err := p.Vaults.Place(ctx, strand.ID)
+		s, path, err := p.Vaults.Session(ctx, strand.ID)
 		if err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func runVaultJoin(ctx context.Context, opts *argsOptions, p *holder.Passport) er
 }
 
 // splitVaultPath splits an argument of the form STRAND/NAME.
-func inVault(arg string) (strand, name string) {
+func splitVaultPath(arg string) (strand, name string) {
 	strand, name, _ = strings.Cut(arg, "/")
 	return strand, name
 }
@@ -139,7 +139,7 @@ strand or a folder, lists its files with their size and modification time.
 		Example: `  dcann vault ls
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,
-		Args:        cli.AtMost("STRAND"),
+		Args:        cli.OptionalArg("STRAND"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = strings.Join(args, "")
@@ -152,20 +152,20 @@ strand or a folder, lists its files with their size and modification time.
 }
 
 func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) error {
-	if err := p.Closing.Closed(); err != nil {
+	if err := p.Closing.CheckNotClosed(); err != nil {
 		return err
 	}
 
-	strand, folder := inVault(opts.path)
+	strand, folder := splitVaultPath(opts.path)
 	switch {
 	case opts.deleted:
 		list, unreached := p.Trash.List(ctx, strand, folder)
-		return errors.Join(showDeleted(opts.session, list), unreached, p.Vaults.Incomplete())
+		return errors.Join(showDeleted(opts.session, list), unreached, p.Vaults.CheckStrandsComplete())
 	case strand == "":
-		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.Incomplete())
+		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.CheckStrandsComplete())
 	}
 
-	s, path, err := p.Vaults.Place(ctx, strand)
+	s, path, err := p.Vaults.Session(ctx, strand)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 		return err
 	}
 
-	moves, _ := p.Moves.Announced(ctx, strand)
+	moves, _ := p.Moves.RecordedUnfinished(ctx, strand)
 	warnOfMoves(opts.session, moves)
 	return showItems(opts.session, items)
 }
@@ -190,7 +190,7 @@ func showItems(session *program.Session, items []vault.Item) error {
 		if f.Damaged {
 			f.Name += "  (DAMAGED)"
 		}
-		return []string{program.ByteCount(f.Size), render.When(f.Modified), f.Name}
+		return []string{program.FormatBytes(f.Size), render.FormatTime(f.Modified), f.Name}
 	})
 }
 
@@ -204,9 +204,9 @@ func classNames(s holder.Strand) string {
 	return strings.ReplaceAll(strings.Join(s.Class, ","), dpv.PersonalDataPrefix, "")
 }
 
-func showDeleted(s *program.Session, list []holder.Deleted) error {
-	return render.ShowTable(s, list, "DELETED\tKEPT UNTIL\tSIZE\tVERSION\tNAME", func(d holder.Deleted) []string {
-		return []string{render.When(d.Deleted.Deleted), render.When(d.Until), program.ByteCount(d.Size), d.ID, d.Place + "/" + d.Name}
+func showDeleted(s *program.Session, list []holder.TrashItem) error {
+	return render.ShowTable(s, list, "DELETED\tKEPT UNTIL\tSIZE\tVERSION\tNAME", func(d holder.TrashItem) []string {
+		return []string{render.FormatTime(d.Deleted.Deleted), render.FormatTime(d.Until), program.FormatBytes(d.Size), d.ID, d.Place + "/" + d.Name}
 	})
 }
 
@@ -222,24 +222,24 @@ A vault that stores its files on an upstream server does not keep deleted files.
 command also prompts for a single file.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
-		Args:        cli.Exactly("STRAND[/NAME]"),
+		Args:        cli.ExactArgs("STRAND[/NAME]"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}, runVaultRm)
 }
 
 func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	path := opts.args[0]
-	strand, name := inVault(path)
+	strand, name := splitVaultPath(path)
 	if strand == path { // no slash; "purchases/$file" with $file unset must not delete the strand
 		if err := p.Vaults.Remove(ctx, strand); err != nil {
 			return err
 		}
-		return opts.session.Did(fileView{Strand: strand}, "strand %s is deleted", strand)
+		return opts.session.ReportDone(fileView{Strand: strand}, "strand %s is deleted", strand)
 	}
 	if err := p.Trash.DeleteFile(ctx, strand, name); err != nil {
 		return err
 	}
-	return opts.session.Did(fileView{Strand: strand, Name: name}, "deleted %s", path)
+	return opts.session.ReportDone(fileView{Strand: strand, Name: name}, "deleted %s", path)
 }
 
 type vaultUndeleteOptions struct {
@@ -264,7 +264,7 @@ strand has moved since then, a file without such a version gets its oldest one.`
 		Example: `  dcann vault undelete purchases/2026.json
   dcann vault undelete purchases
   dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
-		Args:        cli.Exactly("STRAND[/NAME]"),
+		Args:        cli.ExactArgs("STRAND[/NAME]"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
@@ -279,8 +279,8 @@ strand has moved since then, a file without such a version gets its oldest one.`
 }
 
 func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder.Passport) error {
-	strand, name := inVault(opts.path)
-	sel := holder.Selection{File: name, Version: opts.version}
+	strand, name := splitVaultPath(opts.path)
+	sel := holder.UndeleteSelection{File: name, Version: opts.version}
 	if opts.session.Command.Flags().Changed("at") {
 		var err error
 		sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at)))

@@ -35,17 +35,17 @@ your vault recorded that you deleted or overwrote that file. Other old data is k
   - If a vault seems to have lost files, FILE stays unchanged. The new export is saved as
     NAME.TIME.zip, and the command fails.`,
 		Example:     `  dcann vault export copy.zip`,
-		Args:        cli.Exactly("FILE"),
+		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}, runVaultExport)
-	cli.WritesLastArgument(c, program.Edited)
+	cli.WritesLastArgument(c, program.EditedFile)
 	return c
 }
 
 const encryptAfterwards = "leave it out, and encrypt the ZIP file afterwards, for example with age"
 
 func runVaultExport(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
-	if err := opts.session.RefusePassphrase(encryptAfterwards); err != nil {
+	if err := opts.session.RejectUnusedPassphrase(encryptAfterwards); err != nil {
 		return err
 	}
 
@@ -54,7 +54,7 @@ func runVaultExport(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	if made == nil {
 		return err
 	}
-	return errors.Join(err, opts.session.Did(made, "%s", contentInWords(made)))
+	return errors.Join(err, opts.session.ReportDone(made, "%s", contentInWords(made)))
 }
 
 // showProgress displays an export's progress for each strand.
@@ -64,7 +64,7 @@ func showProgress(s *program.Session, of *holder.Exports) {
 		if line == nil {
 			line = s.Progress(strand)
 		}
-		line.At(copied, total)
+		line.SetBytes(copied, total)
 		if copied >= total {
 			line.End()
 			line = nil
@@ -72,17 +72,17 @@ func showProgress(s *program.Session, of *holder.Exports) {
 	}
 }
 
-func contentInWords(c *holder.Copy) string {
-	return fmt.Sprintf("%s has %s of %s, and %s", c.File, text.Counted(c.Files, "file", "files"),
-		text.Counted(c.Strands, "strand", "strands"), text.Counted(c.Grants, "grant", "grants"))
+func contentInWords(c *holder.CopySummary) string {
+	return fmt.Sprintf("%s has %s of %s, and %s", c.File, text.Plural(c.Files, "file", "files"),
+		text.Plural(c.Strands, "strand", "strands"), text.Plural(c.Grants, "grant", "grants"))
 }
 
 // copyInWords describes the age and location of the holder's last export.
-func copyInWords(c *holder.Copy) string {
+func copyInWords(c *holder.CopySummary) string {
 	if c == nil {
 		return "none from this device: dcann vault export makes one"
 	}
-	words := holder.Age(c.Made, time.Now()) + ", in " + c.File
+	words := holder.FormatAge(c.Made, time.Now()) + ", in " + c.File
 	if !c.Whole {
 		words += " (not whole)"
 	}

@@ -55,7 +55,7 @@ type batch struct {
 // run calls copy for each file. An error that affects only one file is reported, and the batch continues. Any other error stops
 // the batch.
 func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) error) error {
-	what := text.Counted(len(b.files), "file", "files")
+	what := text.Plural(len(b.files), "file", "files")
 	if len(b.files) == 1 {
 		what = b.files[0].Name
 	}
@@ -80,7 +80,7 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 				b.count(t.size)
 			case err == nil || alone:
 				return err
-			case ofOneFile(err):
+			case affectsOneFile(err):
 				t.fault = err
 				b.leaveOut(t.Strand+"/"+t.Name, err)
 			default:
@@ -103,7 +103,7 @@ type fileError struct{ error }
 func (e fileError) Unwrap() error { return e.error }
 
 // affectsOneFile reports whether err is specific to one file, so that the rest of the batch can continue.
-func ofOneFile(err error) bool {
+func affectsOneFile(err error) bool {
 	switch grant.ReasonOf(err) {
 	case vault.Damaged, vault.NotFound, vault.Invalid, vault.TooLarge, vault.Conflict:
 		return true
@@ -135,7 +135,7 @@ func (b *batch) count(bytes int64) {
 	if b.total > 0 {
 		b.copied = min(b.copied, b.total) // a retried upload is counted twice
 	}
-	b.progress.At(b.copied, b.total)
+	b.progress.SetBytes(b.copied, b.total)
 }
 
 // Write adds len(p) to the progress count, so that a batch can be the writer of an io.TeeReader.
@@ -164,11 +164,11 @@ func (b *batch) finish(verb string) error {
 	}
 
 	if unnamed {
-		b.say("%s %s; %d unchanged", verb, text.Counted(len(views)-skipped, "file", "files"), skipped)
+		b.say("%s %s; %d unchanged", verb, text.Plural(len(views)-skipped, "file", "files"), skipped)
 	}
 	err := b.session.Show(views, func(io.Writer) {})
 	if b.left > 0 {
-		return errors.Join(err, fmt.Errorf("%s left out: see the warnings above", text.Counted(b.left, "file is", "files are")))
+		return errors.Join(err, fmt.Errorf("%s left out: see the warnings above", text.Plural(b.left, "file is", "files are")))
 	}
 	return err
 }

@@ -54,7 +54,7 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
 		Example: `  dcann vault get purchases/2026.json
   dcann vault get purchases/scans/march.pdf --out march.pdf
   dcann vault get purchases/scans/ --out Scans`,
-		Args:        cli.Exactly("STRAND/NAME"),
+		Args:        cli.ExactArgs("STRAND/NAME"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
@@ -63,13 +63,13 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write to")
-	program.Download.Declare(c.Flags(), "out")
+	program.DownloadFile.Declare(c.Flags(), "out")
 	c.Flags().BoolVar(&opts.replace, "replace", false, "overwrite local files that differ, except keys and recovery sheets")
 	return c
 }
 
 func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport) error {
-	strand, name := inVault(opts.path)
+	strand, name := splitVaultPath(opts.path)
 	folder := name == "" || strings.HasSuffix(name, "/")
 	if opts.out == program.Stdout {
 		opts.out = ""
@@ -79,7 +79,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 			strand)
 	}
 
-	s, place, err := p.Vaults.Place(ctx, strand)
+	s, place, err := p.Vaults.Session(ctx, strand)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		if err := p.Vaults.WarnOfLosses(ctx, s); err != nil {
 			return err
 		}
-		d := &downloads{batch: batch{session: opts.session}, vault: s, place: place, replace: opts.replace}
+		d := &downloads{batch: batch{session: opts.session}, vault: s, vaultFolder: place, replace: opts.replace}
 		return d.getFolder(ctx, strand, name, opts.out)
 	}
 
@@ -111,11 +111,11 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	}
 
 	view := fileView{Strand: strand, Name: name, File: target}
-	if refusal := opts.session.MayOverwrite(target, opts.replace); refusal != nil && existing == outfile.Replace {
+	if refusal := opts.session.CheckOverwrite(target, opts.replace); refusal != nil && existing == outfile.Replace {
 		if view.Skipped, err = hasContent(target, file); !view.Skipped {
 			return cmp.Or(err, errtag.Usage(refusal))
 		}
-		return opts.session.Did(view, "%s is unchanged", target)
+		return opts.session.ReportDone(view, "%s is unchanged", target)
 	}
 
 	progress := opts.session.Progress(name)
@@ -124,7 +124,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	if err != nil {
 		return cannotWrite(target, err)
 	}
-	return opts.session.Did(view, "wrote %s", target)
+	return opts.session.ReportDone(view, "wrote %s", target)
 }
 
 // hasContent reports whether the local file at path has the same content as download, whose body it may consume. It returns an
@@ -144,7 +144,7 @@ func hasContent(path string, download *http.Response) (bool, error) {
 }
 
 // targetOf returns the path for a single download, and whether a file there may be replaced. out is a file or a directory.
-func targetOf(out, name string) (string, outfile.Existing, error) {
+func targetOf(out, name string) (string, outfile.IfExists, error) {
 	info, err := os.Stat(out)
 	switch {
 	case err != nil || info.Mode().IsRegular():
@@ -162,16 +162,16 @@ func targetOf(out, name string) (string, outfile.Existing, error) {
 // downloads is the batch of files that dcann vault get fetches.
 type downloads struct {
 	batch
-	vault *vault.Session
-	place string
-	out   outfile.Folder // file names are untrusted, so no symlink may escape this directory
+	vault       *vault.Session
+	vaultFolder string
+	out         outfile.Folder // file names are untrusted, so no symlink may escape this directory
 
 	replace  bool
-	existing map[string]outfile.Existing // keyed by transfer.below
+	existing map[string]outfile.IfExists // keyed by transfer.below
 }
 
 func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) error {
-	items, omitted, err := d.vault.Walk(ctx, d.place)
+	items, omitted, err := d.vault.Walk(ctx, d.vaultFolder)
 	if err != nil {
 		return err
 	}
@@ -250,7 +250,7 @@ func (d *downloads) mayOverwrite(t *transfer) error {
 	if d.existing[t.below] != outfile.Replace { // Save will refuse to overwrite the file anyway
 		return nil
 	}
-	return d.session.MayOverwrite(t.File, d.replace)
+	return d.session.CheckOverwrite(t.File, d.replace)
 }
 
 func (d *downloads) get(ctx context.Context, t *transfer) error {
@@ -274,7 +274,7 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 	if err := d.out.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return fileError{cannotWrite(t.File, err)}
 	}
-	file, err := d.vault.Get(ctx, d.place, t.Name)
+	file, err := d.vault.Get(ctx, d.vaultFolder, t.Name)
 	if err != nil {
 		return err
 	}

@@ -16,9 +16,9 @@ type caseless struct{ files fs.FS }
 
 func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strings.ToLower(name)) }
 
-func TestDownloadReplacesOnlyFileOfSameSpelling(t *testing.T) {
+func TestDownloadReplacesOnlyExactFileNameMatch(t *testing.T) {
 	disk := caseless{fstest.MapFS{"scans/a.pdf": {}, "cafe\u0301": {}, "the\u0301": {}, "e\u0301te\u0301": {}}}
-	want := map[string]outfile.Existing{
+	want := map[string]outfile.IfExists{
 		"scans/a.pdf": outfile.Replace,
 		"scans/A.pdf": outfile.Refuse,
 		"Scans/a.pdf": outfile.Refuse,

@@ -56,7 +56,7 @@ requests, the command waits up to the same limit, which --retry can extend.`,
   dcann vault put purchases/scans/ *.pdf
   dcann vault put purchases Receipts
   echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
-		Args:        cli.AtLeast("STRAND[/NAME]", "FILE"),
+		Args:        cli.MinimumArgs("STRAND[/NAME]", "FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.to = args[0]
@@ -70,7 +70,7 @@ requests, the command waits up to the same limit, which --retry can extend.`,
 }
 
 func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport) (err error) {
-	strand, name := inVault(opts.to)
+	strand, name := splitVaultPath(opts.to)
 	u := &uploads{batch: batch{session: opts.session}, strand: strand, replace: opts.replace, taken: map[string]bool{}}
 	for _, file := range opts.files {
 		if err := u.plan(name, file); err != nil {
@@ -78,7 +78,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 		}
 	}
 
-	if u.vault, u.place, err = p.Vaults.Place(ctx, strand); err != nil {
+	if u.vault, u.vaultFolder, err = p.Vaults.Session(ctx, strand); err != nil {
 		return err
 	}
 	if err := u.list(ctx); err != nil {
@@ -92,7 +92,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 		if t.size < 0 { // a stream cannot be read again
 			return u.put(ctx, t)
 		}
-		return p.Vaults.Persist(ctx, func() error { return u.put(ctx, t) })
+		return p.Vaults.RetryTemporary(ctx, func() error { return u.put(ctx, t) })
 	})
 	if err != nil {
 		return err
@@ -103,11 +103,11 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 // uploads is the batch of files that dcann vault put sends.
 type uploads struct {
 	batch
-	strand  string
-	replace bool            // --replace: stored records may be lost
-	taken   map[string]bool // names in the batch, in NFC, as a gate compares them
-	vault   *vault.Session
-	place   string
+	strand      string
+	replace     bool            // --replace: stored records may be lost
+	taken       map[string]bool // names in the batch, in NFC, as a gate compares them
+	vault       *vault.Session
+	vaultFolder string
 }
 
 // plan adds a file or folder argument to the batch. All arguments are planned first, so a bad one is reported before any upload
@@ -215,8 +215,8 @@ func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]
 	stored := map[*transfer]vault.Item{}
 	for _, t := range files {
 		if folder, _ := path.Split(t.Name); !listed[folder] {
-			items, err := u.vault.List(ctx, u.place, folder)
-			if err != nil && !ofOneFile(err) {
+			items, err := u.vault.List(ctx, u.vaultFolder, folder)
+			if err != nil && !affectsOneFile(err) {
 				return nil, err
 			}
 			for _, item := range items {
@@ -240,11 +240,11 @@ func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]
 func (u *uploads) storedByName(ctx context.Context) (map[*transfer]vault.Item, error) {
 	stored := map[*transfer]vault.Item{}
 	for _, t := range u.files {
-		response, err := u.vault.Get(ctx, u.place, t.Name)
+		response, err := u.vault.Get(ctx, u.vaultFolder, t.Name)
 		if err == nil {
 			response.Body.Close()
 			stored[t] = vault.Item{Name: t.Name}
-		} else if !ofOneFile(err) {
+		} else if !affectsOneFile(err) {
 			return nil, err
 		}
 	}
@@ -266,7 +266,7 @@ func (u *uploads) confirmOverwriting(ctx context.Context) error {
 
 	first := u.files[slices.IndexFunc(u.files, func(t *transfer) bool { return stored[t].Name != "" })]
 	return cli.ConfirmLoss(ctx, u.session, "this overwrites %s, starting with %s/%s. The vault keeps no old versions",
-		text.Counted(len(stored), "file", "files"), u.strand, first.Name)
+		text.Plural(len(stored), "file", "files"), u.strand, first.Name)
 }
 
 func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
@@ -300,7 +300,7 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 	if err := u.checkKeepsRecords(ctx, t, from); err != nil {
 		return err
 	}
-	if err := u.vault.Put(ctx, u.place, t.Name, up); err != nil {
+	if err := u.vault.Put(ctx, u.vaultFolder, t.Name, up); err != nil {
 		return from.explain(err, up.SHA256)
 	}
 	if t.named {

@@ -42,7 +42,7 @@ paper: they are the only way to recover the passport if the device is lost or st
 If the command is interrupted, rerun it to continue with the same passport.`,
 		Example: `  dcann wallet init --registry https://registry.example
   id=$(dcann wallet init --sheet sheet.txt)`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runWalletInit(c.Context(), opts)
@@ -50,7 +50,7 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 	}
 	c.Flags().StringVar(&opts.file, "sheet", "", "write the sheet to this new `file`, and print only the identifier")
 	program.NewOrStdout.Declare(c.Flags(), "sheet")
-	cli.WritesPlainSecrets(c, cli.SealAfterwards)
+	cli.WritesPlainSecrets(c, cli.EncryptKeysAdvice)
 	s.Zone.Add(c.Flags())
 	return c
 }

@@ -19,11 +19,11 @@ import (
 )
 
 // walletExportView is the result of dcann wallet export and import.
-type exported struct {
-	File   string `json:"file"`
-	Wallet string `json:"wallet"`
-	Files  int    `json:"files"`
-	Sealed bool   `json:"sealed"`
+type walletExportView struct {
+	File      string `json:"file"`
+	Wallet    string `json:"wallet"`
+	Files     int    `json:"files"`
+	Encrypted bool   `json:"sealed"`
 }
 
 type walletExportOptions struct {
@@ -43,7 +43,7 @@ another machine. It does not include your recovery sheet, or keys outside the wa
 The passphrase comes from --passphrase-file or DCANN_PASSPHRASE, or you are prompted twice. The file
 is an age-encrypted tar.gz, so other tools can open it. Use - for standard output.`,
 		Example:     `  dcann wallet export wallet.age`,
-		Args:        cli.Exactly("FILE"),
+		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.file = args[0]
@@ -59,16 +59,16 @@ func runWalletExport(opts *walletExportOptions) error {
 	if opts.session.Wallet == "" {
 		return cli.ErrNoWallet
 	}
-	if opts.file == program.Stdout && opts.session.PrintsToTerminal() {
+	if opts.file == program.Stdout && opts.session.StdoutIsTerminal() {
 		return errtag.Usagef("an export cannot be written to a terminal: name a file, or send standard output to a file or a pipe")
 	}
-	if err := opts.session.RefusePassphrase("leave out --no-passphrase"); err != nil && opts.plain {
+	if err := opts.session.RejectUnusedPassphrase("leave out --no-passphrase"); err != nil && opts.plain {
 		return err
 	}
 
 	content, files, err := walletexport.Export(opts.session.Wallet)
 	if err == nil && !opts.plain {
-		content, err = seal(opts.session, content)
+		content, err = encryptExport(opts.session, content)
 	}
 	if err == nil {
 		err = opts.session.Write(opts.file, content, 0o600)
@@ -82,19 +82,19 @@ func runWalletExport(opts *walletExportOptions) error {
 		care = "It is not encrypted: whoever reads it has your keys"
 	}
 	if opts.file == program.Stdout { // nothing may follow the export on stdout, even with -o json
-		opts.session.Say("exported %s of %s. %s", text.Counted(files, "file", "files"), opts.session.Wallet, care)
+		opts.session.Say("exported %s of %s. %s", text.Plural(files, "file", "files"), opts.session.Wallet, care)
 		return nil
 	}
-	v := exported{opts.file, string(opts.session.Wallet), files, !opts.plain}
-	return opts.session.Did(v, "%s has %s of %s. %s", v.File, text.Counted(files, "file", "files"), v.Wallet, care)
+	v := walletExportView{opts.file, string(opts.session.Wallet), files, !opts.plain}
+	return opts.session.ReportDone(v, "%s has %s of %s. %s", v.File, text.Plural(files, "file", "files"), v.Wallet, care)
 }
 
-func seal(s *program.Session, content []byte) ([]byte, error) {
+func encryptExport(s *program.Session, content []byte) ([]byte, error) {
 	passphrase, err := s.Keyring().NewPassphrase("", false)
 	if err != nil {
 		return nil, err
 	}
-	return keyfile.Seal(content, passphrase)
+	return keyfile.Encrypt(content, passphrase)
 }
 
 type walletImportOptions struct {
@@ -114,7 +114,7 @@ The copy has the same keys as the original. If the old device is lost, or you wa
 device, use dcann wallet recover instead.`,
 		Example: `  dcann wallet import wallet.age
   dcann wallet import --wallet restored wallet.age`,
-		Args:        cli.Exactly("FILE"),
+		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.file = args[0]
@@ -131,11 +131,11 @@ func runWalletImport(opts *walletImportOptions) error {
 	if err != nil {
 		return program.ConfigError(err)
 	}
-	return opts.session.Did(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
-		text.Counted(v.Files, "file", "files"))
+	return opts.session.ReportDone(v, "%s has %s now. To see what has changed since the export: dcann passport check", v.Wallet,
+		text.Plural(v.Files, "file", "files"))
 }
 
-func importWallet(s *program.Session, file string) (v exported, err error) {
+func importWallet(s *program.Session, file string) (v walletExportView, err error) {
 	if err := walletexport.CheckEmpty(s.Wallet); err != nil { // fail before prompting for a passphrase
 		return v, err
 	}
@@ -144,9 +144,9 @@ func importWallet(s *program.Session, file string) (v exported, err error) {
 		return v, err
 	}
 
-	v = exported{File: file, Wallet: string(s.Wallet), Sealed: encrypted}
-	if v.Sealed {
-		if content, err = s.Keyring().Unseal(file, content); err != nil {
+	v = walletExportView{File: file, Wallet: string(s.Wallet), Encrypted: encrypted}
+	if v.Encrypted {
+		if content, err = s.Keyring().Decrypt(file, content); err != nil {
 			return v, errtag.Usage(fmt.Errorf("%s: %w", file, err))
 		}
 	}
@@ -157,7 +157,7 @@ func importWallet(s *program.Session, file string) (v exported, err error) {
 // readExport reads a file written by dcann wallet export. It checks the header and the size first, to reject other files without
 // reading them in full.
 func readExport(s *program.Session, file string) (content []byte, encrypted bool, _ error) {
-	const limit = walletexport.MaxExport / 2 * 3 // the ASCII armor of an encrypted export adds a third
+	const limit = walletexport.MaxBytes / 2 * 3 // the ASCII armor of an encrypted export adds a third
 	in := s.Stdin
 	if file != "-" {
 		f, err := os.Open(file)
@@ -174,16 +174,16 @@ func readExport(s *program.Session, file string) (content []byte, encrypted bool
 		return nil, false, errtag.Usage(err)
 	}
 	_, err = keyfile.Parse(start)
-	encrypted = errors.Is(err, keyfile.ErrSealed)
+	encrypted = errors.Is(err, keyfile.ErrEncrypted)
 	if !encrypted {
-		if err := walletexport.CheckStart(start); err != nil {
+		if err := walletexport.CheckHeader(start); err != nil {
 			return nil, false, err
 		}
 	}
 	if info, err := os.Stat(file); err == nil && file != "-" && info.Size() > limit {
 		return nil, false, errtag.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
-			file, program.ByteCount(info.Size()),
-			program.ByteCount(limit))
+			file, program.FormatBytes(info.Size()),
+			program.FormatBytes(limit))
 	}
 
 	content, err = input.ReadLimited(r, file, limit)

@@ -79,7 +79,7 @@ func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.NewSheet, err er
 	}
 
 	state := "may not work yet"
-	if _, unknown := errors.AsType[cli.Unanswered](err); !unknown && errors.Is(err, registry.Quota) {
+	if _, unknown := errors.AsType[cli.UnknownOutcomeError](err); !unknown && errors.Is(err, registry.Quota) {
 		state = "does not work yet"
 	}
 	keep := "both sheets"
@@ -90,7 +90,7 @@ func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.NewSheet, err er
 }
 
 // sayHowToKeep tells the holder what to do with the old and the new recovery sheet after a replacement.
-func sayHowToKeep(s *program.Session, done *holder.Replaced) {
+func sayHowToKeep(s *program.Session, done *holder.SheetReplacement) {
 	s.Say("print the new sheet, %s, and then delete that file: whoever has it can take over the passport", done.File)
 	s.Say("if you have the old sheet, mark it as replaced, and keep it: a registry that is restored from a backup may know only that one")
 }
@@ -103,8 +103,8 @@ func replaceLostSheet(ctx context.Context, opts *walletRecoverOptions, dev *hold
 	sayHowToKeep(opts.session, done)
 
 	result := struct {
-		ID       registry.ID      `json:"id"`
-		NewSheet *holder.Replaced `json:"newSheet"`
+		ID       registry.ID              `json:"id"`
+		NewSheet *holder.SheetReplacement `json:"newSheet"`
 	}{dev.Owner.Passport, done}
 	return opts.session.ShowName(result, "passport", string(result.ID))
 }

@@ -25,7 +25,7 @@ import (
 
 type walletRecoverOptions struct {
 	Access
-	claim   holder.Claim
+	claim   holder.RecoverOptions
 	undo    string
 	keyFile string
 	arg     string
@@ -70,7 +70,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
   dcann wallet recover --keep-keys --key safe.pem did:dcann:xz:b…   a passport that has no sheet
   dcann wallet recover --new-sheet new.txt sheet.txt           somebody has seen the sheet
   dcann wallet recover --new-sheet new.txt --lost-sheet        the sheet is lost`,
-		Args:        cli.AtMost("SHEET"),
+		Args:        cli.OptionalArg("SHEET"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.arg = strings.Join(args, "")
@@ -85,7 +85,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the keys of your other devices, because none was lost or stolen")
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
 	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
-	program.Resumed.Declare(f, "new-sheet")
+	program.ResumableFile.Declare(f, "new-sheet")
 	f.BoolVar(&opts.lostSheet, "lost-sheet", false, "with --new-sheet: sign with this device, because the old sheet is lost")
 	f.BoolVar(&opts.abandon, "abandon", false, "with --new-sheet: give up a newer sheet that a restore of the registry has lost")
 	opts.AddFlags(s, c)
@@ -93,7 +93,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 }
 
 func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err error) {
-	if err := opts.session.RefusePassphrase(cli.SealAfterwards, append(keyFilesOf(opts.session.Wallet), opts.keyFile)...); err != nil {
+	if err := opts.session.RejectUnusedPassphrase(cli.EncryptKeysAdvice, append(keyFilesOf(opts.session.Wallet), opts.keyFile)...); err != nil {
 		return err
 	}
 	if opts.newSheet != "" {
@@ -108,7 +108,9 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 		if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
 			return program.ConfigError(err)
 		}
-		opts.claim.Choose = func(changes []holder.Change) (holder.Undo, error) { return chooseUndo(ctx, opts, changes) }
+		opts.claim.Choose = func(changes []holder.UndoableChange) (holder.UndoChoice, error) {
+			return chooseUndo(ctx, opts, changes)
+		}
 		run = recoverWallet
 	}
 	if opts.newSheet != "" && !opts.lostSheet { // a new sheet locks the other device out, so don't advise an undo
@@ -132,7 +134,7 @@ func keyFilesOf(dir wallet.Dir) (files []string) {
 }
 
 // readRecovery sets r's passport and recovery key, from a recovery sheet or, with --key, from a DID and a key file.
-func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg, keyFile string) (err error) {
+func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOptions, arg, keyFile string) (err error) {
 	if keyFile != "" {
 		r.Passport, err = program.ParseID(arg)
 		r.Key = func([]jws.Multikey) (jws.PrivateKey, error) {
@@ -165,12 +167,12 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.Claim, arg,
 	return err
 }
 
-// chooseUndo implements holder.Claim.Choose. It lists the passport's recent changes, and picks the first one to undo from --undo
+// chooseUndo implements holder.RecoverOptions.Choose. It lists the passport's recent changes, and picks the first one to undo from --undo
 // or by prompting.
-func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.Change) (holder.Undo, error) {
+func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.UndoableChange) (holder.UndoChoice, error) {
 	s := opts.session
 	undo := opts.undo
-	asks := undo == "" && opts.prompt.Asks()
+	asks := undo == "" && opts.prompt.Interactive()
 	for _, c := range changes {
 		s.Say("%s: somebody %s (operation %s)", c.Time.UTC().Format(time.RFC3339), c.Words, c.Op)
 		for _, effect := range c.Effects {
@@ -182,25 +184,25 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 				s.Say("--keep-keys would keep the thief's device, so all other devices will be removed. Add yours again afterwards")
 			}
 			if err != nil || !byHolder {
-				return holder.Undo{From: c.Op, Theft: true}, err
+				return holder.UndoChoice{From: c.Op, Theft: true}, err
 			}
 		}
 	}
 
 	switch {
 	case asks || undo == "none":
-		return holder.Undo{}, nil
+		return holder.UndoChoice{}, nil
 	case undo == "":
-		return holder.Undo{}, errUndoNeeded(opts, changes)
-	case !slices.ContainsFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo }):
-		return holder.Undo{}, errtag.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
+		return holder.UndoChoice{}, errUndoNeeded(opts, changes)
+	case !slices.ContainsFunc(changes, func(c holder.UndoableChange) bool { return string(c.Op) == undo }):
+		return holder.UndoChoice{}, errtag.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
 	}
-	return holder.Undo{From: registry.OpID(undo)}, nil
+	return holder.UndoChoice{From: registry.OpID(undo)}, nil
 }
 
 // errUndoNeeded prints the command line for each possible --undo value, and returns an error that asks the user to pick one.
 // There is no default, because a thief signs with the same device key as the owner.
-func errUndoNeeded(opts *walletRecoverOptions, changes []holder.Change) error {
+func errUndoNeeded(opts *walletRecoverOptions, changes []holder.UndoableChange) error {
 	s := opts.session
 	asksToKeep := func(arg string) bool { return strings.HasPrefix(arg, "--keep-keys") }
 	replacing := slices.DeleteFunc(slices.Clone(s.Args), asksToKeep)
@@ -227,7 +229,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		s.Say("operation %s and all later operations were undone. To see whether files were deleted, run dcann vault ls --deleted",
 			done.Undone)
 	}
-	s.Say("this wallet has the passport now, with %s", text.Counted(len(done.Strands), "strand", "strands"))
+	s.Say("this wallet has the passport now, with %s", text.Plural(len(done.Strands), "strand", "strands"))
 	if done.NewSheet != nil {
 		sayHowToKeep(s, done.NewSheet)
 	}
@@ -241,7 +243,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	}
 	warnOfMoves(s, moves)
 
-	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {
+	if done.Grants, err = p.Recovery.ReviewGrants(ctx, opts.prompt.Interactive()); err != nil {
 		s.Say("WARNING: not all your grants could be checked: %v. Check them with dcann grant list", err)
 		done.Incomplete = true
 		if !opts.claim.KeepKeys || done.Undone != "" {
@@ -252,7 +254,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	for _, g := range done.Grants {
 		switch {
 		case g.Status != string(grant.KeyGone):
-		case !p.Recovery.CanKeep(g):
+		case !p.Recovery.CanReissue(g):
 			s.Say("a grant to %s, dated %s, cannot be kept, because its strand is no longer at %s. To share again, approve a new "+
 				"request of that company. To end this grant: dcann grant revoke %s",
 				g.Company, g.Issued.Format(time.RFC3339), g.Vault, short(g))

@@ -39,7 +39,7 @@ func newWishAddCommand(s *program.Session) *cobra.Command {
 		Use:         "add WORDS…",
 		Short:       "add a wish, or change its expiry",
 		Example:     `  dcann wish add a bicycle --until March`,
-		Args:        cli.AtLeast("WORDS"),
+		Args:        cli.MinimumArgs("WORDS"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.text = strings.Join(args, " ")
@@ -69,7 +69,7 @@ func newWishListCommand(s *program.Session) *cobra.Command {
 		Use:         "list",
 		Short:       "list your wishes",
 		Example:     `  dcann wish list`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(*cobra.Command, []string) error {
 			return runWishList(s)
@@ -100,7 +100,7 @@ func newWishRmCommand(s *program.Session) *cobra.Command {
 		Short:       "remove a wish",
 		Long:        "Removes a wish from your wallet. WORDS is its text, as shown by dcann wish list.",
 		Example:     `  dcann wish rm a bicycle`,
-		Args:        cli.AtLeast("WORDS"),
+		Args:        cli.MinimumArgs("WORDS"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.text = strings.Join(args, " ")
@@ -114,7 +114,7 @@ func runWishRm(opts *wishRmOptions) error {
 		i := slices.IndexFunc(all, func(w offers.Wish) bool { return strings.EqualFold(w.Text, opts.text) })
 		if i < 0 {
 			i = slices.IndexFunc(all,
-				func(w offers.Wish) bool { return slices.Equal(offers.Words(w.Text), offers.Words(opts.text)) })
+				func(w offers.Wish) bool { return slices.Equal(offers.Keywords(w.Text), offers.Keywords(opts.text)) })
 		}
 		if i < 0 {
 			return nil, registry.Errorf(registry.NotFound, "you have no wish %.100s: see dcann wish list",
@@ -140,7 +140,7 @@ func showWishes(s *program.Session, all []offers.Wish, today time.Time) error {
 		s.Say("you have no wishes")
 	}
 	return render.ShowTable(s, all, "WISH\tUNTIL", func(w offers.Wish) []string {
-		if w.Over(today) {
+		if w.Expired(today) {
 			w.Until += " (over)"
 		}
 		return []string{w.Text, cmp.Or(w.Until, "no end")}

@@ -36,9 +36,9 @@ import (
 
 // Names of the key files in a Dir.
 const (
-	RotationFile  = "rotation.pem"
-	SignFile      = "sign.pem"
-	backupKeyFile = "backup-key.txt"
+	RotationKeyFile = "rotation.pem"
+	SigningKeyFile  = "sign.pem"
+	backupKeyFile   = "backup-key.txt"
 )
 
 // Dir is the configuration directory that an init command writes to.
@@ -72,7 +72,7 @@ func (d Dir) Country(ctx context.Context, id registry.ID) (registry.Country, err
 	return at.Country, err
 }
 
-// Register registers r as an organisation with the given name, the domain of serverURL and the signing key in SignFile. Repeating
+// Register registers r as an organisation with the given name, the domain of serverURL and the signing key in SigningKeyFile. Repeating
 // the call returns the same identifier.
 func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, rotationKey string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
@@ -81,7 +81,7 @@ func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, 
 	}
 
 	r.Kind = registry.Organisation
-	r.Name = names.Normal(name)
+	r.Name = names.Normalize(name)
 	r.Domain = u.Hostname()
 	if u.Scheme == "http" {
 		r.Domain = u.Host
@@ -89,7 +89,7 @@ func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, 
 	if err := names.Check(r.Name); err != nil {
 		return "", errtag.Usagef("--name %q: %v", name, err)
 	}
-	if err := signing.AddKeys(d.Session, r, registry.UseSign, []string{d.Path(SignFile)}); err != nil {
+	if err := signing.AddKeys(d.Session, r, registry.UseSign, []string{d.Path(SigningKeyFile)}); err != nil {
 		return "", err
 	}
 
@@ -100,13 +100,13 @@ func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, 
 
 // Record returns the current record of the organisation id. It fails if the organisation lacks role.
 func (d Dir) Record(ctx context.Context, id registry.ID, role registry.Role) (wire.Record, error) {
-	c, err := d.Session.Network().ClientThatReads(wire.Linearizable)
+	c, err := d.Session.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return wire.Record{}, err
 	}
 	defer c.Close()
 	r, err := c.Record(ctx, id)
-	if err == nil && (r.Organisation == nil || !slices.Contains(render.Shown(r).Roles, string(role))) {
+	if err == nil && (r.Organisation == nil || !slices.Contains(render.DisplayFields(r).Roles, string(role))) {
 		err = errtag.Usagef("%s is not an organisation with the role %s: see dcann org update --help", id, role)
 	}
 	return r, err
@@ -114,8 +114,8 @@ func (d Dir) Record(ctx context.Context, id registry.ID, role registry.Role) (wi
 
 // PrintKeyAdvice tells the user to move the rotation key and the backup key off the server, if they are still in the directory.
 func (d Dir) PrintKeyAdvice(w io.Writer) {
-	if _, err := os.Stat(d.Path(RotationFile)); err == nil {
-		fmt.Fprintf(w, "\nMove %s to a safe place. It owns your record, and no server needs it.\n", d.Path(RotationFile))
+	if _, err := os.Stat(d.Path(RotationKeyFile)); err == nil {
+		fmt.Fprintf(w, "\nMove %s to a safe place. It owns your record, and no server needs it.\n", d.Path(RotationKeyFile))
 	}
 	if _, err := os.Stat(d.Path(backupKeyFile)); err == nil {
 		fmt.Fprintf(w, "\nKeep %s off the server, in two safe places. No backup can be restored without it.\n", d.Path(backupKeyFile))
@@ -132,7 +132,7 @@ func Render(source string, values any) ([]byte, error) {
 
 // TrustSettings returns the settings that make a server trust the same registries as this command. It adds the trust file or the
 // zone root that they name to files.
-func (d Dir) Trust(files map[string][]byte) (_ map[string]any, err error) {
+func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}
 	if a.CA != "" {

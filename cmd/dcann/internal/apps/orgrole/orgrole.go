@@ -35,7 +35,7 @@ func New(own Role) settings.Role { return &role{Role: own} }
 
 // NewKeyVerified returns a settings.Role that opens own only once the organisation's verified record lists the server's signing
 // key. Errors from own.Load become usage errors.
-func Proved(own Role) settings.Role { return &role{Role: own, proved: true} }
+func NewKeyVerified(own Role) settings.Role { return &role{Role: own, proved: true} }
 
 // Unwrap returns the Role that was passed to New or NewKeyVerified.
 func Unwrap(r settings.Reader) Role { return r.(*role).Role }
@@ -77,13 +77,13 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 		return parts, err
 	}
 	if r.proved {
-		open = orgserver.Proved(open, r.Rate)
+		open = orgserver.OpenWhenKeyVerified(open, r.Rate)
 	}
 
 	org := &env.Org
 	trusted := &org.Registries
 	s := &orgserver.Server{HTTP: env.HTTP, Signer: org.Signer,
-		Title: org.Setting, Contact: org.Contact, Socket: env.SocketPath(), Monitor: org.Monitor,
+		RoleName: org.Setting, Contact: org.Contact, AdminSocket: env.SocketPath(), MonitorAddress: org.Monitor,
 		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback},
 		Registries: &orgserver.Registries{File: trusted.File, Zone: trusted.Zone, ZoneRefresh: trusted.ZoneRefresh,
 			Options: resolver.Options{Refresh: trusted.Refresh, Transport: trusted.Transport}}}

@@ -45,7 +45,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 		Use:         "list",
 		Short:       "list the shapes",
 		Example:     "  dcann shape list",
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(*cobra.Command, []string) error {
 			var all []shapeView
@@ -53,7 +53,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 				all = append(all, viewOf(sh))
 			}
 			return render.ShowTable(s, all, "SHAPE\tCLASS\tRECORD", func(v shapeView) []string {
-				return []string{v.Name, input.Name(v.Class), v.Title}
+				return []string{v.Name, input.TermName(v.Class), v.Title}
 			})
 		},
 	}
@@ -66,7 +66,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Long:  "Shows a shape's fields and an example record. -o json prints its JSON Schema.",
 		Example: `  dcann shape show purchase
   dcann shape show purchase -o json > purchase.schema.json`,
-		Args:        cli.Exactly("SHAPE"),
+		Args:        cli.ExactArgs("SHAPE"),
 		ValidArgs:   cli.ShapeNames(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -81,7 +81,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 
 func printShape(w io.Writer, sh shape.Shape) {
 	v := viewOf(sh)
-	_ = program.PrintLine(w, "%s. Its files are %s, in a strand of the class %s.", v.Title, v.Files, input.Name(v.Class))
+	_ = program.PrintLine(w, "%s. Its files are %s, in a strand of the class %s.", v.Title, v.Files, input.TermName(v.Class))
 	_ = program.PrintLine(w, "")
 	render.WriteTable(w, sh.Members(), "MEMBER\tNEEDED\tMEANING\tFORM", func(m shape.Member) []string {
 		return []string{m.Name, map[bool]string{true: "yes", false: "no"}[m.Required], m.Meaning, m.Form}

@@ -77,7 +77,7 @@ func TestInvalidBackupFlagsFailBeforeContactingServer(t *testing.T) {
 }
 
 // A backup for two recipients opens with either key: here the binary form with the first, and the ASCII form with the second.
-func TestEachRecipientOpensTheBackup(t *testing.T) {
+func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 	first := newAgeIdentity(t)
 	second := newAgeIdentity(t)
 	savedOnWindows := func(key string) string { return tempFileWith(t, "\ufeff# a comment\r\n  "+key+" \r\n") }
@@ -87,8 +87,8 @@ func TestEachRecipientOpensTheBackup(t *testing.T) {
 		return backups.Result{}, err
 	}
 	from := backups.Source{
-		Open:   func() (backups.Stream, error) { return backups.Stream{Closer: io.NopCloser(nil), Copy: copyTo}, nil },
-		Report: func() error { return nil },
+		Open:         func() (backups.Stream, error) { return backups.Stream{Closer: io.NopCloser(nil), Copy: copyTo}, nil },
+		ReportStored: func() error { return nil },
 	}
 
 	var binary, armored bytes.Buffer
@@ -112,14 +112,14 @@ func TestEachRecipientOpensTheBackup(t *testing.T) {
 	}
 }
 
-func TestEmptyRehearseFlagStartsNoRealRestore(t *testing.T) {
+func TestEmptyRehearseFlagStillSelectsTestRestore(t *testing.T) {
 	var restore Restore
 	c := new(cobra.Command)
 	restore.AddTo(c)
 	if err := c.ParseFlags([]string{"--rehearse", ""}); err != nil {
 		t.Fatal(err)
 	}
-	if err := restore.Begin(&program.Session{Command: c, Now: time.Now}); err != nil || !restore.Rehearsing {
-		t.Errorf("got %v, and a test restore: %t; want a test restore", err, restore.Rehearsing)
+	if err := restore.Begin(&program.Session{Command: c, Now: time.Now}); err != nil || !restore.IsTestRestore {
+		t.Errorf("got %v, and a test restore: %t; want a test restore", err, restore.IsTestRestore)
 	}
 }

@@ -54,8 +54,8 @@ func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 	}
 
 	text, err := input.Text(saved, "the file")
-	if backups.IsAge(saved) || backups.IsAge(text) {
-		text, err = s.Keyring().Unseal(path, saved)
+	if backups.IsAgeEncrypted(saved) || backups.IsAgeEncrypted(text) {
+		text, err = s.Keyring().Decrypt(path, saved)
 	}
 	if err != nil {
 		return nil, err

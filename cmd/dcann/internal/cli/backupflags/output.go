@@ -28,7 +28,7 @@ func Env(s *program.Session, where settings.BackupSettings) backups.Env {
 	if s.RetryIsGiven() {
 		env.Retry = &s.Retry
 	}
-	if s.Typed("timeout") {
+	if s.OnCommandLine("timeout") {
 		env.Timeout = s.Timeout
 	}
 	return env
@@ -68,7 +68,7 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 	f := c.Flags()
 	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
-	program.Backup.Declare(f, "to")
+	program.BackupFile.Declare(f, "to")
 	cli.WritesPlainSecrets(c, "give --recipient, or set backup-recipients")
 	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
 	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
@@ -84,7 +84,7 @@ func (o *Output) Configure(s *program.Session, where settings.BackupSettings) er
 	o.Env = Env(s, where)
 	o.Stdout = s.Stdout
 	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(where) }
-	o.PlainChosen = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.IsNoRecipient)
+	o.AllowUnencrypted = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.IsNoRecipient)
 
 	c := s.Command
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {

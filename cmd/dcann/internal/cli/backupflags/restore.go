@@ -20,10 +20,10 @@ import (
 
 // Restore holds the flags and the argument of a restore command.
 type Restore struct {
-	backups.Choice
-	Rehearsal  backups.Rehearsal
-	Rehearsing bool
-	PlansNamed bool // allow --plan when SOURCE is a single backup
+	backups.RestoreSelector
+	TestRestore           backups.TestRestore
+	IsTestRestore         bool
+	AllowSingleBackupPlan bool // allow --plan when SOURCE is a single backup
 
 	session    *program.Session
 	identities Identities
@@ -51,20 +51,20 @@ that limit.`
 // AddTo registers the flags, their help and the optional SOURCE argument on c. The command must call Begin, Locate and Finish.
 func (r *Restore) AddTo(c *cobra.Command) {
 	c.Long += restoreHelp
-	c.Args = cli.AtMost("SOURCE")
+	c.Args = cli.OptionalArg("SOURCE")
 	r.identities.AddTo(c)
 
 	f := c.Flags()
 	f.StringVar(&r.Timeline, "timeline", "", "restore the timeline with this `ID`, from dcann backup list")
 	f.String("until", "", "restore only data up to this `time`, such as 2026-07-01T14:30:00Z")
 	f.BoolVar(&r.PlanOnly, "plan", false, "only print the names of the files that would be restored")
-	f.StringVar(&r.Rehearsal.Dir, "rehearse", "", "run a test restore in this scratch `directory`, which must be new or empty")
-	program.Edited.Declare(f, "rehearse")
-	f.BoolVar(&r.Rehearsal.Unattended, "unattended", false,
+	f.StringVar(&r.TestRestore.Dir, "rehearse", "", "run a test restore in this scratch `directory`, which must be new or empty")
+	program.EditedFile.Declare(f, "rehearse")
+	f.BoolVar(&r.TestRestore.Unattended, "unattended", false,
 		"with --rehearse: delete the copy, and fail if the recovery point is too old")
-	f.DurationVar(&r.Rehearsal.MaxAge, "max-age", 0,
+	f.DurationVar(&r.TestRestore.MaxAge, "max-age", 0,
 		"with --unattended: maximum age of the recovery point (default 1h; 30h for a gate's or a connector's full backup)")
-	f.StringVar(&r.Rehearsal.MetricsFile, "metrics-file", "",
+	f.StringVar(&r.TestRestore.MetricsFile, "metrics-file", "",
 		"with --unattended: write the result to this `file`, for Prometheus's node exporter")
 	program.MetricsFile.Declare(f, "metrics-file")
 }
@@ -74,19 +74,19 @@ func (r *Restore) Begin(s *program.Session) error {
 	f := s.Command.Flags()
 	r.session = s
 	r.Print = r.printPlan
-	r.Rehearsing = f.Changed("rehearse") // even if empty: an unset variable must not start a real restore
-	r.Rehearsal.Env = backups.Env{Now: s.Now, Say: s.Say}
-	r.Rehearsal.Began = s.Now()
-	r.Rehearsal.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))
-	r.Rehearsal.Report = r.printFindings
+	r.IsTestRestore = f.Changed("rehearse") // even if empty: an unset variable must not start a real restore
+	r.TestRestore.Env = backups.Env{Now: s.Now, Say: s.Say}
+	r.TestRestore.Began = s.Now()
+	r.TestRestore.Log = slog.New(slog.NewTextHandler(s.Stderr, nil))
+	r.TestRestore.Report = r.printFindings
 
 	switch {
-	case r.Rehearsal.Unattended && (!r.Rehearsing || f.Changed("plan")):
+	case r.TestRestore.Unattended && (!r.IsTestRestore || f.Changed("plan")):
 		return errtag.Usagef("--unattended works only with --rehearse, and without --plan")
-	case !r.Rehearsal.Unattended && (f.Changed("max-age") || f.Changed("metrics-file")):
+	case !r.TestRestore.Unattended && (f.Changed("max-age") || f.Changed("metrics-file")):
 		return errtag.Usagef("--max-age and --metrics-file work only with --rehearse and --unattended")
-	case f.Changed("max-age") && r.Rehearsal.MaxAge <= 0:
-		return errtag.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.Rehearsal.MaxAge)
+	case f.Changed("max-age") && r.TestRestore.MaxAge <= 0:
+		return errtag.Usagef("--max-age is %s: expected a positive duration, such as 30h", r.TestRestore.MaxAge)
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
 		return errtag.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
 	case backups.IsDestination(args[0]):
 		r.Destination = args[0]
-	case r.PlanOnly && !r.PlansNamed:
+	case r.PlanOnly && !r.AllowSingleBackupPlan:
 		return errtag.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
 	default:
 		r.File = args[0]
@@ -124,7 +124,7 @@ func (r *Restore) Finish(ctx context.Context, server string, outcome error) erro
 	if r.Input != nil {
 		r.Close()
 	}
-	return r.Rehearsal.Record(ctx, server, r.AdviseOlder(outcome))
+	return r.TestRestore.WriteMetrics(ctx, server, r.SuggestOlderBackup(outcome))
 }
 
 // TimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because a
@@ -147,7 +147,7 @@ func TimeFlag(c program.Command, name string) (time.Time, error) {
 }
 
 // printPlan prints the restore plan: as the command's result with --plan, and otherwise as progress messages.
-func (r *Restore) printPlan(plan backups.Description) error {
+func (r *Restore) printPlan(plan backups.PlanDescription) error {
 	if r.PlanOnly {
 		return r.show(plan, plan.Lines()...)
 	}
@@ -158,7 +158,7 @@ func (r *Restore) printPlan(plan backups.Description) error {
 	return nil
 }
 
-func (r *Restore) printFindings(found backups.Findings, dir string, took time.Duration) error {
+func (r *Restore) printFindings(found backups.TestRestoreResult, dir string, took time.Duration) error {
 	verdict := "passed"
 	if found.Problem != nil {
 		verdict = "found problems"

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func TestGroupsOmitCommandsThatTheProgramLacks(t *testing.T) {
+func TestHelpGroupsOmitUnregisteredCommands(t *testing.T) {
 	root := &cobra.Command{Use: "dcann"}
 	for _, name := range []string{"serve", "bench"} {
 		root.AddCommand(&cobra.Command{Use: name, Short: "about " + name, Run: func(*cobra.Command, []string) {}})

@@ -53,7 +53,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
 			if err != nil || len(rest) > 0 && !c.DisableFlagParsing { // DisableFlagParsing marks a stub for a group not in this build
-				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.NearCommand(c, rest))
+				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.SuggestCommand(c, rest))
 			}
 			c.InitDefaultHelpFlag()
 			return c.Help()

@@ -26,13 +26,13 @@ type Answer struct {
 }
 
 // FailedAnswer returns the Answer for the identifier text, whose lookup failed with err.
-func RefusedLine(text string, err error) Answer {
+func FailedAnswer(text string, err error) Answer {
 	p := wire.ProblemOf(err)
 	return Answer{ID: text, Status: p.Status, Problem: &p}
 }
 
 // Failure returns the reason why the item has no result, or nil if it has one.
-func (a Answer) Refusal() *registry.Error {
+func (a Answer) Failure() *registry.Error {
 	switch {
 	case a.Shown != nil, a.Op != "":
 		return nil
@@ -47,7 +47,7 @@ type Resolver func(ctx context.Context, items []Item, report func(Answer) error)
 
 // ResolveAll is like calling resolve, but also accepts items with an invalid identifier, which it reports as failed without
 // resolving them.
-func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item, Answer) error) error {
+func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report func(Item, Answer) error) error {
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
 	next := func(found Answer) error {
 		it := items[0]
@@ -57,7 +57,7 @@ func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item,
 	}
 	refuse := func() (err error) {
 		for err == nil && len(items) > 0 && items[0].Err != nil {
-			err = next(RefusedLine(items[0].Text, items[0].Err))
+			err = next(FailedAnswer(items[0].Text, items[0].Err))
 		}
 		return err
 	}
@@ -74,7 +74,7 @@ func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item,
 }
 
 // MapInOrder calls one for up to atOnce items concurrently, and reports the results in input order. It stops at the first error.
-func InOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (Answer, error),
+func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (Answer, error),
 	report func(Answer) error) error {
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -40,7 +40,7 @@ func (l *Flags) AddColumn(f *pflag.FlagSet) {
 func (l *Flags) Add(f *pflag.FlagSet) {
 	l.AddColumn(f)
 	f.StringVar(&l.Out, "out", "", "output `file` for a list's results; rerun within 6 hours to resume an interrupted run")
-	program.Results.Declare(f, "out")
+	program.ResultsFile.Declare(f, "out")
 }
 
 // CheckColumn rejects --column and --strand-column if no argument is a list.
@@ -48,7 +48,7 @@ func (l *Flags) CheckColumn(s *program.Session, args []string) error {
 	if slices.ContainsFunc(args, IsList) {
 		return nil
 	}
-	return s.RefuseTyped("without a list file", "column", "strand-column")
+	return s.RejectFlags("without a list file", "column", "strand-column")
 }
 
 // IsList reports whether arg names a list rather than an identifier. A missing file is still a list if it has a text or
@@ -149,7 +149,7 @@ func (l *Reader) begin() (err error) {
 		}
 	}
 
-	l.Table, err = table.Open(counting{in, &l.read}, table.Identifiers(l.column))
+	l.Table, err = table.Open(counting{in, &l.read}, table.IdentifierColumn(l.column))
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (l *Reader) sayLayout() {
 	}
 
 	if header := l.Table.Header; header.Cells != nil {
-		l.session.Say("%s: the identifiers are in column %s, below line %d", l.Name, table.Describe(header, l.Table.Key), header.Line)
+		l.session.Say("%s: the identifiers are in column %s, below line %d", l.Name, table.DescribeColumn(header, l.Table.Key), header.Line)
 	}
 }
 
@@ -206,7 +206,7 @@ func (l *Reader) Next() (Item, error) {
 				return item, nil
 			}
 			l.ended = true
-			l.line = l.offset + l.Table.Lines()
+			l.line = l.offset + l.Table.LinesRead()
 		case len(l.Args) == 0:
 			return Item{}, io.EOF
 		case IsList(l.Args[0]):
@@ -224,16 +224,16 @@ func (l *Reader) Next() (Item, error) {
 	}
 }
 
-// A batch has at most BatchItems items, and ends early once its rows reach batchBytes.
+// A batch has at most MaxBatchItems items, and ends early once its rows reach batchBytes.
 const (
-	BatchItems = 1000
-	batchBytes = 4 << 20
+	MaxBatchItems = 1000
+	batchBytes    = 4 << 20
 )
 
 // batch reads the next batch of items. The items are valid even if the error is not nil. The error is io.EOF at the end of the
 // input.
 func batch(next func() (Item, error)) (items []Item, err error) {
-	for size := 0; len(items) < BatchItems && size < batchBytes; {
+	for size := 0; len(items) < MaxBatchItems && size < batchBytes; {
 		it, err := next()
 		if err != nil {
 			return items, err

@@ -24,7 +24,7 @@ const (
 
 	// deadCountryTimeout is how long a row waits for a country that has used up its retry time. The fetch continues in the
 	// background, so that later rows succeed once the country is back.
-	deadSilence = 3 * time.Second
+	deadCountryTimeout = 3 * time.Second
 )
 
 // provingAtOnce is the number of identifiers that are looked up concurrently.
@@ -32,8 +32,8 @@ const provingAtOnce = 16
 
 // ListResolver returns a lists.Resolver that verifies each record. With keepGoing, an outage that outlasts --retry fails only
 // that country's rows. Otherwise it aborts the list.
-func (p *Prover) Each(keepGoing bool) lists.Resolver {
-	return p.EachWith(ListOptions{KeepGoing: keepGoing})
+func (p *Prover) ListResolver(keepGoing bool) lists.Resolver {
+	return p.ListResolverWith(ListOptions{KeepGoing: keepGoing})
 }
 
 // ListOptions are the options of ListResolverWith.
@@ -44,14 +44,14 @@ type ListOptions struct {
 }
 
 // ListResolverWith is like ListResolver, with more options.
-func (p *Prover) EachWith(o ListOptions) lists.Resolver {
+func (p *Prover) ListResolverWith(o ListOptions) lists.Resolver {
 	keepGoing := o.KeepGoing
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
 		current := o.Published
 		q := resolver.Query{Hint: p.Hint, Batch: batch, After: o.After}
 		if !o.Published {
 			q.Miss = func(country registry.Country) (err error) {
-				current, err = p.awaitSeal(ctx, country)
+				current, err = p.awaitCheckpoint(ctx, country)
 				return err
 			}
 		}
@@ -61,7 +61,7 @@ func (p *Prover) EachWith(o ListOptions) lists.Resolver {
 		case ctx.Err() != nil, !keepGoing && program.ExitCode(err) == program.ExitUnavailable:
 			return lists.Answer{}, cmp.Or(ctx.Err(), err)
 		case err != nil:
-			return lists.RefusedLine(it.Text, err), nil
+			return lists.FailedAnswer(it.Text, err), nil
 		}
 		shown := recordOf(r)
 		shown.Proof = &r.Proof
@@ -75,7 +75,7 @@ func (p *Prover) EachWith(o ListOptions) lists.Resolver {
 		}
 		batch := p.Resolver.NewBatch(dids)
 		defer batch.Close()
-		return lists.InOrder(ctx, items, provingAtOnce,
+		return lists.MapInOrder(ctx, items, provingAtOnce,
 			func(ctx context.Context, it lists.Item) (lists.Answer, error) { return one(ctx, batch, it) }, report)
 	}
 }
@@ -87,7 +87,7 @@ func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, 
 	// Any row may depend on an unreachable country, because its record has moved there or its provider is there.
 	dead := p.outages.Exhausted()
 	if keepGoing && len(dead) > 0 {
-		q.Silence = deadSilence
+		q.Silence = deadCountryTimeout
 	}
 
 	for {

@@ -31,7 +31,7 @@ import (
 
 // SignerFor returns a grant.Signer for key, with the key ID under which the organisation own lists it. It fails unless key is a
 // current signing key of an active organisation.
-func SignKeyOf(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
+func SignerFor(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if own.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
 	}
@@ -48,13 +48,13 @@ func SignKeyOf(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 // Prover looks up records, and verifies their proofs against the command's trust file or root zone. It is safe for concurrent
 // use.
 type Prover struct {
-	session  *program.Session
-	Resolver *resolver.Resolver
-	trust    resolver.Trust
-	dir      resolver.Dir       // empty without a wallet directory
-	Waited   sync.Map           // country -> *checkpointWait; for lists
-	forList  bool               // the command resolves a list
-	outages  *listretry.Windows // for lists
+	session         *program.Session
+	Resolver        *resolver.Resolver
+	trust           resolver.Trust
+	dir             resolver.Dir       // empty without a wallet directory
+	CheckpointWaits sync.Map           // country -> *checkpointWait; for lists
+	forList         bool               // the command resolves a list
+	outages         *listretry.Tracker // for lists
 
 	reloads  bool            // the command runs until it is stopped
 	reloaded *trustfile.File // nil unless the trust file is reloaded
@@ -68,7 +68,7 @@ type Prover struct {
 // returns cli.ErrNoTrust if there is neither.
 func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
 	s := p.session
-	file, err := Trust(s, "")
+	file, err := FindTrust(s, "")
 	if err != nil && !errors.Is(err, cli.ErrNoTrust) {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 	if zone, err := p.followZone(ctx, first); !errors.Is(err, program.ErrNoZone) {
 		p.Follower = zone
 		if err == nil && p.watchTrust(file.From, nil) {
-			return trustfile.Demanding(zone, p.reloaded.Signers), nil
+			return trustfile.OverrideSigners(zone, p.reloaded.Signers), nil
 		}
 		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
 	}
@@ -94,7 +94,7 @@ func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolv
 	return trust, nil
 }
 
-// nodesFor implements trustfile.Nodes. URLs in the trust file take precedence, unless --registry is on the command line.
+// nodesFor implements trustfile.NodesFunc. URLs in the trust file take precedence, unless --registry is on the command line.
 func (p *Prover) nodesFor(file *proof.Trust) []string {
 	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
 	if namesNodes && !p.session.Command.Flags().Changed("registry") {
@@ -114,12 +114,12 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 
 	version := stored.Zone().Version
 	for _, id := range first {
-		_, _ = p.beginSealWait(ctx, stored, id.Country()) // on error, awaitCheckpoint retries with the refreshed zone
+		_, _ = p.beginCheckpointWait(ctx, stored, id.Country()) // on error, awaitCheckpoint retries with the refreshed zone
 	}
 
 	zone, err := s.FollowZone(ctx)
 	if err == nil && zone.Zone().Version != version { // the countries' nodes may have changed
-		p.Waited.Clear()
+		p.CheckpointWaits.Clear()
 	}
 	return zone, err
 }
@@ -200,7 +200,7 @@ func (p *Prover) outcome(r *resolver.Result, err error, current bool) (*resolver
 		e.Kind = resolver.Stale
 		e.Detail += "; but the registry is late in publishing, so try again"
 	case e.Kind == resolver.CacheFailed:
-		return nil, cacheUnusable.Of(registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir))
+		return nil, cacheUnusable.Wrap(registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir))
 	}
 	return nil, e.Refusal()
 }
@@ -218,14 +218,14 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 
 	if document {
 		p.session.Say("proved: %s", strings.Join(proofLines(r), "; "))
-		return program.WriteJSON(p.session.Stdout, jsontext.Value(resolverserver.Resolution(r)))
+		return program.WriteJSON(p.session.Stdout, jsontext.Value(resolverserver.DIDResolutionJSON(r)))
 	}
 	return p.session.Show(r, func(w io.Writer) {
 		record := recordOf(r)
 		record.Proof = nil // proofLines prints it in more detail
 		render.WriteLookup(w, record)
 		for i, text := range proofLines(r) {
-			_ = program.PrintLine(w, "  %-10s %s", program.First(i, "proved"), text)
+			_ = program.PrintLine(w, "  %-10s %s", program.LabelFirst(i, "proved"), text)
 		}
 	})
 }

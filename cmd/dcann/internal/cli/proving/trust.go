@@ -17,7 +17,7 @@ import (
 
 // FindTrust reads the first available trust file: --trust, the wallet's trust file, or the one saved in the wallet with the proof
 // of id. id may be empty. FindTrust returns cli.ErrNoTrust if there is none.
-func Trust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
+func FindTrust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)
 	}
@@ -51,13 +51,13 @@ func ReadTrust(path string) (wallet.Trusted, error) {
 
 // TrustForBundle returns the trust configuration to verify b against: --trust, or else the root zone, or else the wallet's trust
 // file.
-func DemandedTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
+func TrustForBundle(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
 	if s.TrustFile == "" {
 		if t, err := zoneTrust(ctx, s, b); !errors.Is(err, program.ErrNoZone) {
 			return t, err
 		}
 	}
-	t, err := Trust(s, "")
+	t, err := FindTrust(s, "")
 	if errors.Is(err, cli.ErrNoTrust) {
 		err = wallet.ErrNoTrust
 	}
@@ -65,16 +65,16 @@ func DemandedTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wa
 }
 
 // PrefetchTrust starts refreshing the root zone if TrustForBundle will need it. Call it before the command's first request.
-func BeginTrust(s *program.Session) {
+func PrefetchTrust(s *program.Session) {
 	if s.TrustFile == "" {
-		s.BeginZone()
+		s.StartZoneRefresh()
 	}
 }
 
 // zoneTrust returns the signers that the root zone requires for b. The returned trust file text also covers the countries that
 // the passport has left, so that b can be verified later without the zone.
 func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
-	z, signers, err := InZone(ctx, s, b.Country())
+	z, signers, err := ZoneSigners(ctx, s, b.Country())
 	if err != nil {
 		return wallet.Trusted{}, err
 	}
@@ -100,7 +100,7 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 
 // ZoneSigners returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone has suspended the
 // country, and returns program.ErrNoZone if no zone is configured.
-func InZone(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
+func ZoneSigners(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
 	f, err := s.FollowZone(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -20,7 +20,7 @@ var registryUnchecked = errtag.New("To go on without this check, name the file i
 // CheckRegistry verifies that c's checkpoint is signed by a log in the --trust file. It does nothing unless --trust is on the
 // command line.
 func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) error {
-	if !s.Typed("trust") {
+	if !s.OnCommandLine("trust") {
 		return nil
 	}
 	trust, err := ReadTrust(s.TrustFile)
@@ -30,10 +30,10 @@ func CheckRegistry(ctx context.Context, s *program.Session, c *client.Client) er
 
 	checkpoint, err := c.Checkpoint(ctx)
 	if err != nil {
-		return registryUnchecked.Of(fmt.Errorf("cannot check the registry against --trust: %w", err))
+		return registryUnchecked.Wrap(fmt.Errorf("cannot check the registry against --trust: %w", err))
 	}
 	if _, err := trust.Open(checkpoint); err != nil {
-		return errtag.ProofUntrusted.Of(registry.Errorf(registry.Unverifiable, "the registry at %s does not match %s: %v",
+		return errtag.ProofUntrusted.Wrap(registry.Errorf(registry.Unverifiable, "the registry at %s does not match %s: %v",
 			c.Base(), s.TrustFile, err))
 	}
 	return nil
@@ -53,7 +53,7 @@ func CheckRegistryIfUp(ctx context.Context, s *program.Session, c *client.Client
 // Record fetches a record from c. If --trust is on the command line, it returns the record verified against the log instead. A
 // proof covers neither the position nor the time of an organisation's status, so those two fields still come from c, unverified.
 func Record(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
-	if !s.Typed("trust") {
+	if !s.OnCommandLine("trust") {
 		return c.Record(ctx, id)
 	}
 	proved, err := provedRecord(ctx, s, id)
@@ -89,7 +89,7 @@ func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire
 // CheckHistory verifies that history ends with the operation that the log proves to be the newest. It does nothing unless --trust
 // is on the command line.
 func CheckHistory(ctx context.Context, s *program.Session, history *registry.Replay) error {
-	if !s.Typed("trust") {
+	if !s.OnCommandLine("trust") {
 		return nil
 	}
 	r, err := provedRecord(ctx, s, history.Lineage().ID)

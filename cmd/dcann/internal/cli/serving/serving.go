@@ -17,7 +17,7 @@ func Command(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Comma
 	s := k.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
-	c.Annotations[cli.Reloads] = "true"
+	c.Annotations[cli.ReloadsOnSIGHUP] = "true"
 	if c.Args == nil {
 		c.Args = noArguments
 	}
@@ -28,16 +28,16 @@ func Command(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Comma
 
 func noArguments(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return cli.OnlyHolds(c, args)
+		return cli.RunGroup(c, args)
 	}
 	return nil
 }
 
 // AdminCommand turns c into a command that calls a running server's admin socket.
-func Operating(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.Operator, []string) error) *cobra.Command {
-	s := k.Share(a, c, "config", "data", "admin")
+func AdminCommand(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.AdminClient, []string) error) *cobra.Command {
+	s := k.ShareFlags(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		operator, err := s.Operator()
+		operator, err := s.AdminClient()
 		if err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ import (
 // have them.
 func NewUnitCommand(k settings.Kind, a *program.Session) *cobra.Command {
 	server := k.Name
-	words := cmp.Or(k.Words, k.Name)
+	words := cmp.Or(k.CommandName, k.Name)
 	first, _, _ := strings.Cut(words, " ")
 	name := "dcann-" + first
 	parent := "dcann " + words
@@ -37,7 +37,7 @@ Each server runs as its own user, as in the deb and rpm packages. If its data di
 the user dcann, that is the default instead.`,
 		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
 			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	config := c.Flags().String("config", "", "configuration file for dcann "+words)
@@ -56,20 +56,20 @@ the user dcann, that is the default instead.`,
 		if c.Flag("user").Changed {
 			u.User = *user
 		}
-		u.Arguments = settings.CommandQuote(append(strings.Fields(words), "--config", file)...)
+		u.Arguments = settings.QuoteUnitArgs(append(strings.Fields(words), "--config", file)...)
 		if u.Watchdog > 0 { // scripts match on each unit's existing quoting
-			u.Arguments = words + " --config " + settings.CommandQuote(file)
+			u.Arguments = words + " --config " + settings.QuoteUnitArgs(file)
 		}
 		return PrintUnit(a, u)
 	}
-	cli.Required(c, "config")
+	cli.RequireFlags(c, "config")
 	return c
 }
 
 // PrintUnit prints a systemd unit. It wraps the unit in JSON only if -o json is on the command line, so that DCANN_OUTPUT cannot
 // corrupt a unit file.
 func PrintUnit(a *program.Session, u settings.Unit) error {
-	if a.Output != "json" || !a.Typed("output") {
+	if a.Output != "json" || !a.OnCommandLine("output") {
 		return u.Write(a.Stdout)
 	}
 	var text strings.Builder

@@ -30,18 +30,18 @@ type Change struct {
 func NewChange(s *program.Session) Change { return Change{Prompt: NewPrompt(s)} }
 
 // DraftFunc drafts the operation that follows a verified history. It is called again if the record changes in the meantime.
-type Next func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)
+type DraftFunc func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)
 
 // Key reads the key that signs the change.
 func (c *Change) Key() (keyring.Signer, error) {
 	key, err := c.Session.Keyring().Key(c.KeyFile)
-	key.Kept = key.Kept || c.OwnKey
+	key.InWallet = key.InWallet || c.OwnKey
 	return key, err
 }
 
 // Apply submits the operation that next drafts, and prints its ID. If Unsigned is set, it writes the operation to that file
 // instead.
-func (c *Change) Apply(ctx context.Context, next Next) error {
+func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	if c.Unsigned != "" {
 		return c.writeUnsigned(ctx, next)
 	}
@@ -71,7 +71,7 @@ func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 }
 
 // Submit previews, signs and sends the operation that next drafts. The caller prints the result.
-func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.Result, error) {
+func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, client.Result, error) {
 	id, err := program.ParseID(c.Record)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
@@ -107,7 +107,7 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 		return l, c.Preview(ctx, at, d)
 	}
 	beginTrust(c.Session)
-	return Write(ctx, c.Session, Submission{Key: key, About: id, Sign: sign})
+	return Write(ctx, c.Session, Submission{Key: key, RecordID: id, Sign: sign})
 }
 
 // Preview shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the registry will
@@ -119,29 +119,29 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 	}
 
 	d.Iat = at.IssuedAt
-	e := at.Inventory.Would(d.Content, d.Disclosures...)
-	needsGranted := record.Kind == registry.Passport && (e.Unnamed() || d.Record == nil)
+	e := at.Inventory.PreviewEffects(d.Content, d.Disclosures...)
+	needsGranted := record.Kind == registry.Passport && (e.HasUnknownStrand() || d.Record == nil)
 	if needsGranted && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
-		e = at.Inventory.Would(d.Content)
+		e = at.Inventory.PreviewEffects(d.Content)
 	}
 	if c.hasApproved(e) {
 		return nil
 	}
 
-	if _, err := c.WarnOfOutage(ctx, at.Client, at.Inventory.History, d.Content, HandIn); err != nil {
+	if _, err := c.WarnOfOutage(ctx, at.Client, at.Inventory.History, d.Content, IdentityChangeAdvice); err != nil {
 		return err
 	}
 	return c.Approve(ctx, e)
 }
 
 // writeUnsigned writes the operation that next drafts to a file for dcann sign, and sends nothing.
-func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
+func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 	s := c.Session
 	id, err := program.ParseID(c.Record)
 	if err != nil {
 		return err
 	}
-	node, err := s.Network().ClientThatReads(wire.Linearizable)
+	node, err := s.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return err
 	}
@@ -151,11 +151,11 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	if err != nil {
 		return err
 	}
-	at := Context{Client: node, IssuedAt: s.Clock(), Inventory: Inventory(ctx, s, node, history)}
+	at := Context{Client: node, IssuedAt: s.NowUnix(), Inventory: Inventory(ctx, s, node, history)}
 	if at.Key, err = jws.GenerateKey(jws.Ed25519); err != nil { // a placeholder: dcann sign replaces its signature
 		return err
 	}
-	if err := FetchGranted(ctx, s, node, at.Inventory, ""); err != nil {
+	if err := FetchPrivateStrands(ctx, s, node, at.Inventory, ""); err != nil {
 		return err
 	}
 
@@ -169,7 +169,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	}
 
 	d.Iat = at.IssuedAt
-	for _, effect := range at.Inventory.Would(d.Content) {
+	for _, effect := range at.Inventory.PreviewEffects(d.Content) {
 		if effect.Loss { // a warning, because no prompt follows
 			s.Say("WARNING: to be signed: %s", effect.Text)
 		} else {
@@ -179,6 +179,6 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	if err := walletdir.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
 		return err
 	}
-	return s.Did(map[string]string{"file": c.Unsigned},
+	return s.ReportDone(map[string]string{"file": c.Unsigned},
 		"nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.txt %s", c.Unsigned)
 }

@@ -18,7 +18,7 @@ import (
 func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session
-	keys, strongest, err := s.Keyring().Rotation(rotate)
+	keys, strongest, err := s.Keyring().RotationKeys(rotate)
 	if err != nil {
 		return client.Result{}, err
 	}
@@ -89,7 +89,7 @@ func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) 
 		problem = "is not known to the registry"
 	case err != nil:
 		return fmt.Errorf("--provider: %w", err)
-	case !slices.Contains(render.Shown(r).Roles, string(registry.RoleProvider)):
+	case !slices.Contains(render.DisplayFields(r).Roles, string(registry.RoleProvider)):
 		problem = "is not an organisation with the role provider"
 	default:
 		return nil

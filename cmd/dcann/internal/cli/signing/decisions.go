@@ -11,7 +11,7 @@ import (
 
 // ShowDecisionResults prints the outcome of each of an operator's accreditation decisions. It returns an error if any was
 // rejected or got no response.
-func ShowOutcomes(s *program.Session, outcomes []accreditation.Outcome) error {
+func ShowDecisionResults(s *program.Session, outcomes []accreditation.Outcome) error {
 	counts := map[string]int{}
 	for _, o := range outcomes {
 		counts[o.Result]++
@@ -23,10 +23,10 @@ func ShowOutcomes(s *program.Session, outcomes []accreditation.Outcome) error {
 	switch {
 	case err != nil:
 		return err
-	case counts[accreditation.Unanswered] > 0:
+	case counts[accreditation.NoResponse] > 0:
 		return registry.Errorf(registry.Unavailable, "%d of %d decisions got no answer: "+
 			"type the same command again (repeating it is safe)",
-			counts[accreditation.Unanswered], len(outcomes))
+			counts[accreditation.NoResponse], len(outcomes))
 	case counts[accreditation.Refused] > 0:
 		return fmt.Errorf("%d of %d decisions were refused: the printed list gives the reason for each",
 			counts[accreditation.Refused], len(outcomes))

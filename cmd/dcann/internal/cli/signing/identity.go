@@ -8,7 +8,7 @@ import (
 )
 
 // IdentityChangeAdvice tells an organisation how to change its identity without an outage.
-const HandIn = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
+const IdentityChangeAdvice = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
 // ChangesIdentity reports whether next is an update that changes an organisation's name, LEI, jurisdiction, roles or domain.
@@ -20,7 +20,7 @@ func ChangesIdentity(history *registry.Replay, next registry.Content) bool {
 }
 
 // IsAccredited reports whether an organisation is currently accredited. Only then does an identity change cause an outage.
-func IsActive(ctx context.Context, c *client.Client, id registry.ID) (bool, error) {
+func IsAccredited(ctx context.Context, c *client.Client, id registry.ID) (bool, error) {
 	shown, err := c.Record(ctx, id)
 	if err != nil {
 		return false, err
@@ -35,7 +35,7 @@ func (p *Prompt) WarnOfOutage(ctx context.Context, c *client.Client, history *re
 	if !ChangesIdentity(history, next) {
 		return false, nil
 	}
-	if active, err := IsActive(ctx, c, history.Lineage().ID); err != nil || !active {
+	if active, err := IsAccredited(ctx, c, history.Lineage().ID); err != nil || !active {
 		return false, err
 	}
 

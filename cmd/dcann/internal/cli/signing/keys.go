@@ -14,10 +14,10 @@ import (
 // AddKeys adds the keys of --grant-key, --auth-key or --sign-key to a new record. Each argument is [ID=]FILE or
 // [ID=]MULTIKEY.
 func AddKeys(s *program.Session, r *registry.Record, use registry.Use, args []string) error {
-	return addKeys(s, r, nil, Addition{Use: use, Args: args})
+	return addKeys(s, r, nil, KeyAddition{Use: use, Args: args})
 }
 
-func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, add Addition) error {
+func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, add KeyAddition) error {
 	for _, arg := range add.Args {
 		id, key, named := strings.Cut(arg, "=")
 		if !named {
@@ -32,7 +32,7 @@ func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, a
 		if id == "" {
 			id = wallet.KeyID(past, r, add.Use, public)
 		} else if wallet.TakenKeyIDs(past, public)[id] {
-			s.Say(signkeys.ReusedID, id)
+			s.Say(signkeys.ReusedIDWarning, id)
 		}
 		if err := wallet.AddKey(r, add.Use, id, public); err != nil {
 			return errtag.Usage(err)
@@ -51,11 +51,11 @@ const KeyHelp = "rotation key file to sign with"
 type KeyEdit struct {
 	Remove, Retire []string
 	At             int64 // time of retirement
-	Add            []Addition
+	Add            []KeyAddition
 }
 
 // KeyAddition holds the arguments of AddKeys.
-type Addition struct {
+type KeyAddition struct {
 	Use  registry.Use
 	Args []string
 }

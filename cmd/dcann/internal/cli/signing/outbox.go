@@ -22,7 +22,7 @@ import (
 // If the outbox holds another command's signed object, openOutbox returns an error. The user must finish or abandon that command
 // first, because the record's state is unknown until then.
 func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*wallet.Outbox, error) {
-	sum := sha256.Sum256([]byte(string(sub.Key.Public().Multikey()) + "\n" + cmp.Or(string(sub.About), sub.Same)))
+	sum := sha256.Sum256([]byte(string(sub.Key.Public().Multikey()) + "\n" + cmp.Or(string(sub.RecordID), sub.RerunKey)))
 	b, err := findOutbox(ctx, s, sub.Key, fmt.Sprintf("%x.outbox", sum[:6]))
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -35,8 +35,8 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 		return nil, nil
 	}
 
-	if l, full := b.Letter(); full && l.Same != sub.Same {
-		unfinished := errtag.Usagef("an earlier command about %s is not finished.\n%s", l.ID, cli.Outcome(l, b.Path()))
+	if l, full := b.Letter(); full && l.Same != sub.RerunKey {
+		unfinished := errtag.Usagef("an earlier command about %s is not finished.\n%s", l.ID, cli.UnknownOutcomeAdvice(l, b.Path()))
 		return nil, errors.Join(unfinished, b.Close())
 	}
 	return b, nil
@@ -52,7 +52,7 @@ func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, nam
 	if s.OutboxDir != "" {
 		return open(filepath.Join(s.OutboxDir, name))
 	}
-	if !key.Kept {
+	if !key.InWallet {
 		if b, err := open(key.File + "." + name); err == nil || ctx.Err() != nil || s.Wallet == "" {
 			return b, err
 		}

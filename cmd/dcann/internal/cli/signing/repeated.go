@@ -47,7 +47,7 @@ func findCreate(ctx context.Context, c *client.Client, create *registry.Operatio
 
 	for _, listed := range page.Organisations {
 		inUse := listed.Status == registry.Active && listed.Organisation != nil && listed.Organisation.Status != registry.OrgRevoked
-		shown := render.Shown(listed)
+		shown := render.DisplayFields(listed)
 		if !inUse || shown.Name != create.Record.Name || !slices.Equal(shown.Rotation, create.Record.Rotation) {
 			continue
 		}

@@ -22,16 +22,16 @@ import (
 
 // Submission describes a signed object, such as an operation, that a command submits to the registry.
 type Submission struct {
-	Key   keyring.Signer // signs the object, and determines where its outbox is
-	About registry.ID    // the record that is changed; empty for a new one
-	Sign  func(context.Context, Context) (wallet.Letter, error)
+	Key      keyring.Signer // signs the object, and determines where its outbox is
+	RecordID registry.ID    // the record that is changed; empty for a new one
+	Sign     func(context.Context, Context) (wallet.Letter, error)
 
 	// Submit sends the object. If it is nil, the object goes to --registry.
 	Submit func(*client.Client, context.Context, []byte) (client.Result, error)
 
 	// RerunKey identifies the command, so that a rerun can be distinguished from a different command. It defaults to
 	// cli.Fingerprint.
-	Same string
+	RerunKey string
 
 	// ChangedElsewhere, if set, replaces the warning that the passport also has changes from another wallet.
 	ChangedElsewhere string
@@ -72,7 +72,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 	}
 
 	// The new object must build on the newest record, even if an earlier command wrote to another node.
-	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	c, err := s.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
@@ -81,8 +81,8 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 		return wallet.Letter{}, client.Result{}, err
 	}
 
-	if sub.Same == "" {
-		sub.Same = cli.Fingerprint(s)
+	if sub.RerunKey == "" {
+		sub.RerunKey = cli.Fingerprint(s)
 	}
 	if s.Outbox, err = openOutbox(ctx, s, sub); err != nil {
 		return wallet.Letter{}, client.Result{}, err
@@ -100,7 +100,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 
 		l, err := sub.Sign(ctx, at)
 		l.Command = cli.CommandLine(s.Args)
-		l.Same = sub.Same
+		l.Same = sub.RerunKey
 		return l, err
 	}
 
@@ -108,7 +108,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 	w.Say = func(format string, args ...any) { sub.say(s, format, args) }
 	l, result, err := w.Send(ctx, c, wallet.Submission{Sign: sign, Submit: sub.Submit, Outbox: s.Outbox})
 	if u, ok := errors.AsType[wallet.Unanswered](err); ok {
-		err = cli.Unanswered{Cause: u.Cause, Outbox: s.Outbox, Letter: u.Letter}
+		err = cli.UnknownOutcomeError{Cause: u.Cause, Outbox: s.Outbox, Letter: u.Letter}
 	}
 
 	if err == nil {
@@ -130,7 +130,7 @@ func (sub Submission) say(s *program.Session, format string, args []any) {
 			s.Say("WARNING: the registry accepted your change. Separately, %v", err)
 			return
 		case errors.Is(err, registry.Unverifiable):
-			s.NoteUnproved(err)
+			s.RecordProofFailure(err)
 		}
 	}
 	s.Say(format, args...)
@@ -148,7 +148,7 @@ func hasLetter(b *wallet.Outbox) bool {
 // beginTrust starts to refresh the root zone, if the command will verify the proof of its operation.
 func beginTrust(s *program.Session) {
 	if s.ProofWait > 0 {
-		proving.BeginTrust(s)
+		proving.PrefetchTrust(s)
 	}
 }
 
@@ -157,15 +157,15 @@ func Wallet(s *program.Session) *wallet.Wallet {
 	return &wallet.Wallet{
 		Dir: s.Wallet, ProofWait: s.ProofWait, Say: s.Say, Now: s.Now,
 		Trust: func(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
-			return proving.DemandedTrust(ctx, s, b)
+			return proving.TrustForBundle(ctx, s, b)
 		},
-		Unkept: func(d registry.Disclosure, cause error) error { return unkept(s, d, cause) },
+		Unkept: func(d registry.Disclosure, cause error) error { return onUnsavedStrand(s, d, cause) },
 	}
 }
 
 // onUnsavedStrand handles a private strand that cannot be saved in the wallet directory. It returns an error, so that the strand
 // is not sent. With --yes and without --wallet, it only prints a warning.
-func unkept(s *program.Session, d registry.Disclosure, cause error) error {
+func onUnsavedStrand(s *program.Session, d registry.Disclosure, cause error) error {
 	flags := s.Command.Flags()
 	refusal := errtag.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
 		"name another directory with --wallet", d.Strand.ID, cause)

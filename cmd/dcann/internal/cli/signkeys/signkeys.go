@@ -13,7 +13,7 @@ import (
 )
 
 // ReusedIDWarning is the format of the warning that a key ID chosen by the user once named another key. Its argument is the ID.
-const ReusedID = "WARNING: the id %s has named another key before. A program that has cached that key refuses the new one, " +
+const ReusedIDWarning = "WARNING: the id %s has named another key before. A program that has cached that key refuses the new one, " +
 	"and accepts the old one. Leave the id out to get an unused one"
 
 // Change is a change to an organisation's signing keys. Apply processes the fields in the order of their declaration.

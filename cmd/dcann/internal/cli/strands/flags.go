@@ -45,7 +45,7 @@ func (s *Flags) Disclosure() (registry.Disclosure, error) {
 	}
 	strand := registry.Strand{
 		ID: s.id, Provider: registry.ID(s.Provider), Path: s.path,
-		Visibility: registry.Visibility(s.Visibility), Class: cli.Expand(dpv.PersonalDataPrefix, s.Class), Tags: s.Tags,
+		Visibility: registry.Visibility(s.Visibility), Class: cli.ExpandTerms(dpv.PersonalDataPrefix, s.Class), Tags: s.Tags,
 	}
 	d, err := registry.NewDisclosure(strand)
 	if err != nil {
@@ -55,16 +55,16 @@ func (s *Flags) Disclosure() (registry.Disclosure, error) {
 }
 
 // Selector identifies one of a passport's strands, by name (--id) or by digest (--strand).
-type Which struct{ ID, Digest string }
+type Selector struct{ ID, Digest string }
 
 // Add adds --id and --strand.
-func (w *Which) Add(f *pflag.FlagSet) {
+func (w *Selector) Add(f *pflag.FlagSet) {
 	f.StringVar(&w.ID, "id", "", "strand name: a public strand, or one saved in your wallet directory")
 	f.StringVar(&w.Digest, "strand", "", "digest of the strand, instead of --id")
 }
 
 // Check returns a usage error unless exactly one of the two flags is given.
-func (w *Which) Check() error {
+func (w *Selector) Check() error {
 	if (w.ID == "") == (w.Digest == "") {
 		return errtag.Usagef("name the strand either by --id or by its digest, --strand, not both")
 	}

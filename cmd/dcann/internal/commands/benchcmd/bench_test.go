@@ -23,7 +23,7 @@ import (
 const testProvider = registry.ID("did:dcann:xz:bciqaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa")
 
 // The registry must accept the operations that the generator writes by hand, signatures included.
-func TestBenchPassportsAreAccepted(t *testing.T) {
+func TestGeneratedPassportsPassRegistryValidation(t *testing.T) {
 	t.Parallel()
 	people := &population{seed: "test", country: "xz", provider: testProvider}
 	policy := registry.DefaultPolicy("xz")
@@ -59,7 +59,7 @@ func TestBenchPassportsAreAccepted(t *testing.T) {
 }
 
 // A key depends only on the seed, its kind ('r' for rotation, 'g' for grant) and its number.
-func TestBenchKeysFollowFromTheSeed(t *testing.T) {
+func TestBenchKeysAreDerivedFromSeed(t *testing.T) {
 	t.Parallel()
 	one := &population{seed: "1", country: "xz", provider: testProvider}
 	two := &population{seed: "2", country: "xz", provider: testProvider}
@@ -143,7 +143,7 @@ func (w *loadWorker) next() ([]byte, bool) {
 // count reports one item per byte of the response body, and one rejected item.
 func (*loadWorker) count(body []byte) (int, int) { return len(body), 1 }
 
-func TestLoadCountsOnlySuccesses(t *testing.T) {
+func TestLoadReportSeparatesSuccessesFromErrors(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
@@ -187,7 +187,7 @@ func TestLoadCountsOnlySuccesses(t *testing.T) {
 }
 
 // At a fixed rate, a slow response must add to the latency of the requests queued behind it (coordinated omission).
-func TestLoadKeepsItsSchedule(t *testing.T) {
+func TestOverdueRequestLatencyStartsAtDueTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := loadRun{rate: 1000}
@@ -205,7 +205,7 @@ func TestLoadKeepsItsSchedule(t *testing.T) {
 }
 
 // In the identifier file, zero bytes are left by a batch that never finished. bench fill must resume there.
-func TestFillResumesBeforeAGap(t *testing.T) {
+func TestFillResumesAtFirstUnfinishedBatch(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "ids")
 	line := string(testProvider) + "\n"
@@ -234,7 +234,7 @@ func BenchmarkAppendCreate(b *testing.B) {
 
 // At a low rate, most connections' next request is due long after the run ends. The target has no address, so each request fails
 // immediately.
-func TestSlowLoadEndsOnTimeAndWastesNoRequest(t *testing.T) {
+func TestLowRateLoadStopsAtDurationWithoutExtraRequests(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		queue := &writeQueue{requests: make([][]byte, 100)}
@@ -249,7 +249,7 @@ func TestSlowLoadEndsOnTimeAndWastesNoRequest(t *testing.T) {
 
 // Six operations at two per second take three seconds. Idle connections must not prolong the run by waiting for their turn or for
 // the full duration.
-func TestSlowLoadEndsWithItsOperations(t *testing.T) {
+func TestLowRateLoadStopsWhenOperationsRunOut(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
@@ -264,7 +264,7 @@ func TestSlowLoadEndsWithItsOperations(t *testing.T) {
 	}
 }
 
-func TestWritesNeedAnOperation(t *testing.T) {
+func TestSignRequestsRejectsPresignBelowOne(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, -1} {
 		_, err := signRequests(t.Context(), new(population), host{}, n, 0)

@@ -63,7 +63,7 @@ order, one per line. Rerun it with the same seed and file to resume after the la
 With --accept K, the provider accepts the strands of the first K passports. Together with
 --accreditation-key, that makes the responses look like those in production.`,
 		Example:     `  dcann bench fill -n 1000000 --ids ids.txt --accreditation-key d/accreditation.pem --accept 10000`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			batchInRange := f.batch >= 1 && f.batch <= wire.MaxBatch
@@ -93,10 +93,10 @@ With --accept K, the provider accepts the strands of the first K passports. Toge
 	c.Flags().IntVar(&f.batch, "batch", 500, "operations per request")
 	c.Flags().IntVar(&conns, "conns", 4, "number of connections")
 	c.Flags().StringVar(&ids, "ids", "", "file to write the identifiers to")
-	program.Edited.Declare(c.Flags(), "ids")
+	program.EditedFile.Declare(c.Flags(), "ids")
 	c.Flags().IntVar(&accept, "accept", 0, "number of strands that the provider accepts, starting with the first passport")
 	p.add(c)
-	cli.Required(c, "count", "ids")
+	cli.RequireFlags(c, "count", "ids")
 	return c
 }
 

@@ -27,7 +27,7 @@ func newFirstCommand(a *program.Session) *cobra.Command {
 readiness without --id, until the status is 200. It prints the milliseconds since the command
 started, or since --since.`,
 		Example:     `  dcann bench first --id did:dcann:xz:b… --since "$(date +%s%N)"`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			target, err := parseHost(a, a.Registry)

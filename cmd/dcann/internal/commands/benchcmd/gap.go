@@ -77,7 +77,7 @@ bounded reads to the --read nodes, without retries.
 Cause the fault yourself while it runs: for example, kill the leader, and leave the leader out of
 --read. An interrupt ends the run early and prints the report.`,
 		Example:     `  dcann bench gap --node $N1,$N2,$N3 --read $N2,$N3 --ids ids.txt --duration 10s & sleep 3; kill -9 $LEADER; wait`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			badRate := g.readRate <= 0 || g.writeRate < 0
@@ -116,7 +116,7 @@ Cause the fault yourself while it runs: for example, kill the leader, and leave 
 	c.Flags().Float64Var(&g.readRate, "read-rate", 200, "reads per second from each node")
 	c.Flags().DurationVar(&g.duration, "duration", 10*time.Second, "how long to run")
 	p.add(c)
-	cli.Required(c, "node", "read", "ids")
+	cli.RequireFlags(c, "node", "read", "ids")
 	return c
 }
 

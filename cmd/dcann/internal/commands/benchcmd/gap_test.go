@@ -35,7 +35,7 @@ func TestLongestTimeWithoutAWrite(t *testing.T) {
 }
 
 // A write that one node rejects is resent unchanged to the next node, and is counted once. A failed read is not retried.
-func TestGapWritesFailOverToNextNode(t *testing.T) {
+func TestBenchGapRetriesRejectedWriteOnNextNode(t *testing.T) {
 	t.Parallel()
 
 	// On a busy machine a short run may do too little, so it is repeated with a longer duration.
@@ -99,7 +99,7 @@ func checkGapFailover(t *testing.T, duration time.Duration) bool {
 }
 
 // Merging the reports of parallel workers sums their counts and takes the longest duration: 3 + 5 requests in 4 seconds.
-func TestReportsAddUp(t *testing.T) {
+func TestSumReportsMergesCountsAndLatencies(t *testing.T) {
 	t.Parallel()
 	one := &result{Seconds: 2, Requests: 3, Items: 3, Errors: map[string]int{"429 quota": 1}, latency: newResult().latency}
 	two := &result{Seconds: 4, Requests: 5, Items: 5, Errors: map[string]int{"429 quota": 2, "503": 1}, latency: newResult().latency}

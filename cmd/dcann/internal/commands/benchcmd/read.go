@@ -23,7 +23,7 @@ func (f *readFlags) add(c *cobra.Command) {
 	f.loadFlags.add(c)
 	c.Flags().StringVar(&f.ids, "ids", "", "identifier file written by dcann bench fill")
 	c.Flags().StringVar(&f.dist, "dist", uniform, "key distribution: uniform, or zipf (Zipf's law over 10,000 identifiers)")
-	cli.Required(c, "ids")
+	cli.RequireFlags(c, "ids")
 }
 
 func newResolveCommand(a *program.Session) *cobra.Command {
@@ -32,7 +32,7 @@ func newResolveCommand(a *program.Session) *cobra.Command {
 		Use:         "resolve --ids FILE",
 		Short:       "benchmark single lookups",
 		Example:     `  dcann bench resolve --ids ids.txt --dist zipf --duration 10s --conns 64`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.measure(c.Context(), a, func(t host, ids passports, pick *picker) sender {
@@ -53,7 +53,7 @@ func newBatchCommand(a *program.Session) *cobra.Command {
 		Use:         "batch --ids FILE",
 		Short:       "benchmark batch lookups",
 		Example:     `  dcann bench batch --ids ids.txt --size 1000 --conns 8`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if size < 1 {

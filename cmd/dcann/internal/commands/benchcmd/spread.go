@@ -23,7 +23,7 @@ func newSpreadCommand(a *program.Session) *cobra.Command {
 		Long: `Works like dcann bench write, but spreads the connections across a cluster's nodes, with one shared
 queue of operations. The results are totals for all nodes.`,
 		Example:     `  dcann bench spread --node http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if _, err := f.target(a); err != nil {
@@ -62,7 +62,7 @@ queue of operations. The results are totals for all nodes.`,
 	p.add(c)
 	c.Flags().IntVar(&presign, "presign", 100_000, "number of operations to sign before timing starts; 2.5 KB each")
 	c.Flags().StringSliceVar(&nodes, "node", nil, "base URLs of the nodes")
-	cli.Required(c, "node")
+	cli.RequireFlags(c, "node")
 	return c
 }
 

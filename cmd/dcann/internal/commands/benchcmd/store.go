@@ -48,7 +48,7 @@ func newStoreCommand(a *program.Session) *cobra.Command {
 		Long: `Opens a stopped node's state, and reports its size and how long a snapshot takes. --compact then
 rewrites the whole state, as a node eventually does, and reports how long that takes.`,
 		Example:     `  dcann bench store --data ./d --compact`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			log := slog.New(slog.NewTextHandler(a.Stderr, nil))
@@ -62,7 +62,7 @@ rewrites the whole state, as a node eventually does, and reports how long that t
 
 	c.Flags().StringVar(&data, "data", "", "the node's data directory")
 	c.Flags().BoolVar(&compact, "compact", false, "also rewrite the state; takes minutes for a million passports")
-	cli.Required(c, "data")
+	cli.RequireFlags(c, "data")
 	return c
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-func TestStorePrintsTheTimeOfACompaction(t *testing.T) {
+func TestBenchStoreReportsCompactionTime(t *testing.T) {
 	t.Parallel()
 	data := dataOfStoppedNode(t)
 
@@ -27,7 +27,7 @@ func TestStorePrintsTheTimeOfACompaction(t *testing.T) {
 	}
 }
 
-func TestStoreRefusesDataThatAreInUse(t *testing.T) {
+func TestBenchStoreRejectsLockedDataDirectory(t *testing.T) {
 	t.Parallel()
 	data := dataOfStoppedNode(t)
 	lock, err := httpservice.LockDir(data, slog.New(slog.DiscardHandler))

@@ -95,7 +95,7 @@ func newVisibleCommand(a *program.Session) *cobra.Command {
 polls every node with bounded reads of a passport that has an accepted strand there, until the
 endpoint disappears or reappears.`,
 		Example:     `  dcann --registry $N1 bench visible --node $N1,$N2,$N3 --ids ids.txt --accreditation-key d/accreditation.pem`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if count < 1 || v.patience <= 0 {
@@ -130,7 +130,7 @@ endpoint disappears or reappears.`,
 	c.Flags().StringVar(&key, "accreditation-key", "", "the registry's accreditation key file")
 	c.Flags().IntVar(&count, "count", 20, "number of status changes")
 	c.Flags().DurationVar(&v.patience, "patience", 30*time.Second, "how long to wait for a node before giving up")
-	cli.Required(c, "node", "ids", "accreditation-key")
+	cli.RequireFlags(c, "node", "ids", "accreditation-key")
 	return c
 }
 

@@ -52,10 +52,10 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
 	cli.Choices(c, "server", names...)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		files := append(args, flagged...)
-		if own := a.Env[program.Variable("config")]; len(files) == 0 && own != "" {
+		if own := a.Env[program.EnvName("config")]; len(files) == 0 && own != "" {
 			files = []string{own}
 		}
-		if err := cli.AtLeast("FILE")(c, files); err != nil {
+		if err := cli.MinimumArgs("FILE")(c, files); err != nil {
 			return err
 		}
 
@@ -70,7 +70,7 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
 }
 
 func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show bool) error {
-	var all []settings.Checked
+	var all []settings.CheckResult
 	wrong := 0
 	for _, file := range files {
 		checked := settings.Check(a, kinds, file)
@@ -94,7 +94,7 @@ func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show 
 			}
 			_ = program.PrintLine(w, "%s: %s%s", c.File, verdict, forKind(c.Server))
 			for _, problem := range c.Problems {
-				fmt.Fprintln(w, " ", text.Visible(problem))
+				fmt.Fprintln(w, " ", text.EscapeControls(problem))
 			}
 			render.WriteTable(w, c.Settings, "  SETTING\tFROM\tVALUE", func(s settings.Setting) []string {
 				return []string{"  " + s.Name, s.From, s.Value}

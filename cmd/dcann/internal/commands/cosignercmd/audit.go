@@ -18,8 +18,8 @@ import (
 )
 
 // Auditor describes the server that dcann audit runs.
-var Auditor = settings.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420", Quiet: true, Needs: []string{"key", "url"},
-	Short: settings.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() settings.Role { return new(auditorRole) }}
+var Auditor = settings.Kind{Name: "auditor", CommandName: "audit", DefaultAddress: "127.0.0.1:7420", FewConnections: true, IdentifyingSettings: []string{"key", "url"},
+	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.Role { return new(auditorRole) }}
 
 // NewAuditCommand returns dcann audit.
 func NewAuditCommand(s *program.Session) *cobra.Command {
@@ -111,7 +111,7 @@ func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*server.Part
 	if err != nil {
 		return nil, err
 	}
-	a, parts, err := cosigner.OpenAuditor(auditEnv, cosigner.Target{URLs: r.urls, Transport: transport, Once: r.once})
+	a, parts, err := cosigner.OpenAuditor(auditEnv, cosigner.AuditTarget{URLs: r.urls, Transport: transport, Once: r.once})
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (r *auditorRole) Open(ctx context.Context, env *settings.Env) (*server.Part
 		if err := audit(ctx); err != nil {
 			return program.ConfigError(err)
 		}
-		return s.Show(a.Progress(), func(w io.Writer) { _ = program.PrintLine(w, "%s", a.Report()) })
+		return s.Show(a.Progress(), func(w io.Writer) { _ = program.PrintLine(w, "%s", a.Summary()) })
 	}
 	return parts, nil
 }

@@ -47,7 +47,7 @@ func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err
 	}
-	s.SignsAs(p.cosigner.Key(), p.key)
+	s.SetIdentity(p.cosigner.Key(), p.key)
 	return nil
 }
 

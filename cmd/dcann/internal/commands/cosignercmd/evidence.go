@@ -30,7 +30,7 @@ The exit code is 0 if the file proves misbehaviour, and 1 if it proves nothing.
 A "clock" claim is weaker than the others. It relies on the named witnesses' clocks, and anyone can
 submit an old checkpoint to a witness that has not seen a newer one.`,
 		Example:     `  dcann evidence --trust trust.txt fork.evidence`,
-		Args:        cli.Exactly("FILE"),
+		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			trust, err := readTrust(s, proof.ParseLogs)
@@ -43,7 +43,7 @@ submit an old checkpoint to a witness that has not seen a newer one.`,
 			}
 			defer f.Close()
 			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {
-				s.Say("replaying %s of log entries", program.ByteCount(info.Size()))
+				s.Say("replaying %s of log entries", program.FormatBytes(info.Size()))
 			}
 			found, err := audit.Check(asWritten(f), trust)
 			if err != nil {

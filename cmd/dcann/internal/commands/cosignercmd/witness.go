@@ -19,8 +19,8 @@ import (
 )
 
 // Witness describes the server that dcann witness runs.
-var Witness = settings.Kind{Name: "witness", HTTP: "127.0.0.1:7410", Quiet: true, Needs: []string{"key"},
-	Short: settings.OnlyShared, LogAsOutput: true, Store: logDirs, New: func() settings.Role { return new(witnessRole) }}
+var Witness = settings.Kind{Name: "witness", DefaultAddress: "127.0.0.1:7410", FewConnections: true, IdentifyingSettings: []string{"key"},
+	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.Role { return new(witnessRole) }}
 
 type witnessRole struct{ cosigning }
 
@@ -76,7 +76,7 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 		Long: `Prints the public key in the format for a trust file's "witness" line, which auditors also use.
 Never use one key for both roles: its witness cosignatures could be passed off as audits.`,
 		Example:     `  echo "witness one $(dcann witness key --key w.pem --name example.org/w) https://w.example.org"`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
@@ -88,6 +88,6 @@ Never use one key for both roles: its witness cosignatures could be passed off a
 		}
 		return s.Show(map[string]string{"key": p.cosigner.Key()}, func(w io.Writer) { fmt.Fprintln(w, p.cosigner.Key()) })
 	}
-	cli.Required(c, "key", "name")
+	cli.RequireFlags(c, "key", "name")
 	return c
 }

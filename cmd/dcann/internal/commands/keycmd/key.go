@@ -32,11 +32,11 @@ type keyView struct {
 	Key       jws.Multikey  `json:"key"`
 	Algorithm jws.Algorithm `json:"algorithm"`
 	File      string        `json:"file"`
-	Sealed    bool          `json:"sealed,omitzero"` // encrypted; key list then leaves Key and Algorithm empty
+	Encrypted bool          `json:"sealed,omitzero"` // encrypted; key list then leaves Key and Algorithm empty
 }
 
 func viewOf(k keyring.KeyFile) keyView {
-	return keyView{Key: k.Public.Multikey(), Algorithm: k.Public.Algorithm(), File: k.Path, Sealed: k.Sealed}
+	return keyView{Key: k.Public.Multikey(), Algorithm: k.Public.Algorithm(), File: k.Path, Encrypted: k.Encrypted}
 }
 
 func showKey(s *program.Session, k keyring.KeyFile) error {
@@ -49,7 +49,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Use:         "show KEY",
 		Short:       "print the public key of a key file or a wallet key",
 		Example:     `  dcann key show alice.pem`,
-		Args:        cli.Exactly("KEY"),
+		Args:        cli.ExactArgs("KEY"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },
 	}
@@ -59,7 +59,7 @@ func runShow(s *program.Session, name string) error {
 	file, _ := s.Keyring().KeyPath(name)
 	key, err := keyring.PeekKey(file)
 	if err == nil && key.Public.Multikey() == "" { // the public key is encrypted too
-		key, err = s.Keyring().Unsealed(key)
+		key, err = s.Keyring().DecryptKey(key)
 	}
 	if err != nil {
 		return errtag.Usage(err)
@@ -72,7 +72,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 		Use:         "list",
 		Short:       "list the keys in your wallet directory",
 		Example:     `  dcann key list`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
@@ -95,5 +95,5 @@ func runList(s *program.Session) error {
 		views[name] = viewOf(key)
 		rows = append(rows, []string{name, cmp.Or(string(views[name].Key), "encrypted: dcann key show opens it")})
 	}
-	return s.Show(views, func(w io.Writer) { program.PrintNamed(w, 12, rows) })
+	return s.Show(views, func(w io.Writer) { program.PrintLabelled(w, 12, rows) })
 }

@@ -35,7 +35,7 @@ never overwrites an existing file.`,
 		Example: `  dcann key new --out alice.pem
   dcann key new --alg ES256 --name phone
   dcann key new --seal --out safe.pem`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return runNew(opts) },
 	}
@@ -60,7 +60,7 @@ func runNew(opts *newOptions) error {
 		return errtag.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
 			"--name saves the key in your wallet directory")
 	}
-	if err := s.RefusePassphrase("add --seal"); err != nil && !opts.seal {
+	if err := s.RejectUnusedPassphrase("add --seal"); err != nil && !opts.seal {
 		return err
 	}
 
@@ -70,7 +70,7 @@ func runNew(opts *newOptions) error {
 	}
 	switch {
 	case opts.seal:
-		file, err = createSealed(s, opts.out, opts.name, key)
+		file, err = createEncrypted(s, opts.out, opts.name, key)
 	case opts.name != "":
 		file, err = s.Wallet.CreateKey(opts.name, key)
 	default:
@@ -81,12 +81,12 @@ func runNew(opts *newOptions) error {
 	}
 
 	s.Say("wrote the private key to %s: keep it safe, since it cannot be recovered", file)
-	return showKey(s, keyring.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
+	return showKey(s, keyring.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Encrypted: opts.seal})
 }
 
 // createEncrypted writes a new, passphrase-encrypted key to the file out, or under name in the wallet directory. The plaintext
 // key never touches the disk.
-func createSealed(s *program.Session, out, name string, key jws.PrivateKey) (file string, err error) {
+func createEncrypted(s *program.Session, out, name string, key jws.PrivateKey) (file string, err error) {
 	file = out
 	if name != "" {
 		var ok bool
@@ -109,7 +109,7 @@ func createSealed(s *program.Session, out, name string, key jws.PrivateKey) (fil
 	}
 	text, err := key.PEM()
 	if err == nil {
-		text, err = keyfile.Seal(text, passphrase)
+		text, err = keyfile.Encrypt(text, passphrase)
 	}
 	if err == nil {
 		err = durable.Create(file, text, 0o600)

@@ -36,7 +36,7 @@ All commands and servers accept encrypted keys. They read the passphrase from --
 DCANN_PASSPHRASE, or prompt for it in a terminal.`,
 		Example: `  dcann key seal alice.pem
   dcann key seal --passphrase-file old.txt --new-passphrase-file new.txt sign.pem`,
-		Args:        cli.AtLeast("KEY"),
+		Args:        cli.MinimumArgs("KEY"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.keys = hostfs.ExpandWildcards(args)
@@ -59,8 +59,8 @@ func runSeal(opts *sealOptions) error {
 		return err
 	}
 	return rewriteKeys(s, keys, "sealed", func(k *keyring.KeyFile) ([]byte, error) {
-		k.Sealed = true
-		return keyfile.Seal(k.Plain, passphrase)
+		k.Encrypted = true
+		return keyfile.Encrypt(k.Plain, passphrase)
 	})
 }
 
@@ -70,7 +70,7 @@ func newUnsealCommand(s *program.Session) *cobra.Command {
 		Short:       "remove the passphrase from keys",
 		Long:        `Decrypts each key file in place, restoring the original file with mode 0600.`,
 		Example:     `  dcann key unseal alice.pem`,
-		Args:        cli.AtLeast("KEY"),
+		Args:        cli.MinimumArgs("KEY"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE:        func(_ *cobra.Command, args []string) error { return runUnseal(s, hostfs.ExpandWildcards(args)) },
 	}
@@ -82,7 +82,7 @@ func runUnseal(s *program.Session, names []string) error {
 		return errtag.Usage(err)
 	}
 	return rewriteKeys(s, keys, "took the passphrase off", func(k *keyring.KeyFile) ([]byte, error) {
-		k.Sealed = false
+		k.Encrypted = false
 		return k.Plain, nil
 	})
 }
@@ -97,10 +97,10 @@ func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, 
 		}
 
 		k, err := keyring.PeekKey(file)
-		if err == nil && k.Sealed && k.Public.Multikey() != "" {
+		if err == nil && k.Encrypted && k.Public.Multikey() != "" {
 			return nil, false, fmt.Errorf("%s has an OpenSSH passphrase: change it with ssh-keygen -p", file)
 		} else if err == nil {
-			k, err = s.Keyring().Unsealed(k)
+			k, err = s.Keyring().DecryptKey(k)
 		}
 		if err != nil {
 			return nil, false, err
@@ -110,7 +110,7 @@ func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, 
 		}
 
 		keys = append(keys, k)
-		encrypted = encrypted || k.Sealed
+		encrypted = encrypted || k.Encrypted
 	}
 	return keys, encrypted, nil
 }

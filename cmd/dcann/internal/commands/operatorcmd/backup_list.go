@@ -36,7 +36,7 @@ dcann backup show. "noncurrent" marks a file that a bucket has only as an old ve
 future. Like dcann restore, it fails if two timelines overlap.`,
 		Example: `  dcann backup list --config /etc/dcann/node.yaml
   dcann backup list /var/backups/dcann`,
-		Args:        cli.AtMost("DIR"),
+		Args:        cli.OptionalArg("DIR"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
@@ -69,7 +69,7 @@ func settingsToRead(a *program.Session, c *cobra.Command, args []string) (settin
 	}
 
 	config := c.Flags().Lookup("config")
-	if err := a.FromEnv(config); err != nil {
+	if err := a.SetFromEnv(config); err != nil {
 		return settings.BackupSettings{}, err
 	}
 	return settings.ReadBackupSettings(a, config.Value.String())
@@ -87,21 +87,21 @@ func runBackupList(ctx context.Context, a *program.Session, o backupListOptions,
 	}
 
 	if o.newest {
-		path, err := catalog.Newest(in.Env, o.timeline)
+		path, err := catalog.NewestBackupPath(in.Env, o.timeline)
 		if err != nil {
 			return err
 		}
 		return a.Show(map[string]string{"file": path}, func(w io.Writer) { _ = program.PrintLine(w, "%s", path) })
 	}
 
-	files := []backups.Listed{}
+	files := []backups.ListEntry{}
 	rows := [][]string{{"KIND", "TIME", "FILE", "TIMELINE", "NOTE"}}
 	for _, f := range catalog.List() {
 		if o.timeline != "" && f.Timeline != o.timeline {
 			continue
 		}
 
-		note := strings.TrimPrefix(string(f.Mark), ".")
+		note := strings.TrimPrefix(string(f.Condition), ".")
 		if f.Noncurrent {
 			note = strings.TrimSpace(note + " noncurrent")
 		}

@@ -30,7 +30,7 @@ writes nothing. FILE is a path, a bucket URL from dcann backup list, or - for st
 exit code is 1 if the backup is truncated or modified.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
-		Args:        cli.Exactly("FILE"),
+		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			settings, err := settingsToRead(a, c, args)
@@ -107,7 +107,7 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 			{"release", fmt.Sprintf("%s, cluster version %d", h.Version, h.ClusterVersion)},
 			{"journal", fmt.Sprintf("up to %d", h.Position)},
 			{"log", log},
-			{"size", program.ByteCount(shown.Bytes) + ", verified"},
+			{"size", program.FormatBytes(shown.Bytes) + ", verified"},
 		})
 	})
 }

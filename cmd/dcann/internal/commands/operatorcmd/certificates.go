@@ -33,7 +33,7 @@ SHA-256 fingerprints. The exit code is 3 if a member does not report them.
 every node has loaded its new files, and you can take the next step.`,
 		Example: `  dcann cluster certificates --config D/n1/node.yaml
   dcann cluster certificates --dir D`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 

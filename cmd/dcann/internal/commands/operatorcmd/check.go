@@ -45,7 +45,7 @@ If a wrong clock has left registry time in the future, the check also lists the 
   dcann cluster check --config D/n1/node.yaml --full -o json
   dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m
   dcann cluster check --config D/n1/node.yaml --without n3,n4`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
@@ -66,7 +66,7 @@ If a wrong clock has left registry time in the future, the check also lists the 
 
 func runCheck(ctx context.Context, op *admin, full bool) error {
 	began := time.Now()
-	var r checked
+	var r checkResult
 	if err := op.Call(ctx, http.MethodGet, wire.PathClock, nil, &r.Clock); err != nil {
 		return err
 	}
@@ -94,11 +94,11 @@ func runCheck(ctx context.Context, op *admin, full bool) error {
 	if err := errors.Join(refused, err); err != nil {
 		return err
 	}
-	return errors.Join(unequal(r.CheckReport), unverifiable(r.Histories))
+	return errors.Join(checkAllEqual(r.CheckReport), checkVerifiable(r.Histories))
 }
 
 // checkResult is the output of dcann cluster check.
-type checked struct {
+type checkResult struct {
 	wire.CheckReport
 	Clock wire.ClockReport `json:"clock"` // the queried node's clock
 
@@ -117,7 +117,7 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 		}
 		rows = append(rows, []string{n.Name, text})
 	}
-	program.PrintNamed(w, 12, rows)
+	program.PrintLabelled(w, 12, rows)
 
 	what := "hashes"
 	if r.Full {
@@ -149,7 +149,7 @@ func faults(r wire.CheckReport) (wrong, silent []string) {
 }
 
 // checkAllEqual returns an error unless the report shows that all nodes have the same state.
-func unequal(r wire.CheckReport) error {
+func checkAllEqual(r wire.CheckReport) error {
 	switch wrong, silent := faults(r); {
 	case len(wrong) > 0:
 		return fmt.Errorf("the check found a problem on %s: the line of each node shows the problem and its fix",

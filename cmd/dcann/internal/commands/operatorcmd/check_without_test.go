@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestMajorityWithout(t *testing.T) {
+func TestCheckWithoutRequiresHealthyMajority(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		without   string
@@ -52,7 +52,7 @@ func TestMajorityWithout(t *testing.T) {
 	}
 }
 
-func TestMajorityWithoutIgnoresVoterWithExpiredCertificate(t *testing.T) {
+func TestVoterWithExpiredCertificateIsExcludedFromMajority(t *testing.T) {
 	t.Parallel()
 	o := wire.Overview{Node: "n1", Leader: "n1", Certificates: map[string]wire.NodeCertificate{ // n1 runs an older release
 		"n2": {Expires: time.Now().Add(time.Hour).Format(time.RFC3339)},

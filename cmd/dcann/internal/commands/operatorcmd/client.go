@@ -62,17 +62,17 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 		if flag == nil { // commands that need the configuration file have no --admin
 			continue
 		}
-		if err := a.FromEnv(flag); err != nil {
+		if err := a.SetFromEnv(flag); err != nil {
 			return nil, err
 		}
 	}
 
 	op := &admin{app: a, file: o.file, Client: adminrpc.Client{
-		Server: "node", Address: o.admin, Retry: a.Retry, Timeout: a.Timeout, Silence: a.Timeout, Idempotent: true,
-		Advice: ". See dcann cluster status. If this node stays silent, ask another node: run that command there, with its settings",
+		Server: "node", Address: o.admin, Retry: a.Retry, Timeout: a.Timeout, StallTimeout: a.Timeout, Idempotent: true,
+		NoResponseAdvice: ". See dcann cluster status. If this node stays silent, ask another node: run that command there, with its settings",
 	}}
 	if o.admin != "" {
-		if err := checkOperator(o.admin); err != nil {
+		if err := checkAdminSocket(o.admin); err != nil {
 			return nil, err
 		}
 		if o.file == "" || strings.HasPrefix(o.admin, "unix:") { // there is no token to read
@@ -114,7 +114,7 @@ func (o *admin) backupSettings() (settings.BackupSettings, error) {
 }
 
 // checkAdminSocket returns a usage error unless address has the form unix:PATH or host:port.
-func checkOperator(address string) error {
+func checkAdminSocket(address string) error {
 	if socket, ok := strings.CutPrefix(address, "unix:"); ok && socket != "" {
 		return nil
 	}

@@ -31,7 +31,7 @@ has rebooted since. dcann cluster status shows which nodes have a clock warning.
 The command affects only the selected node. It cannot confirm a clock that differs from most nodes
 by more than 5 s.`,
 		Example:     `  dcann cluster confirm-clock --config D/n1/node.yaml`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -43,7 +43,7 @@ by more than 5 s.`,
 
 		return a.Show(r, func(w io.Writer) {
 			_ = program.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
-				r.Time.Format(time.RFC3339), text.Visible(r.Node))
+				r.Time.Format(time.RFC3339), text.EscapeControls(r.Node))
 			if r.Doubt == "" {
 				_ = program.PrintLine(w, "nothing spoke against it")
 			}
@@ -61,7 +61,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 
 	ahead := (time.Duration(r.Ahead) * time.Millisecond).Round(time.Second)
 	_ = program.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
-		ahead, text.Visible(r.Node), r.Time.Format(time.RFC3339))
+		ahead, text.EscapeControls(r.Node), r.Time.Format(time.RFC3339))
 	if r.Count == 0 {
 		_ = program.PrintLine(w, "no entry of the log is dated later than that: only the policy is")
 		return
@@ -71,7 +71,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "POSITION\tTIME\tTYPE\tRECORD")
 	for _, e := range r.Written {
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, text.Visible(e.Type), text.Visible(program.About(e)))
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\n", e.Position, e.Time, text.EscapeControls(e.Type), text.EscapeControls(program.EventSubject(e)))
 	}
 	_ = t.Flush()
 	if more := r.Count - uint64(len(r.Written)); more > 0 {

@@ -66,14 +66,14 @@ zone. The command works offline.`,
 		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
       --node n1 --node n2 --node n3 \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return i.run(s) },
 	}
 
 	f := c.Flags()
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty")
-	program.Edited.Declare(f, "dir")
+	program.EditedFile.Declare(f, "dir")
 	f.StringVar(&i.code, "country", "", "two-letter lower-case code")
 	f.StringVar(&i.domain, "domain", "", "parent domain of the servers' names; permanent")
 	f.StringVar(&i.operator, "operator", "", "name of the registry's operator")
@@ -83,7 +83,7 @@ zone. The command works offline.`,
 	f.StringVar(&i.checkpointKey, "checkpoint-key", "", checkpointKeyHelp)
 	f.BoolVar(&i.manualFounding, "manual-founding", false,
 		"make empty nodes wait for dcann cluster found, or for a restore (a real country's always do)")
-	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
+	cli.RequireFlags(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }
 
@@ -112,7 +112,7 @@ func (i *countryInit) run(s *program.Session) error {
 		return err
 	}
 
-	if err := s.RefusePassphrase(cli.SealAfterwards); err != nil {
+	if err := s.RejectUnusedPassphrase(cli.EncryptKeysAdvice); err != nil {
 		return err
 	}
 	if err := d.Write(); err != nil {
@@ -124,7 +124,7 @@ func (i *countryInit) run(s *program.Session) error {
 		fmt.Fprintf(w, "Wrote the files for country %s to %s.\n%d of the %d members must sign: dcann zone sign --key KEY %s\n",
 			code, i.dir, p.Board.Threshold, len(p.Board.Members), proposal)
 		fmt.Fprintf(w, "Then: dcann country pack --dir %s\n", i.dir)
-		if d.WaitsForFounding() {
+		if d.RequiresManualBootstrap() {
 			fmt.Fprintln(w, "Once all nodes run, on one of their servers: dcann cluster found --config /etc/dcann/node.yaml")
 		}
 	})
@@ -136,7 +136,7 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 	if err != nil {
 		return "", errtag.Usagef("--country: %w", err)
 	}
-	if doubt := input.Doubt(code); doubt != "" {
+	if doubt := input.CountryWarning(code); doubt != "" {
 		s.Say("WARNING: %s", doubt)
 	}
 

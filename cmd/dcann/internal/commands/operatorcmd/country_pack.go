@@ -25,12 +25,12 @@ Unpack each archive once, as root, in / on a new server with the package install
 owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings.`,
 		Example: `  dcann country pack --dir D
   ssh root@n1.fr.example tar -x -C / < D/n1.tar`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 	dir := c.Flags().String("dir", "", "directory created by dcann country init")
 	c.RunE = func(*cobra.Command, []string) error { return packCountry(s, nodeKind, *dir) }
-	cli.Required(c, "dir")
+	cli.RequireFlags(c, "dir")
 	return c
 }
 
@@ -54,12 +54,12 @@ func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 		return err
 	}
 
-	if err := s.RefusePassphrase("leave it out, and encrypt the archives afterwards, for example with age"); err != nil {
+	if err := s.RejectUnusedPassphrase("leave it out, and encrypt the archives afterwards, for example with age"); err != nil {
 		return err
 	}
 	if err := archives.Write(); err != nil {
 		return err
 	}
-	return s.Did(map[string]any{"archive": archives.First, "archives": archives.Paths, "root": archives.RootFile},
+	return s.ReportDone(map[string]any{"archive": archives.ZoneArchive, "archives": archives.Paths, "root": archives.RootFile},
 		"The files and keys of each server are in %s. Everybody pins %s", strings.Join(archives.Paths, ", "), archives.RootFile)
 }

@@ -32,7 +32,7 @@ name and key, which would sign proofs that the existing passports do not exist.
 As a safeguard, the command checks backup-dir, if it is set. It refuses to run if that location
 contains any registry's backups, or cannot be listed.`,
 		Example:     `  dcann cluster found --config D/n1/node.yaml --retry 2m`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -42,17 +42,17 @@ contains any registry's backups, or cannot be listed.`,
 			return err
 		}
 		if settings.Dir != "" {
-			if err := backups.CheckNoRegistry(ctx, backupflags.Env(a, settings), settings.Dir); err != nil {
+			if err := backups.CheckNoRegistryBackups(ctx, backupflags.Env(a, settings), settings.Dir); err != nil {
 				return fmt.Errorf("nothing was founded, because %w", err)
 			}
 			a.Say("%s has no backups of an earlier registry", settings.Dir)
 		}
 
 		err = op.Call(ctx, http.MethodPost, wire.PathFound, nil, nil)
-		foundedByEarlierTry := adminrpc.Repeated(err) && errors.Is(err, registry.Conflict)
+		foundedByEarlierTry := adminrpc.WasRetried(err) && errors.Is(err, registry.Conflict)
 		if err != nil && !foundedByEarlierTry {
 			return err
 		}
-		return a.Did(map[string]bool{"founded": true}, "the registry is founded. Never run this command for it again")
+		return a.ReportDone(map[string]bool{"founded": true}, "the registry is founded. Never run this command for it again")
 	})
 }

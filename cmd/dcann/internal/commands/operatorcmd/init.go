@@ -73,7 +73,7 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
       --node n1=10.0.0.1:7500,0.0.0.0:443 --node n2=10.0.0.2:7500,0.0.0.0:443 --node n3=10.0.0.3:7500,0.0.0.0:443 \
       --tls-cert cert.pem --tls-key key.pem --zone https://zone.example --zone-root 1.root.json
   dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -102,10 +102,10 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 		if len(i.nodes) == 0 {
 			return errtag.Usagef("%s needs --node, once for each founding member: see %s --help", c.CommandPath(), c.CommandPath())
 		}
-		return i.foundDir(a, c.Flags(), plan)
+		return i.writeNewCluster(a, c.Flags(), plan)
 	}
 
-	cli.Required(c, "dir")
+	cli.RequireFlags(c, "dir")
 	return c
 }
 
@@ -113,7 +113,7 @@ const checkpointKeyHelp = "key `file` that all voters use to sign the log; may r
 
 func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty, except when adding a node")
-	program.Edited.Declare(f, "dir")
+	program.EditedFile.Declare(f, "dir")
 	f.StringVar(&i.country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xa")
 	f.StringArrayVar(&i.nodes, "node", nil, "a founding member, NAME=ADDRESS,HTTP; can be repeated")
 	f.StringArrayVar(&i.replicas, "replica", nil, "a read replica, NAME=ADDRESS,HTTP; can be repeated")
@@ -154,9 +154,9 @@ func (i *clusterInit) check(f *pflag.FlagSet) error {
 }
 
 // writeNewCluster writes the configuration directory for a new registry.
-func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []provision.Node) error {
+func (i *clusterInit) writeNewCluster(a *program.Session, f *pflag.FlagSet, plan []provision.Node) error {
 	changePolicy := func(p *registry.Policy) error {
-		more, _, err := a.Keyring().Rotation(i.parts.accreditation)
+		more, _, err := a.Keyring().RotationKeys(i.parts.accreditation)
 		if err != nil {
 			return err
 		}
@@ -178,7 +178,7 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []prov
 		return err
 	}
 
-	if err := a.RefusePassphrase(cli.SealAfterwards); err != nil {
+	if err := a.RejectUnusedPassphrase(cli.EncryptKeysAdvice); err != nil {
 		return err
 	}
 	if err := d.Write(); err != nil {
@@ -189,12 +189,12 @@ func (i *clusterInit) foundDir(a *program.Session, f *pflag.FlagSet, plan []prov
 
 // addNodes adds directories for more nodes.
 func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error {
-	addition, err := provision.PlanAddition(provisionEnv(a), i.dir, plan, i.extra)
+	addition, err := provision.PlanAddNodes(provisionEnv(a), i.dir, plan, i.extra)
 	if err != nil {
 		return err
 	}
 
-	if err := a.RefusePassphrase(cli.SealAfterwards); err != nil {
+	if err := a.RejectUnusedPassphrase(cli.EncryptKeysAdvice); err != nil {
 		return err
 	}
 	if err := addition.Write(); err != nil {
@@ -237,7 +237,7 @@ func showPlan(a *program.Session, d *provision.Cluster, plan []provision.Node, a
 	return a.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "Wrote the configuration and keys for country %s to %s. Nodes: %s.\nStart the nodes in any order, and use the same commands to restart them:\n\n%s",
 			d.Country, d.Dir, strings.Join(names, ", "), &starts)
-		if d.WaitsForFounding() && d.IsFounder(plan[0].Name) {
+		if d.RequiresManualBootstrap() && d.IsFounder(plan[0].Name) {
 			fmt.Fprintf(w, "\nIf the registry is new, bootstrap it once all voters run. "+
 				"Otherwise run dcann restore before you start them:\n\n"+
 				"  dcann cluster found --config %s\n", asked)
@@ -246,7 +246,7 @@ func showPlan(a *program.Session, d *provision.Cluster, plan []provision.Node, a
 			fmt.Fprintf(w, "\nOnce the registry runs, join the new nodes. --config can name any member that runs:\n\n%s", &joins)
 		}
 		fmt.Fprintf(w, "\nThen look: dcann cluster status --config %s\n", asked)
-		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.Secrets())
+		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.SecretFileNames())
 		if file := d.BackupKeyFile(); file != "" {
 			fmt.Fprintf(w, "Keep copies of %s in two safes: if you lose it, you lose the backups.\n", file)
 		}

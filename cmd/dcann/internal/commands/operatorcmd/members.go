@@ -46,7 +46,7 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
   dcann serve --config D/n4/node.yaml &
   dcann cluster join --config D/n1/node.yaml n4=127.0.0.1:7504
   dcann cluster join --config D/n1/node.yaml --replica r1=127.0.0.1:7505`,
-		Args:        cli.Exactly("NAME=HOST:PORT"),
+		Args:        cli.ExactArgs("NAME=HOST:PORT"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -66,7 +66,7 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 		question := wire.Join{Name: p.Name, Address: p.Address, Replica: replica}
 		reporting, stop := context.WithCancel(c.Context())
 		var telling sync.WaitGroup
-		telling.Go(func() { op.tellJoin(c.Context(), reporting, p.Name) })
+		telling.Go(func() { op.reportJoinProgress(c.Context(), reporting, p.Name) })
 		err = op.long(c).Call(c.Context(), http.MethodPost, wire.PathJoin, question, nil)
 		stop()
 		telling.Wait()
@@ -75,9 +75,9 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
 		}
 
 		if replica {
-			return a.Did(question, "%s is a read replica", p.Name)
+			return a.ReportDone(question, "%s is a read replica", p.Name)
 		}
-		return a.Did(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint(node.file))
+		return a.ReportDone(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint(node.file))
 	}
 	return c
 }
@@ -87,7 +87,7 @@ const joinPoll = 2 * time.Second
 
 // reportJoinProgress prints a joining node's progress until reporting is cancelled. Requests use ctx instead, so that one in
 // flight can finish: the node would log a cancelled request as an error.
-func (op *admin) tellJoin(ctx, reporting context.Context, name string) {
+func (op *admin) reportJoinProgress(ctx, reporting context.Context, name string) {
 	for timeutil.Sleep(reporting, joinPoll) {
 		o, err := op.overview(ctx)
 		if err != nil || reporting.Err() != nil {
@@ -112,7 +112,7 @@ voters. You can stop the node before or after. To add it back, start it and run 
 You do not need to remove a node for a short outage. Remove a voter that will not return, because
 it counts towards the quorum until you do. The command asks before it removes a healthy voter.`,
 		Example:     `  dcann cluster remove --config D/n1/node.yaml n3`,
-		Args:        cli.Exactly("NAME"),
+		Args:        cli.ExactArgs("NAME"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 
@@ -124,7 +124,7 @@ it counts towards the quorum until you do. The command asks before it removes a 
 		if err := op.remove(ctx, args[0]); err != nil {
 			return err
 		}
-		return a.Did(map[string]string{"removed": args[0]},
+		return a.ReportDone(map[string]string{"removed": args[0]},
 			"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint(op.file))
 	})
 }
@@ -132,7 +132,7 @@ it counts towards the quorum until you do. The command asks before it removes a 
 // remove removes a member from the cluster. It also succeeds if an earlier attempt removed the member but its response was lost.
 func (op *admin) remove(ctx context.Context, name string) error {
 	err := op.Call(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: name}, nil)
-	if adminrpc.Repeated(err) && errors.Is(err, registry.NotFound) {
+	if adminrpc.WasRetried(err) && errors.Is(err, registry.NotFound) {
 		return nil
 	}
 	if cause.Of(err) == cause.OutcomeUnknown && errors.Is(err, registry.Unavailable) { // the queried node may have removed itself
@@ -161,7 +161,7 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 		return nil
 	}
 	return cli.ConfirmLoss(ctx, op.app, "%s is a working voter. Without it, the cluster has %s, and dcann cluster recover refuses its data",
-		name, text.Counted(len(voters)-1, "voter", "voters"))
+		name, text.Plural(len(voters)-1, "voter", "voters"))
 }
 
 func newClusterTransferCommand(a *program.Session) *cobra.Command {
@@ -174,7 +174,7 @@ stop the leader pauses writes for less time than an election would. A leader tha
 gracefully does it automatically.`,
 		Example: `  dcann cluster transfer --config D/n1/node.yaml
   dcann cluster transfer --config D/n1/node.yaml --to n2`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -193,8 +193,8 @@ gracefully does it automatically.`,
 		if to != "" {
 			o.Leader = to
 		} else if err := op.Call(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil || o.Leader == "" {
-			return a.Did(map[string]string{}, "another node leads")
+			return a.ReportDone(map[string]string{}, "another node leads")
 		}
-		return a.Did(map[string]string{"leader": o.Leader}, "%s leads", o.Leader)
+		return a.ReportDone(map[string]string{"leader": o.Leader}, "%s leads", o.Leader)
 	})
 }

@@ -32,7 +32,7 @@ A voter also stops if its backups have later writes than its data. If those file
 a test restore, give the word "backups" as WITNESS, on each voter that says so. This needs no
 leader.`,
 		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
-		Args:        cli.Exactly("WITNESS"),
+		Args:        cli.ExactArgs("WITNESS"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 
@@ -47,9 +47,9 @@ leader.`,
 			return err
 		}
 		if q.Witness == wire.OverruleBackups {
-			return a.Did(map[string]string{"overruled": q.Witness}, "this node ignores the later backups that it has found, and continues")
+			return a.ReportDone(map[string]string{"overruled": q.Witness}, "this node ignores the later backups that it has found, and continues")
 		}
-		return a.Did(map[string]string{"overruled": q.Witness},
-			"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", text.Visible(q.Witness))
+		return a.ReportDone(map[string]string{"overruled": q.Witness},
+			"the objection of witness %s is overruled, and no longer stops the signing of checkpoints", text.EscapeControls(q.Witness))
 	})
 }

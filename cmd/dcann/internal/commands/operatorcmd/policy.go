@@ -77,7 +77,7 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 	}
 
 	if f.Changed("service") {
-		keys, _, err := a.Keyring().Rotation(o.service)
+		keys, _, err := a.Keyring().RotationKeys(o.service)
 		if err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 
 // signPolicy signs p with key and writes it to a new file.
 func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out string) error {
-	p.Iat = a.Clock()
+	p.Iat = a.NowUnix()
 	signed, err := p.Sign(key)
 	if err != nil {
 		return errtag.Usage(err)
@@ -133,7 +133,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 		Example: `  dcann key new --out accreditation.pem
   dcann policy new --country fr --key accreditation.pem --out fr.jwt
   dcann serve --data /var/lib/dcann --policy fr.jwt`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -149,7 +149,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 		if err != nil {
 			return err
 		}
-		more, _, err := a.Keyring().Rotation(parts.accreditation)
+		more, _, err := a.Keyring().RotationKeys(parts.accreditation)
 		if err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 		sayKeyChanges(a, new(registry.Policy), &p)
 		return signPolicy(a, p, key.PrivateKey, out)
 	}
-	cli.Required(c, "country", "key", "out")
+	cli.RequireFlags(c, "country", "key", "out")
 	return c
 }
 
@@ -182,7 +182,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 		Example: `  dcann policy next --key accreditation.pem --accreditation accreditation.pem,new.pem --out fr-2.jwt
   dcann policy next --key new.pem --accreditation new.pem --withdraw accreditation.pem --out fr-3.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -220,7 +220,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 		kept := p // the baseline for key changes; with --successor, it has none of the old keys
 		p.Version++
 		if f.Changed("accreditation") {
-			if p.Accreditation, _, err = a.Keyring().Rotation(parts.accreditation); err != nil {
+			if p.Accreditation, _, err = a.Keyring().RotationKeys(parts.accreditation); err != nil {
 				return err
 			}
 		}
@@ -233,6 +233,6 @@ revoke, raise an organisation's epoch or sign a policy.`,
 		sayKeyChanges(a, &who.Policy, &p)
 		return signPolicy(a, p, key.PrivateKey, out)
 	}
-	cli.Required(c, "key", "out")
+	cli.RequireFlags(c, "key", "out")
 	return c
 }

@@ -23,7 +23,7 @@ one of its own accreditation keys. A later policy must be signed by a key from t
 which the file alone cannot show. Only the registry can decide whether it may follow the current
 policy.`,
 		Example:     `  dcann policy show fr.jwt`,
-		Args:        cli.Exactly("FILE"),
+		Args:        cli.ExactArgs("FILE"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			text, err := program.ReadStatement(args[0])
@@ -87,13 +87,13 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 		if p.Restricts(k) {
 			note = " (restricted)"
 		}
-		line(program.First(i, "accreditation"), "%s%s", k, note)
+		line(program.LabelFirst(i, "accreditation"), "%s%s", k, note)
 	}
 	for i, k := range p.Service {
-		line(program.First(i, "service"), "%s", k)
+		line(program.LabelFirst(i, "service"), "%s", k)
 	}
 	for i, k := range p.Checkpoint {
-		line(program.First(i, "checkpoint"), "%s", k)
+		line(program.LabelFirst(i, "checkpoint"), "%s", k)
 	}
 	line("signed by", "%s", signer)
 }

@@ -30,7 +30,7 @@ resolvers would then reject the whole country. The error says what to request fr
 		Example: `  dcann policy next --key D/accreditation.pem --per-hour 20 --out xa-2.jwt
   dcann policy submit --config D/n1/node.yaml xa-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock xa-2.jwt`,
-		Args:        cli.Exactly("POLICY"),
+		Args:        cli.ExactArgs("POLICY"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			text, err := program.ReadStatement(args[0])

@@ -10,13 +10,13 @@ import (
 // provisionEnv returns the environment for package provision, in which it reads a node's settings as dcann serve does.
 func provisionEnv(s *program.Session) provision.Env {
 	return provision.Env{
-		Now:            s.Now,
-		Say:            s.Say,
-		Keys:           s.Keyring(),
-		ReadConfig:     nodeconfig.ReadConfig,
-		ParseConfig:    nodeconfig.ParseConfig,
-		SettingsIn:     settings.SettingsIn,
-		FilesOf:        nodeconfig.FilesOf,
-		ReplaceSetting: settings.ReplaceSetting,
+		Now:             s.Now,
+		Notify:          s.Say,
+		Keys:            s.Keyring(),
+		ReadConfig:      nodeconfig.ReadConfig,
+		ParseConfig:     nodeconfig.ParseConfig,
+		RawSettings:     settings.ReadRawValues,
+		ReferencedFiles: nodeconfig.InputFiles,
+		ReplaceSetting:  settings.ReplaceSetting,
 	}
 }

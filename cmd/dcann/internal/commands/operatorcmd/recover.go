@@ -22,7 +22,7 @@ type recoverOptions struct {
 }
 
 // recoverResult is the output of dcann cluster recover.
-type recovered struct {
+type recoverResult struct {
 	Node    string   `json:"node"`
 	Last    uint64   `json:"last"` // last Raft log index
 	Removed []string `json:"removed"`
@@ -59,7 +59,7 @@ do. Also copy their witnesses, zone and zone-root settings.`,
 		Example: `  dcann cluster recover --config D/n2/node.yaml
   dcann serve --config D/n2/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 	}
 
@@ -68,8 +68,8 @@ do. Also copy their witnesses, zone and zone-root settings.`,
 	c.Flags().BoolVar(&o.ignoreBackups, "ignore-backups", false, "recover even if the backups have later writes, or cannot be listed")
 
 	c.RunE = func(c *cobra.Command, _ []string) error { return runRecover(c.Context(), a, o) }
-	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.FromEnv(c.Flags().Lookup("config")) }
-	cli.Required(c, "config")
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.SetFromEnv(c.Flags().Lookup("config")) }
+	cli.RequireFlags(c, "config")
 	return c
 }
 
@@ -98,16 +98,16 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 	}
 
 	without := "as before"
-	if len(done.Without) > 0 {
-		without = "without " + strings.Join(done.Without, ", ")
+	if len(done.Dropped) > 0 {
+		without = "without " + strings.Join(done.Dropped, ", ")
 	}
 	a.Say("node %s is now the only member of the cluster (%s), from Raft log index %d. Start it, "+
 		"then empty the other nodes (dcann cluster reset --config FILE) and join them to it. "+
 		"If the voters have changed, end with dcann cluster update-config",
-		config.Name, without, done.Last)
+		config.Name, without, done.LastIndex)
 	a.Say("the registry will sign its log under a new origin (log name)")
 	a.Say(newLogAdvice)
-	return a.Show(recovered{config.Name, done.Last, done.Without}, func(io.Writer) {})
+	return a.Show(recoverResult{config.Name, done.LastIndex, done.Dropped}, func(io.Writer) {})
 }
 
 // newLogAdvice explains how to get clients to accept the new log that a restore or a recovery starts.

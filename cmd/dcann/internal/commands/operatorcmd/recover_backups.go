@@ -17,7 +17,7 @@ import (
 // compareWithBackups returns an error if the backups may contain writes that a recovery from survivor would lose.
 func compareWithBackups(ctx context.Context, a *program.Session, where settings.BackupSettings, config node.Config,
 	survivor node.Survivor) error {
-	if node.WasBehindBackups(config, restore.PresentTimeline(survivor.Timelines)) {
+	if node.WasBehindBackups(config, restore.CurrentTimelineID(survivor.Timelines)) {
 		return errors.New("nothing was changed, because this node has seen backups with writes that it lacks. " +
 			"Run dcann cluster reset and dcann restore. To lose those writes, or if they are from a test restore, add --ignore-backups")
 	}
@@ -36,7 +36,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 			"Remove the cause. Only if the backups are gone, add --ignore-backups", err)
 	}
 
-	files := catalog.Of(backups.RegistrySeries(survivor.Country, ""))
+	files := catalog.WithSeriesPrefix(backups.RegistrySeries(survivor.Country, ""))
 	timelines := files.Timelines()
 	if t, found := timelineAhead(timelines, survivor); found {
 		return fmt.Errorf("nothing was changed, because %s has writes that this node lacks: the node ends at Raft index %d of term %d, "+
@@ -74,7 +74,7 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 // timelineAhead returns a backup timeline with entries that the survivor lacks. As in Raft, a higher term is ahead even with a
 // lower index. It skips the ancestors of the survivor's timeline, and any timeline whose backups predate that timeline's.
 func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
-	own := restore.PresentTimeline(survivor.Timelines)
+	own := restore.CurrentTimelineID(survivor.Timelines)
 	lineage := restore.Lineage(survivor.Timelines)
 
 	for _, t := range slices.Backward(timelines) {

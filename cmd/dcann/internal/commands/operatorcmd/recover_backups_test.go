@@ -16,7 +16,7 @@ import (
 
 // The surviving node is at Raft index 50, term 7, and was restored once. Each file name maps to the advice in the expected error,
 // or to "" if the recovery may proceed.
-func TestRecoveryIsComparedWithBackups(t *testing.T) {
+func TestRecoverRefusesIfBackupsHaveLaterWrites(t *testing.T) {
 	survivor := node.Survivor{Country: "xa", Index: 50, Term: 7,
 		Timelines: state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}
 	lineage := restore.Lineage(survivor.Timelines)

@@ -74,7 +74,7 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 			return err
 		}
 
-		if err := a.RefusePassphrase(cli.SealAfterwards); err != nil && !drop {
+		if err := a.RejectUnusedPassphrase(cli.EncryptKeysAdvice); err != nil && !drop {
 			return err
 		}
 
@@ -83,7 +83,7 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 		case add:
 			done, err = d.AddAuthority()
 		case drop:
-			done, err = d.DropAuthorities()
+			done, err = d.DropOldAuthorities()
 		default:
 			done, err = d.Renew(names, time.Duration(days)*24*time.Hour)
 		}
@@ -92,6 +92,6 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 		}
 		return a.Show(map[string]any{"files": done.Files, "expires": done.Expires.UTC().Format(time.RFC3339)}, func(io.Writer) {})
 	}
-	cli.Required(c, "dir")
+	cli.RequireFlags(c, "dir")
 	return c
 }

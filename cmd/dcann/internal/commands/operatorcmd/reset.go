@@ -40,7 +40,7 @@ old-data-TIME.`,
 		Example: `  dcann cluster reset --config D/n1/node.yaml
   dcann serve --config D/n1/node.yaml &
   dcann cluster reset --config D/n1/node.yaml --purge`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -64,8 +64,8 @@ old-data-TIME.`,
 		}
 		return runReset(a, config)
 	}
-	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.FromEnv(c.Flags().Lookup("config")) }
-	cli.Required(c, "config")
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.SetFromEnv(c.Flags().Lookup("config")) }
+	cli.RequireFlags(c, "config")
 	return c
 }
 
@@ -77,9 +77,9 @@ func runReset(a *program.Session, config node.Config) error {
 
 	shown := map[string]string{"oldData": oldData}
 	if oldData == "" {
-		return a.Did(shown, "the node is empty already: there are no data in %s", config.Data)
+		return a.ReportDone(shown, "the node is empty already: there are no data in %s", config.Data)
 	}
-	return a.Did(shown, "the node is empty now, and its old data are in %s. Start it to rejoin its cluster, or run dcann restore. "+
+	return a.ReportDone(shown, "the node is empty now, and its old data are in %s. Start it to rejoin its cluster, or run dcann restore. "+
 		"Once the registry works, delete the old data with dcann cluster reset --config FILE --purge. "+
 		"To undo the reset now, move the content of that directory back into %s", oldData, config.Data)
 }
@@ -112,8 +112,8 @@ func runPurge(a *program.Session, config node.Config, check func() error) error 
 	}
 
 	if len(deleted) == 0 {
-		return a.Did(map[string][]string{"deleted": {}},
+		return a.ReportDone(map[string][]string{"deleted": {}},
 			"there are no old data in %s, so nothing was deleted. --purge never empties a node", config.Data)
 	}
-	return a.Did(map[string][]string{"deleted": deleted}, "deleted the old data in %s", strings.Join(deleted, " and "))
+	return a.ReportDone(map[string][]string{"deleted": deleted}, "deleted the old data in %s", strings.Join(deleted, " and "))
 }

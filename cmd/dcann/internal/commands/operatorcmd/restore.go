@@ -96,10 +96,10 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 		return err
 	case o.PlanOnly:
 		a.Say("a plan checks no signature, and only estimates the recovery point. A test restore (--rehearse) proves it")
-		r := restore.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes}
+		r := restore.Restore{RestoreSelector: &o.RestoreSelector, Country: config.Country, Changes: o.changes}
 		return r.PrintPlan(c.Context())
-	case o.Rehearsing:
-		return rehearse(c.Context(), a, o, config)
+	case o.IsTestRestore:
+		return runTestRestore(c.Context(), a, o, config)
 	}
 	return runRestore(c.Context(), a, o, config)
 }
@@ -111,12 +111,12 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		return config, err
 	}
 	f := c.Flags()
-	if err := a.FromEnv(f.Lookup("config")); err != nil {
+	if err := a.SetFromEnv(f.Lookup("config")); err != nil {
 		return config, err
 	}
 
 	var backupSettings settings.BackupSettings
-	onlyReads := o.Rehearsing || o.PlanOnly
+	onlyReads := o.IsTestRestore || o.PlanOnly
 	switch {
 	case onlyReads && (o.config == "" || settings.HasOnlyBackupSettings(o.config)):
 		backupSettings, err = settings.ReadBackupSettings(a, o.config)
@@ -135,7 +135,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	if o.ignoreDir && len(args) == 0 {
 		return config, errtag.Usagef("--ignore-backup-dir needs another SOURCE: name the directory, the bucket or the backup to restore")
 	}
-	if o.ignoreDir || o.Rehearsal.Unattended { // a scheduled test restore checks the backups' age instead
+	if o.ignoreDir || o.TestRestore.Unattended { // a scheduled test restore checks the backups' age instead
 		o.BackupDir = ""
 	}
 	if o.noChanges && (o.File == "" || len(o.changes) > 0 || !o.Until.IsZero()) {
@@ -153,7 +153,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 	}
 
 	a.Say("%s, was restored into %s", describeArchive(done.Backup), config.Data)
-	o.sayReach(a, done)
+	o.printRecoveryPoint(a, done)
 	warnOfLostSettings(a, config, done.State)
 	if last, err := proof.ParseCheckpoint(done.State.Published); err == nil {
 		a.Say("the restored data has %d published entries of the log %s. "+
@@ -163,9 +163,9 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions, conf
 	a.Say("the registry will use this machine's clock, which says %s: if that is wrong, set the clock before you start the node",
 		a.Now().UTC().Format(time.RFC3339))
 
-	shown := map[string]any{"reached": done.Reached, "proved": done.Proved, "lastWrite": done.LastWrite,
+	shown := map[string]any{"reached": done.RecoveryPoint, "proved": done.Proved, "lastWrite": done.LastWrite,
 		"index": done.State.Index, "stateHash": done.State.StateHash, "files": done.Files,
-		"leftOut": done.LeftOut, "leftOutRecords": done.LeftOutRecords}
+		"leftOut": done.OmittedWrites, "leftOutRecords": done.OmittedRecords}
 	return a.Show(shown, func(io.Writer) {})
 }
 
@@ -186,12 +186,12 @@ func warnOfLostSettings(a *program.Session, config node.Config, restored archive
 func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (restore.Result, error) {
 	unpacking := a.Progress("restore")
 	replaying := a.Progress("change files")
-	r := restore.Restore{Choice: &o.Choice, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
+	r := restore.Restore{RestoreSelector: &o.RestoreSelector, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
 		Progress: replaying.Count}
 	r.Unpack = func(in *backups.Reader, prepare func(*fsm.Draft, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
 		defer replaying.End()
-		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.At, Prepare: prepare})
+		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.SetBytes, Prepare: prepare})
 		return h, program.ConfigError(in.Cause(err))
 	}
 
@@ -203,7 +203,7 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 }
 
 // printRecoveryPoint prints the recovery point of a restore, and any warnings about it.
-func (o *restoreOptions) sayReach(a *program.Session, done restore.Result) {
+func (o *restoreOptions) printRecoveryPoint(a *program.Session, done restore.Result) {
 	if done.Files == 0 {
 		warnOfStale(a, done.Backup)
 	}
@@ -211,13 +211,13 @@ func (o *restoreOptions) sayReach(a *program.Session, done restore.Result) {
 		a.Say("WARNING: %s", warning)
 	}
 
-	reach := fmt.Sprintf("reached the recovery point %s, index %d, state hash %s", done.Reached, done.State.Index, done.State.StateHash)
+	reach := fmt.Sprintf("reached the recovery point %s, index %d, state hash %s", done.RecoveryPoint, done.State.Index, done.State.StateHash)
 	if len(o.changes) > 0 || o.File == "" || done.Files > 0 {
 		reach = fmt.Sprintf("change files replayed: %d; %s", done.Files, reach)
 	}
 	a.Say("%s", reach)
 
-	if done.LastWrite > done.Reached {
+	if done.LastWrite > done.RecoveryPoint {
 		a.Say("that is the time of the last checkpoint. "+
 			"Later entries, up to %s, are restored too, but nothing proves that they are complete",
 			done.LastWrite)

@@ -27,14 +27,14 @@ import (
 // trustOf returns the keys that a restore trusts, based on the flags and on the node's settings, which may be zero. Key sources
 // that need the network or a passphrase come last.
 func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restore.Trust, error) {
-	trust := restore.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", Test: o.Rehearsing, Unverified: o.unverified}
+	trust := restore.Trust{HasKey: config.CheckpointKey != "" || a.TrustFile != "", IsTestRestore: o.IsTestRestore, Unverified: o.unverified}
 	if a.TrustFile != "" {
 		keys, hasQuorum, err := readLogKeys(a.TrustFile)
 		if err != nil {
 			return trust, errtag.Usagef("--trust: %w", err)
 		}
 
-		willSign := config.CheckpointKey != "" && !o.Rehearsing && !o.PlanOnly
+		willSign := config.CheckpointKey != "" && !o.IsTestRestore && !o.PlanOnly
 		if hasQuorum && willSign && !asksWitnesses(config) {
 			return trust, errtag.Usagef("%s requires witnesses, but the settings have neither 'witnesses' nor 'zone-root', "+
 				"so its users would reject all proofs of the restored registry. Add the setting that the registry had. "+

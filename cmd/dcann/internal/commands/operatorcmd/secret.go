@@ -33,13 +33,13 @@ also has the other files in DIR/NAME that the settings refer to, such as the che
 nodes share those files, so all copies must be identical. The CA key and the accreditation key are
 neither needed nor printed.`,
 		Example:     `  dcann cluster secret --dir country/D | kubectl -n dcann-country apply -f -`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return runSecret(a, dir) },
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "directory created by dcann cluster init")
-	cli.Required(c, "dir")
+	cli.RequireFlags(c, "dir")
 	return c
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // Without a leader, n2 knows only its own state, so the other rows show "-". LAST is the term and index of its last entry.
-func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
+func TestStatusShowsDashForUnknownValues(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
 	var out strings.Builder
@@ -33,7 +33,7 @@ r1    a:3      nonvoter  -     -        -    -        -                    -    
 
 // With a leader, the status omits the term, which can be a random 19-digit number, and shows a dash for an empty address. A node
 // that has been down since before the election shows "none" as its contact, because the leader cannot know when it was last up.
-func TestStatusOfALeader(t *testing.T) {
+func TestLeaderStatusOmitsTermAndShowsUncontactedMember(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
 	var out strings.Builder
@@ -53,7 +53,7 @@ n2    a:2      voter   -     -        -    none     -                    -      
 	}
 }
 
-func TestStatusNamesRelease(t *testing.T) {
+func TestStatusVersionCombinesReleaseAndBuild(t *testing.T) {
 	t.Parallel()
 	for want, n := range map[string]wire.NodeStatus{
 		"v0.22.0":      {Version: "v0.22.0", Release: "0.22.0"},
@@ -69,7 +69,7 @@ func TestStatusNamesRelease(t *testing.T) {
 }
 
 // Only the leader signs checkpoints, so proofs stop only if the leader is the node that cannot sign: n1.
-func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
+func TestStatusReportsStoppedProofsIfLeaderCannotSign(t *testing.T) {
 	t.Parallel()
 	unhealthy := map[string][]wire.HealthFault{"n1": {{Ability: wire.AbilitySign}}, "n2": {{Ability: wire.AbilityStore}}}
 	for leader, stopped := range map[string]bool{"n1": true, "n2": false, "n3": false} {
@@ -83,7 +83,7 @@ func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
 
 // Each case modifies a healthy cluster of two voters and a replica. It lists the expected exit code of cluster status --check,
 // and the number of voters that votersOf returns, where 0 means an error.
-func TestStatusCheckAndVoters(t *testing.T) {
+func TestStatusCheckExitCodeAndVoterList(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change       func(*wire.Overview)

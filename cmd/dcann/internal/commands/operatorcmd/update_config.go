@@ -91,7 +91,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 
 	texts := map[string][]byte{}
 	for _, path := range paths {
-		text, changed, err := provision.WithVoters(provisionEnv(a), path, voters, cluster)
+		text, changed, err := provision.SettingsWithVoters(provisionEnv(a), path, voters, cluster)
 		if err != nil {
 			return fmt.Errorf("%w; no file was changed", err)
 		}
@@ -111,7 +111,7 @@ func (u *updateConfig) run(a *program.Session, c *cobra.Command, paths []string)
 		}
 	}
 
-	return a.Show(map[string][]string{"voters": provision.PeerTexts(voters), "updated": updated}, func(w io.Writer) {
+	return a.Show(map[string][]string{"voters": provision.FormatPeers(voters), "updated": updated}, func(w io.Writer) {
 		_ = program.PrintLine(w, "voters: %s", provision.PeerList(voters))
 		for _, path := range paths {
 			if texts[path] != nil {

@@ -19,10 +19,10 @@ import (
 
 // maxContactAge is how recently the leader must have heard from a member to trust its reported version. A member that is down may
 // come back with another release.
-const heardLately = 3 * time.Second
+const maxContactAge = 3 * time.Second
 
 // contactTimeout is how long the command waits for the leader to hear from all members.
-const heardPatience = 3 * time.Second
+const contactTimeout = 3 * time.Second
 
 func newClusterUpgradeCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
@@ -37,7 +37,7 @@ If members with an older release hold the version back, the command raises it as
 names them, and exits with 1. It changes nothing while a member is unreachable. JSON and metrics
 call the cluster version "level".`,
 		Example:     `  dcann cluster upgrade --config D/n1/node.yaml`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -57,9 +57,9 @@ call the cluster version "level".`,
 
 		raised := map[string]any{"level": next, "before": o.ClusterVersion, "limit": limit}
 		if !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxClusterVersion > next }) {
-			return a.Did(raised, "%s; %s", done, limit)
+			return a.ReportDone(raised, "%s; %s", done, limit)
 		}
-		if err := a.Did(raised, "%s", done); err != nil {
+		if err := a.ReportDone(raised, "%s", done); err != nil {
 			return err
 		}
 		return fmt.Errorf("%s: upgrade and restart those nodes, and run this command again", limit)
@@ -69,7 +69,7 @@ call the cluster version "level".`,
 // nextVersion retries clusterVersionFor for up to contactTimeout, because a new leader may not have heard from all members yet.
 func (o *admin) nextVersion(ctx context.Context) (seen wire.Overview, next uint32, limit string, err error) {
 	reached := false // adminrpc.Client already retries an unresponsive node
-	policy := retry.Policy{For: heardPatience, First: 100 * time.Millisecond,
+	policy := retry.Policy{For: contactTimeout, First: 100 * time.Millisecond,
 		If: func(error) (bool, time.Duration) { return reached, 0 }}
 	err = retry.Run(ctx, policy, func() (err error) {
 		seen, err = o.overview(ctx)
@@ -94,7 +94,7 @@ func clusterVersionFor(o wire.Overview) (next uint32, limit string, err error) {
 	var least, newest uint32
 	var holding, silent []string
 	for _, n := range o.Nodes {
-		heardRecently := n.Heard != nil && time.Duration(*n.Heard)*time.Millisecond <= heardLately
+		heardRecently := n.Heard != nil && time.Duration(*n.Heard)*time.Millisecond <= maxContactAge
 		heard := n.Leader || heardRecently
 		if !heard || n.MaxClusterVersion == 0 {
 			silent = append(silent, n.Name)

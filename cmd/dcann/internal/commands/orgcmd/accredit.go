@@ -29,7 +29,7 @@ type examiner struct {
 	private bool
 	session *program.Session
 	client  *client.Client
-	domains *accreditation.Domains
+	domains *accreditation.DomainChecker
 }
 
 func (x *examiner) add(f *pflag.FlagSet) {
@@ -44,9 +44,9 @@ func (x *examiner) open(s *program.Session) error {
 	}
 
 	x.session = s
-	x.domains = accreditation.NewDomains(accreditation.Env{Guarded: s.Network().GuardedWith, AllowPrivate: x.private,
+	x.domains = accreditation.NewDomainChecker(accreditation.DomainOptions{NewGuardedTransport: s.Network().NewGuardedTransport, AllowPrivate: x.private,
 		Roots: own.RootCAs, Timeout: s.Timeout, Version: s.Version})
-	x.client, err = s.Network().ClientThatReads(wire.Linearizable)
+	x.client, err = s.Network().ClientWithConsistency(wire.Linearizable)
 	return err
 }
 
@@ -54,7 +54,7 @@ func (x *examiner) open(s *program.Session) error {
 func (x *examiner) list(ctx context.Context) ([]*accreditation.Entry, error) {
 	progress := x.session.Progress(organisationsRead)
 	defer progress.End()
-	return accreditation.List(ctx, x.client, func(count int) { progress.Count(count, 0) })
+	return accreditation.ListOrganisations(ctx, x.client, func(count int) { progress.Count(count, 0) })
 }
 
 // check fills in the look-alikes and the domain checks of entries.
@@ -63,11 +63,11 @@ func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) e
 	if err != nil {
 		return fmt.Errorf("cannot check for look-alike names: %w", err)
 	}
-	index := accreditation.NewIndex(all)
+	index := accreditation.NewLookAlikeIndex(all)
 	for _, e := range entries {
-		e.Alike = index.Alike(e)
+		e.Alike = index.Find(e)
 	}
-	x.domains.Fill(ctx, entries...)
+	x.domains.CheckInPlace(ctx, entries...)
 	return ctx.Err()
 }
 
@@ -85,7 +85,7 @@ func newAccreditCommand(s *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|UPDATE|LIST…",
 		Short: "review and accredit organisations, as the registry's operator",
-		Long: `Checks that https://DOMAIN` + accreditation.WellKnownOrganisation + ` lists the identifier. It then shows the
+		Long: `Checks that https://DOMAIN` + accreditation.DomainFilePath + ` lists the identifier. It then shows the
 application, the changes since the last accreditation and any look-alike names, prompts you, and
 signs. You must verify yourself that the name and the LEI belong to the organisation.
 
@@ -109,7 +109,7 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
   dcann org accredit --unsigned decisions.json update.txt
   dcann org queue -o csv > queue.csv
   dcann org accredit --unsigned decisions.json queue.csv`,
-		Args:        cli.AtLeast("DID"),
+		Args:        cli.MinimumArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			return runAccredit(c.Context(), opts, hostfs.ExpandWildcards(args))
@@ -131,7 +131,7 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 		return err
 	}
 
-	one := handedIn || lists.IsOne(s, args, o.list)
+	one := handedIn || lists.IsSingleRecord(s, args, o.list)
 	switch {
 	case (o.keyFile == "") == (o.unsigned == ""):
 		return errtag.Usagef("dcann org accredit needs --accreditation-key or --unsigned, but not both: see dcann org accredit --help")
@@ -180,7 +180,7 @@ func readUpdateFile(path string) (update *registry.Operation, found bool, _ erro
 	text, err := program.ReadText(path, maxUpdateFile)
 	text = bytes.TrimSpace(text)
 	isJWS := bytes.HasPrefix(text, []byte("eyJ")) // the base64url of {"
-	isJSON := bytes.HasPrefix(text, []byte("{")) && !accreditation.IsFile(text)
+	isJSON := bytes.HasPrefix(text, []byte("{")) && !accreditation.IsDecisionFile(text)
 	if err != nil || !isJWS && !isJSON {
 		return nil, false, nil
 	}
@@ -198,7 +198,7 @@ func readUpdateFile(path string) (update *registry.Operation, found bool, _ erro
 // fetchOne fetches the application for a signed update or, if update is nil, for the identifier in arg.
 func fetchOne(ctx context.Context, c *client.Client, arg string, update *registry.Operation) (*accreditation.Application, error) {
 	if update != nil {
-		return accreditation.FetchHandedIn(ctx, c, update)
+		return accreditation.FetchHandedInUpdate(ctx, c, update)
 	}
 	id, err := program.ParseID(arg)
 	if err != nil {
@@ -230,7 +230,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 		if err != nil {
 			return err
 		}
-		return signing.ShowOutcomes(o.session, outcomes)
+		return signing.ShowDecisionResults(o.session, outcomes)
 	}
 
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
@@ -247,7 +247,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
 	unreviewed := o.prompt.Session.Yes && o.unsigned == ""
-	if unreviewed && asked.IsFirst() && !asked.HandedIn() { // there is no change to point out
+	if unreviewed && asked.IsFirstApplication() && !asked.HandedIn() { // there is no change to point out
 		o.confirmed = asked.Summary()
 	} else {
 		for _, line := range asked.Describe(o.epoch) {
@@ -267,7 +267,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 		return d, fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+
 			"use dcann org desk or dcann org status --status active", err)
 	}
-	if e.Check.Result == accreditation.Confirmed {
+	if e.Check.Result == accreditation.DomainConfirmed {
 		s.Say("the domain is confirmed: %s lists this identifier", accreditation.DomainFileURL(e.Domain))
 	}
 	for _, warning := range e.Warnings() {

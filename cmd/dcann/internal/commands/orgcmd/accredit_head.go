@@ -65,13 +65,13 @@ func headColumn(columns []string, row table.Row) int {
 // values.
 func isFromQueue(columns []string, row table.Row) bool {
 	has := func(cells []string, words ...string) bool {
-		return slices.ContainsFunc(cells, func(cell string) bool { return slices.Contains(words, strings.ToLower(table.Value(cell))) })
+		return slices.ContainsFunc(cells, func(cell string) bool { return slices.Contains(words, strings.ToLower(table.CellValue(cell))) })
 	}
 
 	if has(columns, "waits") && has(columns, "domain_check") {
 		return true
 	}
-	return has(row.Cells, accreditation.WaitsNew, accreditation.WaitsChanged, accreditation.WaitsUses) &&
-		has(row.Cells, accreditation.Confirmed, accreditation.NotConfirmed, accreditation.Unreachable, accreditation.Unchecked,
+	return has(row.Cells, accreditation.QueuedAsNew, accreditation.QueuedAsChanged, accreditation.QueuedForUses) &&
+		has(row.Cells, accreditation.DomainConfirmed, accreditation.DomainNotConfirmed, accreditation.DomainUnreachable, accreditation.DomainUnchecked,
 			accreditation.NoDomain)
 }

@@ -66,7 +66,7 @@ func readApplicants(s *program.Session, args []string, flags lists.Flags) (all [
 func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	if a.asked, err = accreditation.FetchApplication(ctx, x.client, a.ID); err != nil {
 		a.Fail(err)
-		if a.Result == accreditation.Unanswered {
+		if a.Result == accreditation.NoResponse {
 			return err
 		}
 		return nil
@@ -80,7 +80,7 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	case a.entry.Accreditation.Status == registry.OrgSuspended && a.entry.Waits == "":
 		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
-		a.Result = accreditation.Already
+		a.Result = accreditation.AlreadyAccredited
 	case a.lostHead:
 		a.Fail(errors.New("the row has lost its head cell, so the record may have changed since the list was made: " +
 			"export the queue again, and keep that column"))
@@ -126,7 +126,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key keyring.Signer, a
 			a.Detail = cmp.Or(a.entry.Check.Detail, err.Error())
 			o.session.Say("left out: %s", a.Detail)
 		} else {
-			a.Result = accreditation.Prepared
+			a.Result = accreditation.AwaitingSignature
 			decisions = append(decisions, d)
 		}
 	}
@@ -143,7 +143,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key keyring.Signer, a
 			sent = sent[1:]
 		}
 	}
-	return signing.ShowOutcomes(o.session, outcomes)
+	return signing.ShowDecisionResults(o.session, outcomes)
 }
 
 // finish writes the approvals to the --unsigned file. Without that flag, it prompts, then signs and sends them.
@@ -160,7 +160,7 @@ func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 	if err != nil {
 		return nil, err
 	}
-	f, err := accreditation.NewFile(about.Policy, approvals)
+	f, err := accreditation.NewDecisionFile(about.Policy, approvals)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 		return nil, nil
 	}
 
-	if err := o.confirm(ctx, "Accredit "+text.Counted(len(approvals), "organisation", "organisations")+"?"); err != nil {
+	if err := o.confirm(ctx, "Accredit "+text.Plural(len(approvals), "organisation", "organisations")+"?"); err != nil {
 		return nil, err
 	}
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil {

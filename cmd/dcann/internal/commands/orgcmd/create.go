@@ -26,7 +26,7 @@ func newCreateCommand(s *program.Session) *cobra.Command {
 		Short: "register an organisation; prints its identifier",
 		Long: `Registers an organisation, and prints only its identifier on standard output. The organisation is
 pending until the registry operator accredits it. With --domain, you must serve a text file at
-https://DOMAIN` + accreditation.WellKnownOrganisation + ` with the identifier on its own line. Add a line such as
+https://DOMAIN` + accreditation.DomainFilePath + ` with the identifier on its own line. Add a line such as
 "contact: anna@shop.example" so that the operator can reach you. The command prints this file, and
 where to apply.
 
@@ -37,7 +37,7 @@ organisation.`,
       --role provider --domain vault.example --endpoint https://vault.example/
   dcann org create --rotation shop.pem --name Shop --role company --domain shop.example \
       --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -46,7 +46,7 @@ organisation.`,
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	opts.add(f)
 	c.RunE = func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) }
-	cli.Required(c, "rotation", "name", "role")
+	cli.RequireFlags(c, "rotation", "name", "role")
 	return c
 }
 

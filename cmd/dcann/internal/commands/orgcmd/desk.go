@@ -35,14 +35,14 @@ To rotate the token, delete that file and restart the command.`,
 		Example: `  dcann org desk --data desk
   dcann sign --key accreditation.pem --out signed.json decisions.json
   dcann submit signed.json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Serves},
 		RunE:        func(c *cobra.Command, _ []string) error { return runDesk(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.data, "data", "", "`directory` for the notes and the link")
 	c.Flags().StringVar(&opts.http, "http", "127.0.0.1:7470", "loopback `address` of the page")
-	cli.Required(c, "data")
+	cli.RequireFlags(c, "data")
 	return c
 }
 
@@ -72,7 +72,7 @@ func runDesk(ctx context.Context, s *program.Session, o *deskOptions) (err error
 		return err
 	}
 
-	if !s.PrintsToTerminal() { // keep the token out of log files
+	if !s.StdoutIsTerminal() { // keep the token out of log files
 		link = "the link in " + filepath.Join(o.data, clerkpage.LinkFile)
 	}
 	s.Say("open %s", link)

@@ -25,7 +25,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Short:       "show an organisation's record",
 		Long:        "Shows an organisation's record. With --trust on the command line, it is verified against the log.",
 		Example:     `  dcann org show did:dcann:xz:b…`,
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runShow(c.Context(), s, args[0]) },
 	}
@@ -61,7 +61,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 get the next. For pending applications, use dcann org queue.`,
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
@@ -120,7 +120,7 @@ func runList(ctx context.Context, opts *listOptions) error {
 	return s.Show(found, func(w io.Writer) {
 		for _, r := range found.Organisations {
 			line := render.OrganisationLine(r)
-			if r.Organisation != nil && r.Organisation.Status == registry.OrgActive && len(render.Shown(r).Uses) > len(r.AccreditedUses) {
+			if r.Organisation != nil && r.Organisation.Status == registry.OrgActive && len(render.DisplayFields(r).Uses) > len(r.AccreditedUses) {
 				line += "  (a use waits for accreditation)"
 			}
 			_ = program.PrintLine(w, "%s", line)

@@ -30,7 +30,7 @@ for 72 hours, with dcann passport recover. After that, the deactivation is perma
 verifies its identity and accredits it, with dcann org accredit or dcann org desk.`,
 		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),
 		newQueueCommand(s), newDeskCommand(s), newRecheckCommand(s), newSignedByCommand(s))
-	group.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate,
+	group.AddCommand(cli.AddRerunHelp(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate,
 		recordcmd.NewRepairCommand(s, "org"))...)
 	return group
 }
@@ -59,7 +59,7 @@ func (o *orgFlags) add(f *pflag.FlagSet) {
 func (o *orgFlags) apply(r *registry.Record) error {
 	f := o.flags
 	if f.Changed("name") {
-		r.Name = names.Normal(o.name)
+		r.Name = names.Normalize(o.name)
 		if err := names.Check(r.Name); err != nil {
 			return errtag.Usagef("--name %q: %v", o.name, err)
 		}

@@ -37,7 +37,7 @@ domain, look-alike names, and special categories of data.
 A domain that does not respond within --wait is listed as unchecked.`,
 		Example: `  dcann org queue
   dcann org queue --wait 5m -o csv > queue.csv`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
 	}
@@ -56,11 +56,11 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 	if err != nil {
 		return err
 	}
-	queue := accreditation.NewIndex(all).Queue(all)
+	queue := accreditation.NewLookAlikeIndex(all).Queue(all)
 
 	checking, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
-	o.domains.Fill(checking, queue...)
+	o.domains.CheckInPlace(checking, queue...)
 
 	err = showEntries(s, queue, "SINCE\tTYPE\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
 		func(e *accreditation.Entry) []string {
@@ -68,7 +68,7 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 			for _, other := range e.Alike {
 				alike = append(alike, strconv.Quote(other.Name))
 			}
-			return []string{render.When(e.Since.Millis().Time()), e.Waits, e.Name, cmp.Or(e.Domain, "-"), e.Check.Result,
+			return []string{render.FormatTime(e.Since.Millis().Time()), e.Waits, e.Name, cmp.Or(e.Domain, "-"), e.Check.Result,
 				cmp.Or(e.Check.Contact, "-"), cmp.Or(strings.Join(alike, ", "), "-"), cmp.Or(strings.Join(e.Special, ","), "-"),
 				string(e.ID)}
 		})
@@ -78,7 +78,7 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 			s.Say("%q has no contact, and %s", e.Name, e.Check.ContactDetail)
 		}
 	}
-	if n := count(queue, accreditation.Unchecked); n > 0 {
+	if n := count(queue, accreditation.DomainUnchecked); n > 0 {
 		s.Say("the domains of %d of %d organisations are still unchecked: to wait longer for the checks, add --wait 5m", n, len(queue))
 	} else if len(queue) == 0 {
 		s.Say("no pending applications")
@@ -95,7 +95,7 @@ func newRecheckCommand(s *program.Session) *cobra.Command {
 nothing, so you can run it from a timer. The exit code is 1 if a domain responds without the
 identifier, or else 3 if one is unreachable. To suspend an organisation, use dcann org status.`,
 		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runRecheck(c.Context(), s, x) },
 	}
@@ -114,15 +114,15 @@ func runRecheck(ctx context.Context, s *program.Session, x *examiner) error {
 		return err
 	}
 	active = slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Accreditation.Status != registry.OrgActive })
-	x.domains.Fill(ctx, active...)
+	x.domains.CheckInPlace(ctx, active...)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 
-	wrong := count(active, accreditation.NotConfirmed)
-	silent := count(active, accreditation.Unreachable)
+	wrong := count(active, accreditation.DomainNotConfirmed)
+	silent := count(active, accreditation.DomainUnreachable)
 	summary := fmt.Sprintf("%s: %d confirmed, %d not confirmed, %d unreachable, %d without a domain",
-		text.Counted(len(active), "active organisation", "active organisations"), count(active, accreditation.Confirmed),
+		text.Plural(len(active), "active organisation", "active organisations"), count(active, accreditation.DomainConfirmed),
 		wrong, silent, count(active, accreditation.NoDomain))
 	failed := slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Check.Err() == nil })
 	err = showEntries(s, failed, "CHECK\tNAME\tIDENTIFIER\tDETAIL", func(e *accreditation.Entry) []string {

@@ -30,7 +30,7 @@ organisation's current status. The command reads the registry's whole log, so ru
 node in a large country.`,
 		Example: `  dcann org signed-by accreditation.pem
   dcann org signed-by z6Mk… -o json`,
-		Args:        cli.Exactly("KEY"),
+		Args:        cli.ExactArgs("KEY"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runSignedBy(c.Context(), s, args[0]) },
 	}
@@ -53,7 +53,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	if err != nil {
 		return err
 	}
-	reg, err := s.Network().ClientThatReads(wire.Linearizable)
+	reg, err := s.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return err
 	}
@@ -70,10 +70,10 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 		return err
 	}
 
-	if !search.knowsKey() {
+	if !search.foundKey() {
 		return registry.Errorf(registry.NotFound, "no policy or status in this registry's log has the key %s: check the key and --registry", key)
 	}
-	s.Say("the key %s has signed %s", key, text.Counted(len(search.found), "status", "statuses"))
+	s.Say("the key %s has signed %s", key, text.Plural(len(search.found), "status", "statuses"))
 	return s.Show(map[string]any{"key": key, "statuses": search.found}, func(w io.Writer) { printStatuses(w, search.found) })
 }
 
@@ -89,7 +89,7 @@ type statusSearch struct {
 
 // foundKey reports whether the log shows the key to be an accreditation key. A signed status is enough evidence: an upgraded
 // registry's log lacks the policies that ended before the log began, but includes the statuses signed under them.
-func (q *statusSearch) knowsKey() bool { return q.inPolicy || len(q.found) > 0 }
+func (q *statusSearch) foundKey() bool { return q.inPolicy || len(q.found) > 0 }
 
 func (q *statusSearch) add(e wire.Event) (err error) {
 	switch {

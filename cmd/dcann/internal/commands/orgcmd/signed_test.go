@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestSignedByKnowsKeyFromBeforeFirstLoggedPolicy(t *testing.T) {
+func TestSignedByFindsKeyThatNoLoggedPolicyLists(t *testing.T) {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
 		t.Fatal(err)
 	}
 	search := statusSearch{key: key.Public().Multikey(), latest: map[registry.ID]*signedStatus{}}
-	if search.knowsKey() {
+	if search.foundKey() {
 		t.Fatal("an empty journal knows the key")
 	}
 
@@ -29,7 +29,7 @@ func TestSignedByKnowsKeyFromBeforeFirstLoggedPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if !search.knowsKey() {
+	if !search.foundKey() {
 		t.Error("the key is unknown, although it has signed a status")
 	}
 }

@@ -64,7 +64,7 @@ func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
 	}
 	return fmt.Errorf("%s, so nothing is signed until you say whether its owner is the same: "+
 		"accredit it individually with --same-owner, "+
-		"or after a sale with --epoch %d, which permanently ends its grants", asked.SaleSigns(), epoch+1)
+		"or after a sale with --epoch %d, which permanently ends its grants", asked.MayBeSoldReason(), epoch+1)
 }
 
 func newStatusCommand(s *program.Session) *cobra.Command {
@@ -85,7 +85,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 ` + ownerHelp,
 		Example: `  dcann org status --accreditation-key d/accreditation.pem --status suspended --reason "lost data" did:dcann:xz:b…
   dcann org status --accreditation-key d/accreditation.pem --status revoked did:dcann:xz:b…`,
-		Args: cli.Exactly("DID"),
+		Args: cli.ExactArgs("DID"),
 		PreRunE: func(c *cobra.Command, args []string) error {
 			if c.Flags().Changed("status") {
 				return nil
@@ -101,7 +101,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.status, "status", "", "active, suspended, revoked or declined")
-	cli.Required(c, "accreditation-key", "status")
+	cli.RequireFlags(c, "accreditation-key", "status")
 	cli.Choices(c, "status", decisions...)
 	return c
 }
@@ -142,11 +142,11 @@ func (o *statusOptions) read() (key keyring.Signer, _ error) {
 func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registry.ID,
 	sign func(context.Context, signing.Context) (wallet.Letter, error)) error {
 	s := o.session
-	_, result, err := signing.Write(ctx, s, signing.Submission{Key: key, About: id, Sign: sign})
+	_, result, err := signing.Write(ctx, s, signing.Submission{Key: key, RecordID: id, Sign: sign})
 	if err != nil {
 		return err
 	}
-	s.Say("organisation %s is now %s%s", id, o.status, text.After(", with ", o.confirmed))
+	s.Say("organisation %s is now %s%s", id, o.status, text.PrefixIfSet(", with ", o.confirmed))
 	return s.ShowName(result, "status statement", string(result.Op))
 }
 
@@ -169,7 +169,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		o.status = string(registry.OrgSuspended)
 		o.reason = decline.Reason(history.Lineage().Seq, o.reason)
 	}
-	if o.status == string(registry.OrgActive) && accreditation.HadOtherIdentity(history) {
+	if o.status == string(registry.OrgActive) && accreditation.HasChangedLegalIdentity(history) {
 		asked, err := accreditation.FetchApplication(ctx, at.Client, id)
 		if err != nil {
 			return wallet.Letter{}, err
@@ -199,7 +199,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		if err := o.prompt.ConfirmLoss(ctx); err != nil {
 			return wallet.Letter{}, err
 		}
-		at.IssuedAt = max(at.IssuedAt, s.Clock()) // must not predate a status accepted during the prompt
+		at.IssuedAt = max(at.IssuedAt, s.NowUnix()) // must not predate a status accepted during the prompt
 	}
 	return o.sign(at, id, history.Lineage().Head)
 }

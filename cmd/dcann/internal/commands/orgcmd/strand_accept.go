@@ -64,7 +64,7 @@ type acceptOptions struct {
 	session *program.Session
 	args    []string // identifiers and lists
 	list    lists.Flags
-	strands.Which
+	strands.Selector
 	keyFile, kid, provider, strandColumn string
 	accepted                             bool // false for withdraw
 
@@ -88,7 +88,7 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 	f.StringVar(&opts.keyFile, "key", "", "the provider's signing key file")
 	f.StringVar(&opts.kid, "kid", "", "ID of that key in the provider's record (default: detected)")
 	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: from the strand)")
-	opts.Which.Add(f)
+	opts.Selector.Add(f)
 	f.Lookup("strand").Usage = "disclosure or digest of the strand, instead of --id"
 	opts.list.Add(f)
 	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the strand column (default: detected)")
@@ -98,7 +98,7 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 		f.BoolVar(&opts.anyPath, "any-path", false, "accept the path that the holder chose, even if it is another customer's folder")
 	}
 
-	c.Args = cli.AtLeast("DID")
+	c.Args = cli.MinimumArgs("DID")
 	c.Annotations[cli.PrintsCSV] = "yes"
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
@@ -106,7 +106,7 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 		opts.hasPathColumn = f.Changed("path-column") || opts.pathColumn != ""
 		return runAccept(c.Context(), opts)
 	}
-	cli.Required(c, "key")
+	cli.RequireFlags(c, "key")
 	return c
 }
 
@@ -123,7 +123,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	if err := opts.list.CheckColumn(s, opts.args); err != nil {
 		return err
 	}
-	if !lists.IsOne(s, opts.args, opts.list) {
+	if !lists.IsSingleRecord(s, opts.args, opts.list) {
 		return acceptMany(ctx, opts)
 	}
 
@@ -152,7 +152,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		return opts.sign(ctx, at, passport, strand)
 	}
 	sent, result, err := signing.Write(ctx, s,
-		signing.Submission{Key: key, About: passport, Sign: sign, Submit: new(acceptanceSender).submit})
+		signing.Submission{Key: key, RecordID: passport, Sign: sign, Submit: new(acceptanceSender).submit})
 	if err != nil {
 		return err
 	}

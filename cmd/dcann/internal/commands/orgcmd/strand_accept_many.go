@@ -32,9 +32,9 @@ skipped if this key's identical statement is already in force. That cannot be de
 strand given by its digest.`
 
 const (
-	acceptingAtOnce = 64                              // concurrent statements per list
-	historiesAtOnce = wire.MaxPagesPerAddress * 3 / 4 // stays below a node's per-address limit
-	longestQuota    = time.Minute                     // how long a statement retries while rate-limited
+	acceptingAtOnce  = 64                              // concurrent statements per list
+	historiesAtOnce  = wire.MaxPagesPerAddress * 3 / 4 // stays below a node's per-address limit
+	maxRateLimitWait = time.Minute                     // how long a statement retries while rate-limited
 )
 
 // accepting signs and sends the statements for a list. It is safe for concurrent use.
@@ -99,7 +99,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 		return err
 	}
 
-	if s.client, err = session.Network().ClientThatReads(wire.Linearizable); err != nil {
+	if s.client, err = session.Network().ClientWithConsistency(wire.Linearizable); err != nil {
 		return err
 	}
 	defer s.client.Close()
@@ -129,10 +129,10 @@ func (s *accepting) job() lists.Job {
 	word := s.opts.word()
 	return lists.Job{
 		Answer: func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
-			return lists.InOrder(ctx, items, acceptingAtOnce, s.answer, report)
+			return lists.MapInOrder(ctx, items, acceptingAtOnce, s.answer, report)
 		},
-		Task:        fmt.Sprintf("%q %q %d %q %d", s.opts.ID, s.provider, s.column, s.opts.path, s.pathColumn),
-		Outcome:     word,
+		ResumeKey:   fmt.Sprintf("%q %q %d %q %d", s.opts.ID, s.provider, s.column, s.opts.path, s.pathColumn),
+		SuccessVerb: word,
 		Columns:     []string{"dcann_strand", "dcann_statement"},
 		LastColumns: []string{"dcann_path"},
 		Cells: func(found lists.Answer) []string {
@@ -161,10 +161,10 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 		return nil
 	}
 
-	digests := table.Strands(s.opts.strandColumn)
+	digests := table.StrandColumn(s.opts.strandColumn)
 	disclosures := digests
 	disclosures.Names = []string{"disclosure"}
-	disclosures.Holds = func(cell string) bool {
+	disclosures.Matches = func(cell string) bool {
 		ref, _ := parseStrandRef(cell)
 		return ref.Text != ""
 	}
@@ -176,7 +176,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 		slices.Reverse(wanted)
 	}
 	for _, column := range wanted {
-		if s.column, err = l.Table.Find(column); err != nil {
+		if s.column, err = l.Table.FindColumn(column); err != nil {
 			return errtag.Usagef("%s: %v", l.Name, err)
 		}
 		if s.column >= 0 {
@@ -188,7 +188,7 @@ func (s *accepting) findStrandColumn(l *lists.Reader) (err error) {
 		return errtag.Usagef("%s has no column with strands: name the column with --strand-column, "+
 			"or use --id to name the same strand for all rows", l.Name)
 	}
-	s.session.Say("%s: the strands are in column %s", l.Name, table.Describe(l.Table.Header, s.column))
+	s.session.Say("%s: the strands are in column %s", l.Name, table.DescribeColumn(l.Table.Header, s.column))
 	return nil
 }
 
@@ -203,7 +203,7 @@ func (s *accepting) findPathColumn(l *lists.Reader) (err error) {
 		return nil
 	}
 
-	if s.pathColumn, err = l.Table.Find(table.Column{What: "paths", Flag: "--path-column", Told: s.opts.pathColumn}); err != nil {
+	if s.pathColumn, err = l.Table.FindColumn(table.Column{What: "paths", Flag: "--path-column", FlagValue: s.opts.pathColumn}); err != nil {
 		return errtag.Usagef("%s: %v", l.Name, err)
 	}
 	return nil

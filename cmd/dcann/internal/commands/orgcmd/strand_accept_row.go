@@ -44,7 +44,7 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, er
 	case program.ExitCode(err) == program.ExitUsage: // the strand's provider does not list the key
 		err = registry.Errorf(registry.Forbidden, "%v", err)
 	}
-	return lists.RefusedLine(it.Text, err), nil
+	return lists.FailedAnswer(it.Text, err), nil
 }
 
 // strandLimit returns the quota error in err if it is the per-strand limit, recognisable because it includes the passport's head.
@@ -64,7 +64,7 @@ func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published 
 		if !ok || limited.Kind != registry.Quota || strandLimit(err) != nil {
 			return false, 0
 		}
-		return time.Since(began) <= longestQuota, min(limited.RetryAfter, longestQuota) // the last pause may overrun longestQuota
+		return time.Since(began) <= maxRateLimitWait, min(limited.RetryAfter, maxRateLimitWait) // the last pause may overrun maxRateLimitWait
 	}}
 	return retry.Do(ctx, policy, func() (lists.Answer, error) { return s.send(ctx, it, published) })
 }
@@ -135,7 +135,7 @@ func (s *accepting) refOf(it lists.Item) (strandRef, error) {
 		return strandRef{name: s.opts.ID}, nil
 	}
 
-	cell := table.Value(it.Cell(s.column))
+	cell := table.CellValue(it.Cell(s.column))
 	switch {
 	case cell == "":
 		return strandRef{}, registry.Errorf(registry.Invalid, "this row names no strand: the cell is empty")

@@ -68,7 +68,7 @@ A gate does this automatically.`,
 	f.StringSliceVar(&opts.remove, "remove", nil, "IDs of keys to remove; a key that is not retired counts as stolen")
 	opts.add(f)
 	f.Lookup("endpoint").Usage += "; replaces all endpoints"
-	recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
+	recordcmd.BindChange(c, &opts.Change, recordcmd.ChangeSyntax{AllowUnsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
 	return c
@@ -80,7 +80,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		return err
 	}
 
-	keys, _, err := s.Keyring().Rotation(opts.rotation)
+	keys, _, err := s.Keyring().RotationKeys(opts.rotation)
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		}
 		was := history.InForce()
 		if opts.Unsigned != "" && was != nil && !was.SameIdentity(r) {
-			if endsAccreditation, err = signing.IsActive(ctx, at.Client, history.Lineage().ID); err != nil {
+			if endsAccreditation, err = signing.IsAccredited(ctx, at.Client, history.Lineage().ID); err != nil {
 				return err
 			}
 		}
@@ -116,7 +116,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			warnIfFirstEndpointIsNoGate(s, r)
 		}
 		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
-			s.Say(signkeys.ReusedID, keyID)
+			s.Say(signkeys.ReusedIDWarning, keyID)
 		}
 		remedies = keyChange.Remedies(r)
 		if notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt); err != nil {

@@ -67,5 +67,5 @@ func termsOfUse(v input.Vocabulary, base, typed string) (names []string, _ error
 		}
 		names = append(names, name)
 	}
-	return cli.Expand(base, names), nil
+	return cli.ExpandTerms(base, names), nil
 }

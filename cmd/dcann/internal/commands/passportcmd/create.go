@@ -35,7 +35,7 @@ dcann strand add.`,
 		Example: `  dcann passport create --rotation safe.pem,daily.pem --grant-key phone.pem
   dcann passport create --rotation z6Mk…,daily.pem --key daily.pem
   id=$(dcann passport create --rotation alice.pem)`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Commits},
 		RunE:        func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) },
 	}
@@ -45,8 +45,8 @@ dcann strand add.`,
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	f.StringVar(&opts.country, "country", "", "country to create the passport in (default: the registry's)")
 	opts.strand.Add(c)
-	c.Annotations[cli.YesAlso] = signing.StrandYesHelp
-	cli.Required(c, "rotation")
+	c.Annotations[cli.YesFlagHelp] = signing.StrandYesHelp
+	cli.RequireFlags(c, "rotation")
 	return c
 }
 

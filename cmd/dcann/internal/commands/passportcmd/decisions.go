@@ -17,7 +17,7 @@ import (
 // signDecisions implements dcann sign for a file of accreditation decisions.
 func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	s := opts.prompt.Session
-	f, err := accreditation.ParseFile(opts.file, text)
+	f, err := accreditation.ParseDecisionFile(opts.file, text)
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if slices.ContainsFunc(f.Decisions, accreditation.Decision.EndsGrants) {
 		err = opts.prompt.ConfirmLoss(ctx)
 	} else {
-		err = opts.prompt.Agree(ctx)
+		err = opts.prompt.ConfirmIfInteractive(ctx)
 	}
 	if err != nil {
 		return err
@@ -77,11 +77,11 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 
 // submitDecisions implements dcann submit for a file that signDecisions wrote.
 func submitDecisions(ctx context.Context, s *program.Session, file string, text []byte) error {
-	f, err := accreditation.ParseFile(file, text)
+	f, err := accreditation.ParseDecisionFile(file, text)
 	if err != nil {
 		return err
 	}
-	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	c, err := s.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return err
 	}
@@ -97,5 +97,5 @@ func submitDecisions(ctx context.Context, s *program.Session, file string, text 
 	if err != nil {
 		return err
 	}
-	return signing.ShowOutcomes(s, outcomes)
+	return signing.ShowDecisionResults(s, outcomes)
 }

@@ -25,8 +25,8 @@ func (k *listedKeys) addFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&k.auth, "auth-key", nil, "login keys to add: [ID=]FILE or [ID=]MULTIKEY")
 }
 
-func (k *listedKeys) additions() []signing.Addition {
-	return []signing.Addition{{Use: registry.UseGrant, Args: k.grant}, {Use: registry.UseAuth, Args: k.auth}}
+func (k *listedKeys) additions() []signing.KeyAddition {
+	return []signing.KeyAddition{{Use: registry.UseGrant, Args: k.grant}, {Use: registry.UseAuth, Args: k.auth}}
 }
 
 type updateOptions struct {
@@ -52,7 +52,7 @@ everything that it signed.`,
 	opts.keys.addFlags(c.Flags())
 	c.Flags().StringSliceVar(&opts.remove, "remove", nil, "IDs of listed keys to remove")
 	c.Flags().StringSliceVar(&opts.retire, "retire", nil, "IDs of listed keys to retire")
-	form := recordcmd.Form{OwnDID: true, OwnKey: true, Unsigned: true}
+	form := recordcmd.ChangeSyntax{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true}
 	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runUpdate(ctx, opts) })
 }
 
@@ -62,7 +62,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	}
 	s := opts.change.Session
 	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, history *registry.Replay, r *registry.Record) error {
-		edit := signing.KeyEdit{Remove: opts.remove, Retire: opts.retire, At: s.Clock(), Add: opts.keys.additions()}
+		edit := signing.KeyEdit{Remove: opts.remove, Retire: opts.retire, At: s.NowUnix(), Add: opts.keys.additions()}
 		return signing.EditKeys(s, r, history.Operations(), edit)
 	})
 }
@@ -96,9 +96,9 @@ which invalidates the grants that it signed, or have added --keep-keys.`,
 	}
 	opts.choice.AddFlags(c.Flags())
 	opts.keys.addFlags(c.Flags())
-	form := recordcmd.Form{OwnDID: true, OwnKey: true, Unsigned: true, KeyHelp: ", from the current rotation"}
+	form := recordcmd.ChangeSyntax{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true, KeyHelp: ", from the current rotation"}
 	recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRotate(ctx, opts) })
-	cli.Required(c, "rotation")
+	cli.RequireFlags(c, "rotation")
 	return c
 }
 
@@ -125,7 +125,7 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 		if rank < len(before.Rotation) && slices.ContainsFunc(before.Rotation[rank+1:], isDropped) {
 			return opts.choice.Require(s, r, nil, before.Keys)
 		}
-		recordcmd.SayWhichStay(s, before.Keys, r)
+		recordcmd.SayRemainingKeys(s, before.Keys, r)
 		return nil
 	})
 }
@@ -136,6 +136,6 @@ func sayWhatBecomesFinal(change *signing.Change, at signing.Context) {
 	for _, op := range able {
 		change.Session.Say("note: this command does not undo the change made at %s: %s. If you did not make that change, "+
 			"use dcann passport recover instead",
-			op.Time.Time().Format(time.RFC3339), signing.InOneLine(at.Inventory.Did(op.Seq)))
+			op.Time.Time().Format(time.RFC3339), signing.JoinEffects(at.Inventory.EffectsOf(op.Seq)))
 	}
 }

@@ -23,7 +23,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 works offline, so no registry learns that they belong together. KEYS shows the rotation keys in the
 wallet directory. A star marks the passport from dcann wallet init.`,
 		Example:     `  dcann passport list`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
@@ -55,7 +55,7 @@ func writePassports(w io.Writer, list []*walletdir.Passport) {
 			changed = p.Changed.Millis().Time().UTC().Format(time.DateOnly)
 		}
 
-		row := []string{id, string(p.Status) + text.After(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
+		row := []string{id, string(p.Status) + text.PrefixIfSet(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
 			strings.Join(p.Strands, ","), outbound.Redact(p.Registry)}
 		for i := range row {
 			row[i] = cmp.Or(row[i], "-")

@@ -20,7 +20,7 @@ anything. Without a terminal, such a change needs --yes.`,
 		newListCommand(s), newShowCommand(s), newMoveCommand(s),
 		recordcmd.OptionalDID(recordcmd.NewHistoryCommand(s, "passport")),
 		recordcmd.OptionalDID(recordcmd.NewCheckCommand(s, "passport")))
-	c.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newRotateCommand(s), newRecoverCommand(s),
+	c.AddCommand(cli.AddRerunHelp(newCreateCommand(s), newUpdateCommand(s), newRotateCommand(s), newRecoverCommand(s),
 		newDeactivateCommand(s), newEraseCommand(s), recordcmd.NewRepairCommand(s, "passport"))...)
 	return c
 }

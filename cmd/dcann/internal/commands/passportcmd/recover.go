@@ -57,7 +57,7 @@ invalidates what they signed. --keep-keys keeps all others, as after your own mi
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")
 	opts.choice.AddFlags(f)
 	opts.keys.addFlags(f)
-	form := recordcmd.Form{OwnDID: true, Unsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
+	form := recordcmd.ChangeSyntax{DIDFromWallet: true, AllowUnsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
 	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
 }
 
@@ -69,7 +69,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		if err != nil {
 			return nil, err
 		}
-		unnamed := func(op registry.EffectiveOperation) bool { return at.Inventory.Did(op.Seq).Unnamed() }
+		unnamed := func(op registry.EffectiveOperation) bool { return at.Inventory.EffectsOf(op.Seq).HasUnknownStrand() }
 		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
 			_ = at.Inventory.Fetch(ctx, at.Client, at.Key) // only for strand names; fails if a thief removed the key
 		}
@@ -84,7 +84,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 			return nil, errtag.Usage(err)
 		}
 		explainRecovery(s, at.Inventory, d)
-		return d, opts.choice.Undo(s, history, d, opts.keys.additions()...)
+		return d, opts.choice.EditRecovery(s, history, d, opts.keys.additions()...)
 	})
 }
 
@@ -113,7 +113,7 @@ func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) 
 	var lines []string
 	for _, s := range able {
 		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),
-			"      "+text.Visible(signing.InOneLine(inv.Did(s.Seq))))
+			"      "+text.EscapeControls(signing.JoinEffects(inv.EffectsOf(s.Seq))))
 	}
 	return "", errtag.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
 		"which also undoes all later ones. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
@@ -125,7 +125,7 @@ func explainRecovery(session *program.Session, inv *walletdir.Inventory, d *wall
 	at := slices.IndexFunc(stack, func(s registry.EffectiveOperation) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
 		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
-			signing.InOneLine(inv.Undone(s.Seq)))
+			signing.JoinEffects(inv.EffectsOfUndone(s.Seq)))
 	}
 	if d.Record.Kind == registry.Passport {
 		session.Say("if you made all these changes and have only lost a key, " +

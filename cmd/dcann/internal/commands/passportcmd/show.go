@@ -28,9 +28,9 @@ type showOptions struct {
 
 // bind adds --key, the optional DID argument and the run function to c.
 func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showOptions) error) *cobra.Command {
-	c.Flags().StringVar(&opts.keyFile, "key", "", signing.SeeingKeyHelp)
+	c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyKeyHelp)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if opts.record, err = recordcmd.Record(opts.session, args); err != nil {
+		if opts.record, err = recordcmd.DIDArgument(opts.session, args); err != nil {
 			return err
 		}
 		return run(c.Context(), opts)
@@ -44,7 +44,7 @@ func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*clie
 	if err != nil {
 		return nil, wire.Record{}, err
 	}
-	c, err := opts.session.Network().ClientThatReads(how)
+	c, err := opts.session.Network().ClientWithConsistency(how)
 	if err != nil {
 		return nil, wire.Record{}, err
 	}
@@ -85,7 +85,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 		Granted []listedStrand `json:"granted,omitempty"`
 	}{Record: r}
 	kept, _ := s.Wallet.Strands(r.ID) // strandsOf reports the error
-	_, hasKey := signing.KeyAmong(s, render.Shown(r).Rotation)
+	_, hasKey := signing.FindWalletKey(s, render.DisplayFields(r).Rotation)
 	mayKnowPrivate := opts.keyFile != "" || hasKey || kept != nil
 	if r.Kind == registry.Passport && r.Status == registry.Active && mayKnowPrivate {
 		list, _, err := strandsOf(ctx, s, c, r, opts.keyFile)
@@ -99,18 +99,18 @@ func runShow(ctx context.Context, opts *showOptions) error {
 
 	return s.Show(v, func(w io.Writer) {
 		render.WriteRecord(w, r)
-		writeGranted(w, v.Granted)
+		writePrivateStrands(w, v.Granted)
 	})
 }
 
-func writeGranted(w io.Writer, list []listedStrand) {
+func writePrivateStrands(w io.Writer, list []listedStrand) {
 	if len(list) > 0 {
-		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", text.Counted(len(list), "strand", "strands"))
+		_ = program.PrintLine(w, "  %-10s %s that no lookup shows", "granted", text.Plural(len(list), "strand", "strands"))
 	}
 	var rows [][]string
 	for _, s := range list {
 		rows = append(rows, []string{"    " + s.ID, "at " + s.Vault + ", " + s.state()},
 			[]string{"", strings.Join(slices.Concat(s.Class, s.Tags), " ")})
 	}
-	program.PrintNamed(w, 16, rows)
+	program.PrintLabelled(w, 16, rows)
 }

@@ -77,7 +77,7 @@ The operator's approval then gets the same time.`,
 		Example: `  dcann passport rotate --unsigned change.json --rotation z6Mk…,new.pem did:dcann:xz:b…
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
-		Args:        cli.Exactly("UNSIGNED"),
+		Args:        cli.ExactArgs("UNSIGNED"),
 		Annotations: map[string]string{cli.Effect: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
@@ -90,7 +90,7 @@ The operator's approval then gets the same time.`,
 	program.NewOrStdout.Declare(f, "out")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "delay until the file will be submitted")
 	f.StringVar(&opts.sendAt, "send-at", "", "`time` at which the file will be submitted, such as 2030-01-31T12:00:00Z")
-	cli.Required(c, "key")
+	cli.RequireFlags(c, "key")
 	return c
 }
 
@@ -103,11 +103,11 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		opts.out = ""
 	}
 
-	text, err := program.ReadText(opts.file, walletdir.MaxUnsigned)
+	text, err := program.ReadText(opts.file, walletdir.MaxUnsignedBytes)
 	if err != nil {
 		return err
 	}
-	if accreditation.IsFile(text) {
+	if accreditation.IsDecisionFile(text) {
 		return signDecisions(ctx, opts, text)
 	}
 	u, err := walletdir.ParseUnsigned(opts.file, text)
@@ -120,7 +120,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	if walletdir.Retires(u.Draft.Content) { // cannot be sent before its timestamp, so date it earlier
+	if walletdir.RetiresKey(u.Draft.Content) { // cannot be sent before its timestamp, so date it earlier
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
 	op, err := u.Sign(key.PrivateKey, opts.sendingAt(s.Now())) // detects a wrong key before the prompt
@@ -129,12 +129,12 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	}
 
 	s.Say("%s, operation %d (%s)", u.Draft.ID, u.Draft.Seq, u.Draft.Act)
-	effects := u.Inventory.Would(op.Content)
+	effects := u.Inventory.PreviewEffects(op.Content)
 	if err := opts.prompt.Approve(ctx, effects); err != nil {
 		return err
 	}
-	if !effects.Loses() { // the file comes from a less trusted machine, so confirm additions too
-		if err := opts.prompt.Agree(ctx); err != nil {
+	if !effects.HasLoss() { // the file comes from a less trusted machine, so confirm additions too
+		if err := opts.prompt.ConfirmIfInteractive(ctx); err != nil {
 			return err
 		}
 	}
@@ -147,7 +147,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 }
 
 // writeSigned writes an operation to the file out, or to standard output, and says when to send it.
-func writeSigned(s *program.Session, op *registry.Operation, u walletdir.Unsigned, out string) error {
+func writeSigned(s *program.Session, op *registry.Operation, u walletdir.UnsignedChange, out string) error {
 	from, until := operationSendingTime(op, u.Policy)
 	v := struct {
 		ID        registry.ID   `json:"id"`
@@ -204,7 +204,7 @@ func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
 // sent before its timestamp.
 func operationSendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
 	from, until = sendingTime(op.Iat, p)
-	if walletdir.Retires(op.Content) {
+	if walletdir.RetiresKey(op.Content) {
 		from = time.Unix(op.Iat, 0).UTC()
 	}
 	return from, until

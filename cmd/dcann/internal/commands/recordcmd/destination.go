@@ -20,7 +20,7 @@ func OpenDestination(ctx context.Context, s *program.Session, source *client.Cli
 	if err != nil {
 		return nil, err
 	}
-	if err := checkTakesPassports(ctx, destination, to); err != nil {
+	if err := checkAcceptsPassports(ctx, destination, to); err != nil {
 		destination.Close()
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func OpenDestination(ctx context.Context, s *program.Session, source *client.Cli
 func findDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	// Check the root zone directly: the nodes may not yet know that it has suspended the country.
-	if _, _, err := proving.InZone(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
+	if _, _, err := proving.ZoneSigners(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
 		return nil, err
 	}
 	if url != "" {
@@ -54,7 +54,7 @@ func findDestination(ctx context.Context, s *program.Session, source *client.Cli
 
 // checkAcceptsPassports verifies that the new registry accepts incoming passports. Once the source has closed a passport, the
 // move cannot be undone.
-func checkTakesPassports(ctx context.Context, destination *client.Client, to registry.Country) error {
+func checkAcceptsPassports(ctx context.Context, destination *client.Client, to registry.Country) error {
 	who, err := destination.Registry(ctx)
 	switch {
 	case err != nil:

@@ -42,7 +42,7 @@ func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
 It verifies every signature locally, and the chain back to the first operation, whose hash is the
 identifier. With --trust on the command line, the log must also prove that no operation is missing.`,
 		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.args = args
@@ -50,14 +50,14 @@ identifier. With --trust on the command line, the log must also prove that no op
 		},
 	}
 	if of == "passport" {
-		c.Flags().StringVar(&opts.keyFile, "key", "", signing.SeeingKeyHelp)
+		c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyKeyHelp)
 	}
 	return c
 }
 
 func runHistory(ctx context.Context, opts *historyOptions) error {
 	s := opts.session
-	record, err := Record(s, opts.args)
+	record, err := DIDArgument(s, opts.args)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 		return err
 	}
 
-	reg, err := s.Network().ClientThatReads(wire.Linearizable)
+	reg, err := s.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return err
 	}
@@ -79,14 +79,14 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 		return err
 	}
 	inv := signing.Inventory(ctx, s, reg, history)
-	if err := signing.FetchGranted(ctx, s, reg, inv, opts.keyFile); err != nil {
+	if err := signing.FetchPrivateStrands(ctx, s, reg, inv, opts.keyFile); err != nil {
 		return err
 	}
 
 	lines := make([]historyLine, len(entries))
 	for i, accepted := range history.Operations() {
 		op := accepted.Operation
-		lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.Did(op.Seq).Texts()}
+		lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.EffectsOf(op.Seq).Texts()}
 	}
 
 	return s.Show(lines, func(w io.Writer) {

@@ -33,8 +33,8 @@ func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
 func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
 // Edit applies --rotation and --remove to r, the next version of the record in history, and then adds the keys in add.
-func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.Addition) error {
-	rotation, _, err := s.Keyring().Rotation(c.Rotation)
+func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.KeyAddition) error {
+	rotation, _, err := s.Keyring().RotationKeys(c.Rotation)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *regist
 
 // EditRecovery calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation, it
 // fails until the user has chosen whether to keep that key and the listed keys.
-func (c *KeyChoice) Undo(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.Addition) error {
+func (c *KeyChoice) EditRecovery(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
 	if err := c.Edit(s, history, d.Record, add...); err != nil || signers == nil {
@@ -68,7 +68,7 @@ func (c *KeyChoice) Undo(s *program.Session, history *registry.Replay, d *wallet
 // in signers, and the keys in listed that can still sign in r.
 func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
 	if c.Keep {
-		SayWhichStay(s, listed, r)
+		SayRemainingKeys(s, listed, r)
 		return nil
 	}
 
@@ -78,7 +78,7 @@ func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jw
 		doubts = append(doubts, "the rotation keys that signed the undone changes, "+render.Join(signers, ", "))
 		flags = append(flags, "--rotation", render.Join(others, ","))
 	}
-	if ids, described := staying(listed, r); ids != nil {
+	if ids, described := remainingKeys(listed, r); ids != nil {
 		doubts = append(doubts, "the listed keys "+described)
 		flags = append(flags, "--remove", strings.Join(ids, ","))
 	}
@@ -95,8 +95,8 @@ func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jw
 }
 
 // SayRemainingKeys prints which of the listed keys can still sign in r.
-func SayWhichStay(s *program.Session, listed []registry.Key, r *registry.Record) {
-	ids, described := staying(listed, r)
+func SayRemainingKeys(s *program.Session, listed []registry.Key, r *registry.Record) {
+	ids, described := remainingKeys(listed, r)
 	if ids == nil {
 		return
 	}
@@ -109,12 +109,12 @@ func SayWhichStay(s *program.Session, listed []registry.Key, r *registry.Record)
 }
 
 // remainingKeys returns the IDs of the listed keys that can still sign in r, and a description that includes their uses.
-func staying(listed []registry.Key, r *registry.Record) (ids []string, described string) {
+func remainingKeys(listed []registry.Key, r *registry.Record) (ids []string, described string) {
 	var texts []string
 	for _, k := range r.Keys {
 		if k.Retired == nil && slices.ContainsFunc(listed, func(old registry.Key) bool { return old.Key == k.Key }) {
 			ids = append(ids, k.ID)
-			texts = append(texts, k.ID+" ("+render.Uses(k.Use)+")")
+			texts = append(texts, k.ID+" ("+render.KeyUses(k.Use)+")")
 		}
 	}
 	return ids, strings.Join(texts, ", ")

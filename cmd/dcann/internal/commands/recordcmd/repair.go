@@ -48,7 +48,7 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move." +
 			"\nAfter dcann wallet recover, the repair adds no key, and keeps the sheet that you recovered with."
 	}
-	return BindChange(c, &change, Form{OwnDID: own, OwnKey: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
+	return BindChange(c, &change, ChangeSyntax{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
 // maxRepairSteps is the most operations that a repair sends: an unacknowledged one from an earlier run, the record itself, and a
@@ -64,7 +64,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	if err != nil {
 		return err
 	}
-	c, err := s.Network().ClientThatReads(wire.Linearizable)
+	c, err := s.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 		if err := checkRepaired(s, id, t); err != nil {
 			return err
 		}
-		return s.Did(map[string]any{"id": id, "repaired": false}, "the registry has every change of %s that this wallet knows", id)
+		return s.ReportDone(map[string]any{"id": id, "repaired": false}, "the registry has every change of %s that this wallet knows", id)
 	}
 	sayLoss(ctx, s, c, t)
 
@@ -113,7 +113,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 			s.Say("WARNING: strand %s has no endpoint until its provider accepts it. At a gate, repeat its dcann vault add", strand.Strand.ID)
 		}
 	}
-	return s.Did(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
+	return s.ReportDone(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
 }
 
 // checkRepaired returns an error if nothing is left to sign but the restore has not been fully repaired. That can happen after a
@@ -131,7 +131,7 @@ func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
 		return nil
 	}
-	return walletdir.RevivedSheet(t.Answer.Record(id).History(), s.Wallet)
+	return walletdir.CheckRevivedSheet(t.Answer.Record(id).History(), s.Wallet)
 }
 
 // signAgain sends the next operation of a repair.
@@ -149,7 +149,7 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 		}
 		switch {
 		case d.Act == registry.Recover:
-			err = choice.Undo(s, t.Loss.Now, d)
+			err = choice.EditRecovery(s, t.Loss.Now, d)
 		case choice.dropsKeys():
 			err = errNothingToUndo
 		case d.Act == registry.Transfer:
@@ -168,7 +168,7 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 		}
 		return l, change.Preview(ctx, at, d)
 	}
-	if _, _, err := signing.Write(ctx, s, signing.Submission{Key: key, About: id, Sign: sign}); err != nil {
+	if _, _, err := signing.Write(ctx, s, signing.Submission{Key: key, RecordID: id, Sign: sign}); err != nil {
 		return err
 	}
 	signing.CloseOutbox(s, true)
@@ -204,7 +204,7 @@ func sayLoss(ctx context.Context, s *program.Session, c *client.Client, t wallet
 	inv := signing.Inventory(ctx, s, c, t.Loss.Before, publicStrands(t.Kept.Proof)...)
 	for _, o := range t.Loss.Operations {
 		s.Say("lost in a restore of the registry: operation %d, made at %s: %s", o.Operation.Seq, wire.Time(o.Time),
-			signing.InOneLine(inv.Did(o.Operation.Seq)))
+			signing.JoinEffects(inv.EffectsOf(o.Operation.Seq)))
 	}
 	for _, o := range t.News.Operations {
 		if op := o.Operation; !t.Loss.Before.InForce().Entitled(op.Signer) {

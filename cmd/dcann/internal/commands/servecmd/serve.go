@@ -24,7 +24,7 @@ import (
 )
 
 // NodeKind describes the server that dcann serve runs.
-var Node = settings.Kind{Name: "node", Words: "serve", Watchdog: 30 * time.Second, Ballast: 64 << 20, WaitsForDisk: true,
+var NodeKind = settings.Kind{Name: "node", CommandName: "serve", Watchdog: 30 * time.Second, Ballast: 64 << 20, WaitsForDisk: true,
 	NewStandalone: func() settings.Standalone { return new(nodeRole) }}
 
 // NewCommand returns dcann serve.
@@ -53,10 +53,10 @@ dropped, and their number is logged.`,
   dcann serve --data /var/lib/dcann --policy fr.jwt --http :443 --tls-cert c.pem --tls-key k.pem
   DCANN_DATA=/var/lib/dcann dcann serve --config /etc/dcann.yaml
   dcann serve --config cluster/n1/node.yaml`,
-		Args:        cli.Exactly(),
-		Annotations: map[string]string{cli.Effect: cli.Serves, cli.Reloads: "true"},
+		Args:        cli.ExactArgs(),
+		Annotations: map[string]string{cli.Effect: cli.Serves, cli.ReloadsOnSIGHUP: "true"},
 	}
-	s := Node.NewSettings(a)
+	s := NodeKind.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		s.Role.(*nodeRole).nodesInFile = !nodeconfig.IsGiven(a, s.Flags.Lookup("node"))
@@ -113,7 +113,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 // will wait for its operator although no setting asks for that.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
-	all := append(c.CheckFiles(), s.Backups.Forecast(c.RegistryCountry(), c.Data))
+	all := append(c.CheckFiles(), s.Backups.PredictFailure(c.RegistryCountry(), c.Data))
 	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Replica && !c.ManualFounding && c.WaitsForFounding() {
 		warning := "this node has no data, so it will wait for its cluster, for dcann restore, or for dcann cluster found"
 		if c.Admin == node.AdminOff {
@@ -121,8 +121,8 @@ func (r *nodeRole) forecast(s *settings.Settings) []error {
 		}
 		all = append(all, settings.Warning(warning))
 	}
-	if err := node.ForecastHold(c, backups.ListLocalNames(backupflags.Env(s.Session, s.Backups), s.Backups.Dir)); err != nil {
-		all = append(all, settings.Warning(settings.WillHold+err.Error()))
+	if err := node.CheckNotBehindBackups(c, backups.ListLocalNames(backupflags.Env(s.Session, s.Backups), s.Backups.Dir)); err != nil {
+		all = append(all, settings.Warning(settings.HeldAtStartPrefix+err.Error()))
 	}
 	return all
 }
@@ -131,7 +131,7 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 	c := r.config
 	c.MemoryLimit = p.MemoryLimit
 	c.OnLock = p.ClearReadyFile
-	c.MarkDir, _, _ = strings.Cut(p.Env["STATE_DIRECTORY"], ":")
+	c.MarkerDir, _, _ = strings.Cut(p.Env["STATE_DIRECTORY"], ":")
 	c.Release = s.Session.Release
 	if r.nodesInFile && len(c.Nodes) > 0 {
 		c.ListedNodes = nodeconfig.NodesReader(s.Flags.Lookup("config").Value.String())
@@ -142,7 +142,7 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 			return backups.ListNodeNames(ctx, env, dir, series, since)
 		}
 		c.CheckFounding = func(ctx context.Context) error {
-			if err := backups.CheckNoRegistry(ctx, env, dir); !errors.Is(err, fs.ErrNotExist) {
+			if err := backups.CheckNoRegistryBackups(ctx, env, dir); !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 			return nil // a new registry may start before the backup directory exists

@@ -97,8 +97,8 @@ func showHealthOfOne(ctx context.Context, s *program.Session, client *http.Clien
 		readiness.Server
 	}{plain.text, true, described.Server}
 	return s.Show(result, func(w io.Writer) {
-		if result.Role != "" && s.SaysToTerminal() {
-			s.Say("%s, version %s%s", result.Role, result.Version, text.After(", lag ", formatLag(result.LagSeconds)))
+		if result.Role != "" && s.StderrIsTerminal() {
+			s.Say("%s, version %s%s", result.Role, result.Version, text.PrefixIfSet(", lag ", formatLag(result.LagSeconds)))
 		}
 		for line := range strings.SplitSeq(plain.text, "\n") {
 			_ = program.PrintLine(w, "%s", line)
@@ -182,7 +182,7 @@ func showHealthOfAll(ctx context.Context, s *program.Session, client *http.Clien
 	if err != nil || unready == 0 {
 		return err
 	}
-	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, text.Counted(len(rows), "server", "servers"))
+	return registry.Errorf(registry.Unavailable, "not ready: %d of %s", unready, text.Plural(len(rows), "server", "servers"))
 }
 
 func healthOf(ctx context.Context, s *program.Session, client *http.Client, base *url.URL) serverHealth {
@@ -195,7 +195,7 @@ func healthOf(ctx context.Context, s *program.Session, client *http.Client, base
 	response, err := awaitHealth(ctx, s, client, withJSONQuery(*probe))
 	row.Server = response.Server
 	if err != nil {
-		row.Problem = strings.TrimPrefix(errtext.Once(row.URL+" "+err.Error()), row.URL+" ")
+		row.Problem = strings.TrimPrefix(errtext.ShortenDialErrors(row.URL+" "+err.Error()), row.URL+" ")
 		return row
 	}
 

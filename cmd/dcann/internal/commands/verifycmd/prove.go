@@ -36,7 +36,7 @@ file. A later trust file rejects the proof once a checkpoint key or witness key 
 		Example: `  dcann prove did:dcann:xz:b… > bundle.json
   dcann prove --trust trust.txt did:dcann:xz:b… > bundle.json
   dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
-		Args:        cli.Exactly("DID"),
+		Args:        cli.ExactArgs("DID"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	c.Flags().StringVar(&opts.version, "version", "", "prove the record as of this operation")
@@ -60,14 +60,14 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 		}
 	}
 
-	verifies := s.Typed("trust") // DCANN_TRUST is ignored: see proving.CheckRegistry
+	verifies := s.OnCommandLine("trust") // DCANN_TRUST is ignored: see proving.CheckRegistry
 	if verifies {
 		if err := useTrustedURLs(s, id.Country()); err != nil {
 			return err
 		}
 	}
 
-	reg, err := s.Network().ClientThatReads(wire.Linearizable)
+	reg, err := s.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, 
 		}
 	}
 	if r.unverified {
-		return nil, cmp.Or(s.RefuseTyped("with --unverified", "trust", "zone", "zone-root", "hint"), cli.ErrNoTrust)
+		return nil, cmp.Or(s.RejectFlags("with --unverified", "trust", "zone", "zone-root", "hint"), cli.ErrNoTrust)
 	}
 
 	p, err := open()
@@ -137,7 +137,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	if len(args) == 0 {
 		return errtag.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
 	}
-	one := lists.IsOne(s, args, opts.Flags)
+	one := lists.IsSingleRecord(s, args, opts.Flags)
 	switch {
 	case opts.document && !one:
 		return errtag.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
@@ -167,13 +167,13 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		if one {
 			return p.Show(ctx, args[0], opts.document)
 		}
-		return resolveMany(ctx, s, args, opts.Flags, p.Each(opts.keepGoing), true)
+		return resolveMany(ctx, s, args, opts.Flags, p.ListResolver(opts.keepGoing), true)
 	case !errors.Is(err, cli.ErrNoTrust):
 		return err
 	}
 
 	err = resolveUnverified(ctx, opts, one)
-	if err == nil && !opts.unverified && s.PrintsToTerminal() {
+	if err == nil && !opts.unverified && s.StdoutIsTerminal() {
 		s.Say("nothing was verified: to check the node's answer, name the registry's trust file with --trust")
 	}
 	return err
@@ -195,7 +195,7 @@ func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) erro
 		return err
 	}
 	defer node.Close()
-	return resolveMany(ctx, s, args, opts.Flags, believing(node), false)
+	return resolveMany(ctx, s, args, opts.Flags, unverifiedResolver(node), false)
 }
 
 func resolveDocument(ctx context.Context, s *program.Session, did string) error {

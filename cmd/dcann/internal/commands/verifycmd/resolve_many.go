@@ -26,7 +26,7 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	withoutStrands := 0
 	counting := func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 		return resolve(ctx, items, func(found lists.Answer) error {
-			if found.Shown != nil && render.ShowsNoStrand(*found.Shown) {
+			if found.Shown != nil && render.HasNoPublicStrand(*found.Shown) {
 				withoutStrands++
 			}
 			return report(found)
@@ -34,20 +34,20 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	}
 
 	err = lists.Run(ctx, s, l, flags.Out, lists.Job{
-		Answer: counting, Task: fmt.Sprint(verified), Outcome: "resolved", Lookup: true,
+		Answer: counting, ResumeKey: fmt.Sprint(verified), SuccessVerb: "resolved", ReadOnly: true,
 		Columns: []string{"dcann_endpoints", "dcann_withheld", "dcann_grant_keys", "dcann_proved_as_of"},
 		Cells:   func(found lists.Answer) []string { return recordCells(found.Shown, verified) },
 		Lines:   recordLines,
 	})
 	if withoutStrands > 0 && s.Output != "json" {
 		s.Say("this run found %s without a public strand, and so without endpoints; %s",
-			text.Counted(withoutStrands, "passport", "passports"), render.PrivateByDefault)
+			text.Plural(withoutStrands, "passport", "passports"), render.PrivateByDefaultNote)
 	}
 	return err
 }
 
 // unverifiedResolver returns a lists.Resolver that queries a node in batches, and verifies nothing.
-func believing(c *client.Client) lists.Resolver {
+func unverifiedResolver(c *client.Client) lists.Resolver {
 	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 		return c.Resolve(ctx, idsOf(items), func(l wire.ResolveLine) error {
 			return report(lists.Answer{ID: l.ID, Status: l.Status, Record: l.Record, Problem: l.Problem, Shown: l.Record})
@@ -77,17 +77,17 @@ func recordLines(found lists.Answer) []string {
 		if p.Quorum != "none" {
 			first += " with quorum " + p.Quorum
 		}
-		first += text.After(", restarted after ", p.Restarted)
+		first += text.PrefixIfSet(", restarted after ", p.Restarted)
 		if p.ZoneStale {
 			first += ", zoneStale"
 		}
 	} else {
-		first += text.After(", ", strings.Join(render.Caveats(r.Proof), "; "))
+		first += text.PrefixIfSet(", ", strings.Join(render.Caveats(r.Proof), "; "))
 	}
 
 	lines := []string{first}
 	for _, s := range r.Strands {
-		line := fmt.Sprintf("  %-12s %s", s.ID, render.LeadsTo(s))
+		line := fmt.Sprintf("  %-12s %s", s.ID, render.StrandEndpoints(s))
 		if p, ok := proofs[s.Provider]; ok {
 			line += ", provider proved as of " + p.AsOf.String()
 		}
@@ -99,7 +99,7 @@ func recordLines(found lists.Answer) []string {
 // recordCells returns the cells that -o csv adds for a record.
 func recordCells(r *wire.Record, verified bool) []string {
 	status := render.Status(*r)
-	content := render.Shown(*r)
+	content := render.DisplayFields(*r)
 	asOf := ""
 
 	var endpoints, withheld, keys, details []string

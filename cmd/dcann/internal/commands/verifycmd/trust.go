@@ -56,7 +56,7 @@ fails if a restored node has not started its new log.`,
 		Example: `  dcann trust > trust.txt
   dcann trust --from D/trust.txt --registry https://n1.fr.example > next-trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 	f := c.Flags()
@@ -69,7 +69,7 @@ fails if a restored node has not started its new log.`,
 }
 
 // logDescription describes a log, as given by the flags or reported by a node.
-type statedLog struct {
+type logDescription struct {
 	keys       []string
 	witnesses  string // witness and quorum lines in trust file format; may be empty
 	checkpoint string // the node's latest, with cosignatures; empty unless a leader confirmed it
@@ -130,7 +130,7 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	if notes != nil {
 		s.Say("%s", strings.Join(notes, "; "))
 	}
-	return s.Show(map[string]string{"key": log.keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.VisibleLines(file)) })
+	return s.Show(map[string]string{"key": log.keys[0], "trust": file}, func(w io.Writer) { fmt.Fprint(w, text.EscapeLines(file)) })
 }
 
 // registryURLs returns the URLs in a trust file's log lines, unless it has the logs of several countries.
@@ -161,12 +161,12 @@ func warnOfOtherURL(ctx context.Context, s *program.Session, file, key string) {
 	}
 	if err != nil {
 		s.Say("WARNING: the output keeps the URL %s, which does not serve this log now: %v. "+
-			"If that server is gone, correct the URL before you publish the file", outbound.Shown(url), err)
+			"If that server is gone, correct the URL before you publish the file", outbound.RedactURL(url), err)
 	}
 }
 
 // describeLog returns the log given by --key and --origin. Without those flags, it queries the registry.
-func describeLog(ctx context.Context, opts *trustOptions) (log statedLog, _ error) {
+func describeLog(ctx context.Context, opts *trustOptions) (log logDescription, _ error) {
 	s := opts.session
 	if (len(opts.keys) == 0) != (opts.origin == "") {
 		return log, errtag.Usagef("dcann trust needs both --key and --origin, or neither")
@@ -188,7 +188,7 @@ func describeLog(ctx context.Context, opts *trustOptions) (log statedLog, _ erro
 		return log, err
 	}
 	defer c.Close()
-	return presentLog(ctx, s, c)
+	return currentLog(ctx, s, c)
 }
 
 func verifierKey(s *program.Session, arg, origin string) (string, error) {
@@ -206,13 +206,13 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 
 // currentLog returns the log that the registry currently signs. A restored node reports the old log's key until its first leader
 // starts the new log. c makes linearizable reads, which wait for that leader.
-func presentLog(ctx context.Context, s *program.Session, c *client.Client) (statedLog, error) {
+func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logDescription, error) {
 	key, err := c.CheckpointKey(ctx)
 	if errors.Is(err, client.ErrNoLog) {
 		return unconfirmedLog(ctx, s, fmt.Errorf("%w. dcann cluster status says why, as when its witnesses are down", err))
 	}
 	if err != nil {
-		return statedLog{}, err
+		return logDescription{}, err
 	}
 
 	b, err := c.SubjectBundle(ctx, merkle.ZoneKey(), false)
@@ -221,31 +221,31 @@ func presentLog(ctx context.Context, s *program.Session, c *client.Client) (stat
 		if errors.Is(err, registry.Unavailable) {
 			return unconfirmedLog(ctx, s, err)
 		}
-		return statedLog{}, err
+		return logDescription{}, err
 	}
 	present, err := b.Checkpoint()
 	if err != nil {
-		return statedLog{}, err
+		return logDescription{}, err
 	}
 
 	if !strings.HasPrefix(key, present.Origin+"+") {
 		if key, err = c.CheckpointKey(ctx); err != nil {
-			return statedLog{}, err
+			return logDescription{}, err
 		}
 	}
 	if !strings.HasPrefix(key, present.Origin+"+") {
-		return statedLog{}, registry.Errorf(registry.Unavailable,
+		return logDescription{}, registry.Errorf(registry.Unavailable,
 			"the registry signs the log %s, but a node still states the key of another: try again", present.Origin)
 	}
 
 	about, err := c.Registry(ctx)
-	return statedLog{keys: []string{key}, witnesses: about.Witnesses, checkpoint: present.Note}, err
+	return logDescription{keys: []string{key}, witnesses: about.Witnesses, checkpoint: present.Note}, err
 }
 
 // unconfirmedLog returns the newest log that the nodes report, when no leader can prove it. At least one node must report that no
 // restore is pending, and none may report a pending restore. It queries all nodes, because a node from before a restore may still
 // be running.
-func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (statedLog, error) {
+func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (logDescription, error) {
 	urls := strings.Split(s.Registry, ",")
 	descriptions := make([]wire.Registry, len(urls))
 	var work sync.WaitGroup
@@ -261,8 +261,8 @@ func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) 
 	for i, about := range descriptions {
 		if about.RestorePending != nil {
 			if *about.RestorePending {
-				return statedLog{}, fmt.Errorf("%w. %s was restored or recovered, and its new log begins once it has a leader",
-					unconfirmed, outbound.Shown(strings.TrimSpace(urls[i])))
+				return logDescription{}, fmt.Errorf("%w. %s was restored or recovered, and its new log begins once it has a leader",
+					unconfirmed, outbound.RedactURL(strings.TrimSpace(urls[i])))
 			}
 			ruledOut = true
 		}
@@ -280,13 +280,13 @@ func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) 
 	}
 
 	if ctx.Err() != nil {
-		return statedLog{}, unconfirmed
+		return logDescription{}, unconfirmed
 	}
 	if key == "" {
-		return statedLog{}, fmt.Errorf("%w. With --key and --origin, this command asks no node", unconfirmed)
+		return logDescription{}, fmt.Errorf("%w. With --key and --origin, this command asks no node", unconfirmed)
 	}
 	if !ruledOut {
-		return statedLog{}, fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
+		return logDescription{}, fmt.Errorf("%w. No node says whether it was restored: upgrade the nodes, or wait for a leader", unconfirmed)
 	}
 
 	if isNew && witnesses != "" {
@@ -295,7 +295,7 @@ func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) 
 	} else {
 		s.Say("WARNING: %v. This is the last log that these nodes know: if other nodes were restored, it has ended", unconfirmed)
 	}
-	return statedLog{keys: []string{key}, witnesses: witnesses}, nil
+	return logDescription{keys: []string{key}, witnesses: witnesses}, nil
 }
 
 // describeNode fetches a node's description without retrying, because --retry has already been used up.

@@ -12,7 +12,7 @@ func newLogKey(origin string) string {
 	return rogue.Must(proof.VerifierKey(origin, testkit.Key().Public()))
 }
 
-func TestNewTrustFileReplacesOnlyItsCountrysLogs(t *testing.T) {
+func TestReplaceLogsKeepsOtherCountries(t *testing.T) {
 	other := "log " + newLogKey("b.example/xb") + "\n"
 	old := "# ours\nlog " + newLogKey("a.example/xa") + " https://a.example\n" + other + "log " + newLogKey("a.example/xa") + "\nquorum none"
 	key := newLogKey("a.example/xa/7")
@@ -23,7 +23,7 @@ func TestNewTrustFileReplacesOnlyItsCountrysLogs(t *testing.T) {
 	}
 }
 
-func TestNodeCannotAddLogToFirstTrustFile(t *testing.T) {
+func TestNodeCannotInjectLogLineIntoNewTrustFile(t *testing.T) {
 	key := newLogKey("a.example/xa")
 	want := "log " + key + "\nquorum none\n"
 	if got, err := firstTrust([]string{key}, "log "+newLogKey("b.example/xb")+"\nquorum none\n"); got != want || err != nil {

@@ -24,7 +24,7 @@ var (
 // fitQuorum returns a trust file that the registry's proofs can satisfy, and whose quorum is at least as strong as the voters'.
 // The result is file itself or, if file has no witnesses, file with the registry's witnesses added. So a node can only strengthen
 // a file.
-func fitQuorum(file string, log statedLog) (fitted string, added bool, _ error) {
+func fitQuorum(file string, log logDescription) (fitted string, added bool, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {
 		return "", false, err

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func TestTrustFileIsNoWeakerThanRegistry(t *testing.T) {
+func TestTrustFileWithWeakerQuorumThanRegistryIsRejected(t *testing.T) {
 	logKey := newLogKey("a.example/xa")
 	logLine := "log " + logKey + "\n"
 
@@ -58,7 +58,7 @@ func TestTrustFileIsNoWeakerThanRegistry(t *testing.T) {
 		"the voters ask no witness":    {own: one, stated: "", err: errOtherWitnesses},
 		"only the checkpoint has some": {own: none, stated: "", checkpoint: cosigned, err: errUnknownWitnesses},
 	} {
-		log := statedLog{keys: []string{logKey}, witnesses: expand(test.stated), checkpoint: test.checkpoint}
+		log := logDescription{keys: []string{logKey}, witnesses: expand(test.stated), checkpoint: test.checkpoint}
 		got, added, err := fitQuorum(logLine+expand(test.own), log)
 
 		want := logLine + expand(test.own)

@@ -116,7 +116,7 @@ type verifying struct {
 
 	bundles  []verified
 	grants   []grantFile // checked after all bundles
-	valid    []render.ProvedView
+	valid    []render.ProofSummary
 	failures []error
 }
 
@@ -157,7 +157,7 @@ func (v *verifying) addFile(file string) error {
 	}
 
 	v.bundles = append(v.bundles, proved)
-	v.valid = append(v.valid, render.ViewOfProof(proved.bundle, proved.Answer))
+	v.valid = append(v.valid, render.SummariseProof(proved.bundle, proved.Answer))
 	return nil
 }
 
@@ -186,7 +186,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 	if b.Record != nil {
 		id, _ = registry.ParseID(string(b.Record.ID))
 	}
-	trust, err := proving.Trust(s, id)
+	trust, err := proving.FindTrust(s, id)
 	if err != nil {
 		return verified{}, err
 	}
@@ -222,7 +222,7 @@ type verified struct {
 }
 
 // wholeHistoryID returns the ID of the bundle's record if the bundle contains its whole history, and "" otherwise.
-func (v verified) whole() registry.ID {
+func (v verified) wholeHistoryID() registry.ID {
 	r := v.bundle.Record
 	if r == nil || r.From != 0 {
 		return ""
@@ -241,7 +241,7 @@ func checkAgreement(a, b verified) error {
 	if a.Origin == b.Origin && a.Size >= b.Size { // if b were longer, this check would need its tiles
 		return b.Extends(a.Checkpoint, nil)
 	}
-	if id := a.whole(); id != "" && id == b.whole() {
+	if id := a.wholeHistoryID(); id != "" && id == b.wholeHistoryID() {
 		return wallet.Compare(a.bundle, b.bundle)
 	}
 	return nil
@@ -250,7 +250,7 @@ func checkAgreement(a, b verified) error {
 // readArgument returns arg itself if it is a grant, and otherwise the contents of the file that it names. Errors include the file
 // name.
 func readArgument(s *program.Session, arg string) ([]byte, error) {
-	if token := input.Token(arg); strings.HasPrefix(token, "eyJ") && program.LastSigned(token) == token {
+	if token := input.Token(arg); strings.HasPrefix(token, "eyJ") && program.LastJWS(token) == token {
 		return []byte(token), nil
 	}
 	return s.ReadBundleOrGrant(s.Command.Context(), arg)
@@ -269,7 +269,7 @@ func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 		return nil, nil, notBundle
 	}
 
-	signed := program.LastSigned(string(text))
+	signed := program.LastJWS(string(text))
 	g, notGrant := grant.Parse(signed)
 	switch {
 	case notGrant == nil:

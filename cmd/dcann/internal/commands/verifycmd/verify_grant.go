@@ -16,10 +16,10 @@ import (
 
 // verifyGrant checks a grant against the newest bundle for its passport. The grant must be valid now or, with atSeal, at that
 // bundle's time.
-func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool) (render.ProvedView, error) {
+func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool) (render.ProofSummary, error) {
 	passport := newestAbout(g.Iss, bundles)
 	if passport == nil {
-		return render.ProvedView{}, errtag.Usagef("a grant is verified against the bundle of its passport. Get that with\n"+
+		return render.ProofSummary{}, errtag.Usagef("a grant is verified against the bundle of its passport. Get that with\n"+
 			"  dcann prove %s > passport.json\nand name it too: dcann verify passport.json GRANT", g.Iss)
 	}
 	if atSeal {
@@ -28,15 +28,15 @@ func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool)
 
 	key, err := checkGrant(g, passport, now)
 	if err != nil {
-		return render.ProvedView{}, fmt.Errorf("grant %s: %w", g.Name, err)
+		return render.ProofSummary{}, fmt.Errorf("grant %s: %w", g.Name, err)
 	}
 
-	v := render.ProvedView{About: "grant " + string(g.Name), Grant: &g.Content, Origin: passport.Origin, Size: passport.Size,
+	v := render.ProofSummary{About: "grant " + string(g.Name), Grant: &g.Content, Origin: passport.Origin, Size: passport.Size,
 		AsOf: wire.Time(registry.MillisOf(passport.Time)), Quorum: passport.Quorum}
 	describeGrant(&v, g)
 	if atSeal {
 		v.AddNotProved("that it was signed before %s: its key may have been removed since, and whoever has that key can backdate a grant",
-			render.When(passport.Time))
+			render.FormatTime(passport.Time))
 	}
 	if key.Retired != nil {
 		v.Warnings = append(v.Warnings, fmt.Sprintf("the key %s was retired at %s. Whoever has it can backdate a grant: "+
@@ -80,7 +80,7 @@ func checkGrant(g *grant.Grant, passport *verified, now time.Time) (key registry
 	case key.Retired != nil && *key.Retired < earliest.Unix():
 		return key, grant.Errorf(grant.KeyGone, "it is dated %s, but its key %s was retired at %s", date(g.Iat), key.ID, date(*key.Retired))
 	case now.Before(earliest):
-		return key, registry.Errorf(registry.Invalid, "it is dated %s, and so was not yet valid at %s", date(g.Iat), render.When(now))
+		return key, registry.Errorf(registry.Invalid, "it is dated %s, and so was not yet valid at %s", date(g.Iat), render.FormatTime(now))
 	case now.Unix() >= g.Exp:
 		return key, grant.Errorf(grant.Expired, "it expired at %s", date(g.Exp))
 	}
@@ -88,7 +88,7 @@ func checkGrant(g *grant.Grant, passport *verified, now time.Time) (key registry
 }
 
 // describeGrant says who has granted what to whom, and until when.
-func describeGrant(v *render.ProvedView, g *grant.Grant) {
+func describeGrant(v *render.ProofSummary, g *grant.Grant) {
 	v.AddProved("the passport %s has signed it, with its key %s", g.Iss, g.KeyID)
 	if g.Open() {
 		v.AddProved("it is for everybody")
@@ -122,13 +122,13 @@ func describePermission(p grant.Permission) string {
 	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
 
 	said := strings.Join(actions, ", ") + ": " + classes
-	said += text.After(", for ", strings.TrimPrefix(p.Purpose, dpv.PurposePrefix))
-	said += text.After("; only records of ", strings.Join(p.Shapes, ", "))
-	said += text.After(", since ", p.Since)
+	said += text.PrefixIfSet(", for ", strings.TrimPrefix(p.Purpose, dpv.PurposePrefix))
+	said += text.PrefixIfSet("; only records of ", strings.Join(p.Shapes, ", "))
+	said += text.PrefixIfSet(", since ", p.Since)
 	if !p.Frequency.IsZero() {
 		said += "; at most " + p.Frequency.String()
 	}
 	return said
 }
 
-func date(seconds int64) string { return render.When(time.Unix(seconds, 0)) }
+func date(seconds int64) string { return render.FormatTime(time.Unix(seconds, 0)) }

@@ -72,7 +72,7 @@ from this registry. If it is, discard everything and restart with --after start.
 	f.BoolVar(&opts.table, "table", false, "print JSON events that keep a table: every result, its changes, and whether it is fresh")
 	f.StringVar(&opts.state, "state", "",
 		"`file` that stores the last results (default: one per list, under watch/ in your wallet directory)")
-	program.Edited.Declare(f, "state")
+	program.EditedFile.Declare(f, "state")
 	f.DurationVar(&opts.every, "every", 0, "interval between rounds (default: pause as long as the last round took, and at least 5s)")
 	opts.AddColumn(f)
 	opts.addTrust(s, f)
@@ -88,10 +88,10 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 	forAnswers := []string{"table", "state", "every", "column", "unverified", "hint", "zone", "zone-root"}
 	switch {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
-		if err := opts.session.RefuseTyped("on the event stream, which is not verified (identifiers with --answers are)", "trust"); err != nil {
+		if err := opts.session.RejectFlags("on the event stream, which is not verified (identifiers with --answers are)", "trust"); err != nil {
 			return err
 		}
-		return watchJournal(ctx, opts)
+		return watchLog(ctx, opts)
 	case len(opts.args) == 0 || opts.given("after") || opts.seals:
 		return errtag.Usagef("to watch lookup results, dcann watch expects identifiers or a file that lists them; " +
 			"--after and --seals cannot be used in this mode")

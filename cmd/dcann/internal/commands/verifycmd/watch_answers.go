@@ -62,10 +62,10 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	if opts.every < 0 {
 		return errtag.Usagef("--every is %v: expected more than 0", opts.every)
 	}
-	env := watch.Env{Now: s.Now, Say: s.Say, Every: opts.every, Table: opts.table, Reread: opts.readList, NextRound: func() {},
+	env := watch.Env{Now: s.Now, Logf: s.Say, RoundInterval: opts.every, TableMode: opts.table, Reread: opts.readList, NextRound: func() {},
 		Report: func(e watch.Event) error { return printChanges(s, e) }}
 	if opts.table {
-		if s.Typed("output") && s.Output != "json" {
+		if s.OnCommandLine("output") && s.Output != "json" {
 			return errtag.Usagef("--table prints JSON lines: leave out -o %s", s.Output)
 		}
 		env.Report = func(e watch.Event) error { return printEvent(s, e) }
@@ -87,8 +87,8 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 		defer p.Resolver.Close()
 		env.Feed = p.Resolver
 		env.NextRound = p.NextRound
-		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.Answer, error) {
-			return answersOf(ctx, r.Items, p.EachWith(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
+		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
+			return answersOf(ctx, r.Items, p.ListResolverWith(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}
 		if p.Follower != nil && !opts.untilNow {
 			// Ignore refresh errors: the old zone stays in use, and the results show when it has expired.
@@ -104,8 +104,8 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 			return err
 		}
 		defer node.Close()
-		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.Answer, error) {
-			return answersOf(ctx, r.Items, believing(node))
+		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
+			return answersOf(ctx, r.Items, unverifiedResolver(node))
 		}
 	}
 
@@ -121,12 +121,12 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	if err := w.Once(ctx); err != nil {
 		return program.ConfigError(err)
 	}
-	return w.Failure()
+	return w.LastRoundError()
 }
 
-func (opts *watchOptions) watchState() watch.State {
+func (opts *watchOptions) watchState() watch.StateConfig {
 	s := opts.session
-	return watch.State{File: opts.state, Wallet: string(s.Wallet), Args: opts.args, Lists: opts.namedLists(),
+	return watch.StateConfig{File: opts.state, Wallet: string(s.Wallet), Args: opts.args, Lists: opts.namedLists(),
 		Unverified: opts.unverified, Registry: s.Registry}
 }
 
@@ -136,15 +136,15 @@ func (opts *watchOptions) namedLists() []string {
 }
 
 // answersOf implements watch.Env.Resolve. The Source of each answer is a lists.Answer.
-func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver) (answers []watch.Answer, _ error) {
+func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver) (answers []watch.LookupResult, _ error) {
 	items := make([]lists.Item, len(watched))
 	for i, it := range watched {
 		items[i] = lists.Item{Text: string(it.ID), ID: it.ID}
 		items[i].Line = it.Line
 	}
 
-	err := resolve.All(ctx, items, func(_ lists.Item, found lists.Answer) error {
-		answer := watch.Answer{Record: found.Shown, Refusal: found.Refusal(), Source: found}
+	err := resolve.ResolveAll(ctx, items, func(_ lists.Item, found lists.Answer) error {
+		answer := watch.LookupResult{Record: found.Shown, Refusal: found.Failure(), Source: found}
 		if found.Shown != nil {
 			answer.Status = render.Status(*found.Shown)
 		}
@@ -193,7 +193,7 @@ func printEvent(s *program.Session, e watch.Event) error {
 // customer export has one for each customer without a passport.
 func (opts *watchOptions) readList() (watch.List, error) {
 	s := opts.session
-	list := watch.List{Version: watch.VersionOf(opts.namedLists())}
+	list := watch.List{Version: watch.FilesVersion(opts.namedLists())}
 	l, err := lists.Open(s, opts.args, opts.Flags)
 	if err != nil {
 		return list, err

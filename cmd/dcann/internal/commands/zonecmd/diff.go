@@ -16,7 +16,7 @@ import (
 // path is the proposal's file.
 func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, path string) error {
 	changes := append(p.Changes(base), p.Warnings(base)...)
-	missing := p.Missing(base)
+	missing := p.MissingSignatures(base)
 
 	lines := slices.Concat(changes, missing)
 	if missing == nil {

@@ -11,7 +11,7 @@ import (
 
 // A member of the zone's board signs what the diff of a proposal shows, so a change of any field must change the diff. The
 // test finds the fields by reflection, so it also covers new ones.
-func TestDiffShowsEveryField(t *testing.T) {
+func TestProposalDiffShowsEveryField(t *testing.T) {
 	t.Parallel()
 	p := &board.Proposal{Board: &board.Board{}}
 	fields := map[string]reflect.Value{}

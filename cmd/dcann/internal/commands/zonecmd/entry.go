@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-func newEntryCommand(s *program.Session, read board.ReadNode) *cobra.Command {
+func newEntryCommand(s *program.Session, read board.ReadNodeFunc) *cobra.Command {
 	var options entryOptions
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR [--operator NAME --contact ADDRESS]",
@@ -49,13 +49,13 @@ The command fails if a restored node has not started its new log.`,
       --endpoint https://registry.example > fr.json
   dcann zone entry --cluster D --endpoint https://registry.example \
       --add-checkpoint-key next-key.pem > fr.json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return options.run(c.Context(), s, read) },
 	}
 
 	options.add(c.Flags())
-	cli.Required(c, "cluster")
+	cli.RequireFlags(c, "cluster")
 	return c
 }
 
@@ -100,14 +100,14 @@ func (o *entryOptions) parse() error {
 	return setWitnessedBy(entry, o.witnessedBy)
 }
 
-func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.ReadNode) error {
+func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.ReadNodeFunc) error {
 	if err := o.parse(); err != nil {
 		return err
 	}
 	entry := &o.entry
 	entry.Created = s.Now().UTC().Truncate(time.Second)
 
-	cluster, err := board.ReadCluster(entryEnv(s), &entry.Country, o.dir, read)
+	cluster, err := board.NewEntryBuilder(entryEnv(s), &entry.Country, o.dir, read)
 	if err != nil {
 		return errtag.Usagef("--cluster %s: %w", o.dir, err)
 	}
@@ -116,7 +116,7 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 		if _, err := s.Network().TLS(); err != nil {
 			return err
 		}
-		if err := cluster.Ask(ctx, entry.Endpoints); err != nil {
+		if err := cluster.QueryEndpoints(ctx, entry.Endpoints); err != nil {
 			return err
 		}
 	}
@@ -131,17 +131,17 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 	return program.WriteJSON(s.Stdout, entry)
 }
 
-func entryEnv(s *program.Session) board.Env {
+func entryEnv(s *program.Session) board.EntryEnv {
 	connect := func(url string, o client.Options) (*client.Client, error) {
 		return s.Network().ClientAt(url, "--endpoint", o)
 	}
-	return board.Env{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().Describe}
+	return board.EntryEnv{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().Describe}
 }
 
 // setWitnessedBy reads the values of --witnessed-by.
 func setWitnessedBy(entry *board.Entry, codes []string) error {
 	if slices.Equal(codes, []string{"all"}) {
-		entry.AllWitnesses = true
+		entry.WitnessedByAll = true
 		return nil
 	}
 

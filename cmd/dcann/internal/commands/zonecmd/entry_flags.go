@@ -51,7 +51,7 @@ func (k *keyFlags) apply(s *program.Session, entry *board.Entry) error {
 			entry.Logs = append(entry.Logs, federation.Log{Key: key})
 		}
 	}
-	entry.Drop = slices.DeleteFunc(entry.Drop, func(key string) bool { return lists(entry, key) })
+	entry.DropKeys = slices.DeleteFunc(entry.DropKeys, func(key string) bool { return lists(entry, key) })
 
 	for _, arg := range k.drop {
 		if err := dropKey(s, entry, arg, origin); err != nil {
@@ -79,7 +79,7 @@ func dropKey(s *program.Session, entry *board.Entry, arg, origin string) error {
 				"First withdraw it with dcann policy next, or install another checkpoint key", arg)
 		}
 		if key != "" {
-			entry.Drop = append(entry.Drop, key)
+			entry.DropKeys = append(entry.DropKeys, key)
 		}
 	}
 	return nil

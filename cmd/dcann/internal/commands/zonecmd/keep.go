@@ -20,8 +20,8 @@ import (
 )
 
 // KeeperKind describes the server that dcann zone keep runs.
-var Keeper = settings.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", Words: "zone keep", Quiet: true,
-	Needs: []string{"dir"}, Short: settings.OnlyShared, LogAsOutput: true, New: func() settings.Role { return new(keeperRole) }}
+var KeeperKind = settings.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", CommandName: "zone keep", FewConnections: true,
+	IdentifyingSettings: []string{"dir"}, HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, New: func() settings.Role { return new(keeperRole) }}
 
 // keeperRole implements settings.Role for dcann zone keep.
 type keeperRole struct {
@@ -35,7 +35,7 @@ type keeperRole struct {
 }
 
 func newKeepCommand(s *program.Session) *cobra.Command {
-	c := serving.Command(Keeper, s, &cobra.Command{
+	c := serving.Command(KeeperKind, s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
 		Short: "re-sign the zone periodically, so that it does not expire",
 		Long: `Re-signs the zone's snapshot and timestamp at startup and every hour. The online key cannot change
@@ -93,8 +93,8 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 		return err
 	}
 
-	return serving.PrintUnit(s, settings.Unit{Name: "dcann-zone", Description: Keeper.Title,
-		Arguments: settings.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
+	return serving.PrintUnit(s, settings.Unit{Name: "dcann-zone", Description: KeeperKind.Title,
+		Arguments: settings.QuoteUnitArgs("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
 		Needs: settings.Needs{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},
 	})
@@ -105,7 +105,7 @@ func (k *keeperRole) Add(s *settings.Settings) {
 	settings.AddPassphrase(f)
 	s.AddNetwork()
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
-	program.Edited.Declare(f, "dir")
+	program.EditedFile.Declare(f, "dir")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and exit")
 	settings.Annotate(f, settings.IsPath, "dir", "key")
@@ -121,7 +121,7 @@ func (k *keeperRole) Check(s *settings.Settings) (err error) {
 		}
 	}
 
-	if strings.HasPrefix(keeper.CopyDir(s.Service.Data)+"/", k.dir+"/") {
+	if strings.HasPrefix(keeper.ZoneCopyDir(s.Service.Data)+"/", k.dir+"/") {
 		return errtag.Usagef("--data %s is inside --dir: choose a separate directory, "+
 			"so that restoring --dir from a backup does not also roll back --data",
 			s.Service.Data)
@@ -153,5 +153,5 @@ func (k *keeperRole) Load(s *settings.Settings) (err error) {
 
 func (k *keeperRole) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
 	return keeper.Open(ctx, keeper.Env{Dir: federation.Dir(k.dir), Root: k.root, Data: env.Service.Data, Key: k.key, Once: k.once,
-		Direct: k.direct, Guarded: k.guarded, Now: env.Session.Now, Log: env.Log, Metrics: env.Metrics})
+		DirectTransport: k.direct, GuardedTransport: k.guarded, Now: env.Session.Now, Log: env.Log, Metrics: env.Metrics})
 }

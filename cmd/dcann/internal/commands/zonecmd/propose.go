@@ -81,13 +81,13 @@ proposal can already include countries: see dcann zone propose --help. With thre
 --need-auditors defaults to a majority.`,
 		Example: `  dcann zone init --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk… --threshold 2 \
     --online-key z6Mk… --out first.json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return change.propose(nil) },
 	}
 	change.add(c.Flags())
 	c.Flags().BoolVar(&change.test, "test", false, "create a permanent test network, which allows countries such as xa, http and private addresses")
-	cli.Required(c, "member", "threshold", "online-key", "out")
+	cli.RequireFlags(c, "member", "threshold", "online-key", "out")
 	return c
 }
 
@@ -111,7 +111,7 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 		Example: `  dcann zone propose --dir zone --out p.json --country fr.json --decision 2027/3 --reason admitted
   dcann zone propose --dir zone --out p.json --status fr=suspended --decision 2027/9 --reason "its log forked"
   dcann zone propose --dir zone --out p.json --member ben=z6Mk…      Ben has lost his key`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -129,13 +129,13 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 		if change.overwrite && len(change.countries) == 0 {
 			return errtag.Usagef("--overwrite needs --country, with the entry that replaces the published one")
 		}
-		base, err := board.Published(change.dir, nil)
+		base, err := board.OpenPublished(change.dir, nil)
 		if err != nil {
 			return program.ConfigError(err)
 		}
 		return change.propose(base)
 	}
-	cli.Required(c, "dir", "out")
+	cli.RequireFlags(c, "dir", "out")
 	return c
 }
 
@@ -174,7 +174,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 	}
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}}
 	if base != nil {
-		p.Board = board.Of(base)
+		p.Board = board.FromZone(base)
 	}
 
 	for _, name := range c.removed {
@@ -229,13 +229,13 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 
 // readEntry reads a --country file.
 func (c *changes) readEntry(path string) (entry board.Entry, _ error) {
-	if err := c.ReadWritten(path, federation.MaxRole, &entry); err != nil {
+	if err := c.DecodeJSONFile(path, federation.MaxRole, &entry); err != nil {
 		return entry, fmt.Errorf("--country (see dcann zone propose --help): %w", err)
 	}
 	if code, err := input.Country(string(entry.Code)); err == nil {
 		entry.Code = code
-		if input.Doubt(code) != "" {
-			c.Say("WARNING: %s: %s", path, input.Doubt(code))
+		if input.CountryWarning(code) != "" {
+			c.Say("WARNING: %s: %s", path, input.CountryWarning(code))
 		}
 	}
 	return entry, nil
@@ -250,7 +250,7 @@ func (c *changes) merge(path string, entry board.Entry, base *federation.Zone) (
 		return entry.Overwrite(base.Find(entry.Code)), nil
 	}
 
-	versions, err := board.Versions(c.dir, base)
+	versions, err := board.ReadVersions(c.dir, base)
 	if err != nil {
 		return federation.Country{}, err
 	}

@@ -45,7 +45,7 @@ type finding struct {
 }
 
 func statusOf(z *federation.Zone, now time.Time) status {
-	return status{Roles: z.Roles, Warnings: z.Warnings(now), Board: board.Of(z), Zone: z.Countries}
+	return status{Roles: z.Roles, Warnings: z.Warnings(now), Board: board.FromZone(z), Zone: z.Countries}
 }
 
 func (st status) show(s *program.Session) error {
@@ -70,7 +70,7 @@ func (st status) show(s *program.Session) error {
 					line("", "evidence: %s", f.Evidence)
 				}
 				for _, warning := range f.NodeWarnings {
-					line("", "a node says: %s", text.Visible(warning))
+					line("", "a node says: %s", text.EscapeControls(warning))
 				}
 			}
 		}
@@ -93,7 +93,7 @@ If a check fails, it adds the warnings of that country's nodes. -o json prints t
 The exit code is 1 if a registry's response is invalid, 3 if one is missing or stale, and otherwise
 0.`,
 		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
@@ -169,7 +169,7 @@ func newVerifyCommand(s *program.Session) *cobra.Command {
 		Long: `Verifies each --zone location: all signatures from the pinned root onwards, the times, and the rules
 for countries. It queries no registry and keeps no state, so it cannot detect a rollback.`,
 		Example:     `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 
@@ -194,7 +194,7 @@ for countries. It queries no registry and keeps no state, so it cannot detect a 
 			}
 			all = append(all, z)
 			if err != nil {
-				return program.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(source), err))
+				return program.ConfigError(fmt.Errorf("%s: %w", outbound.RedactURL(source), err))
 			}
 		}
 		return statusOf(all[0], s.Now()).show(s)
@@ -213,7 +213,7 @@ signatures its countries need.
 The zone's other logs are listed in lines that start with #dcann-former-log. Their keys are used
 only for the earlier history of moved passports.`,
 		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
-		Args:        cli.Exactly("COUNTRY"),
+		Args:        cli.ExactArgs("COUNTRY"),
 		Annotations: map[string]string{cli.Effect: cli.Reads},
 	}
 

@@ -24,7 +24,7 @@ import (
 )
 
 // NewCommand returns dcann zone.
-func NewCommand(s *program.Session, read board.ReadNode) *cobra.Command {
+func NewCommand(s *program.Session, read board.ReadNodeFunc) *cobra.Command {
 	return cli.Group("zone", "manage the root zone, the signed list of countries",
 		`The root zone lists the network's countries, their registries' addresses and their signing keys. It
 is a directory of static files (TUF). A board signs it, and no member can sign it alone.
@@ -44,7 +44,7 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 		Long: `Generates an Ed25519 key, and prints its public key for dcann zone init or propose. Board members
 should generate and keep their keys on an offline machine.`,
 		Example:     `  dcann zone key --out anna.pem`,
-		Args:        cli.Exactly(),
+		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -63,7 +63,7 @@ should generate and keep their keys on an offline machine.`,
 		public := key.Public().Multikey()
 		return s.Show(map[string]jws.Multikey{"key": public}, func(w io.Writer) { fmt.Fprintln(w, public) })
 	}
-	cli.Required(c, "out")
+	cli.RequireFlags(c, "out")
 	return c
 }
 
@@ -82,7 +82,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 --zone-root.`,
 		Example: `  dcann zone sign --dir /stick/zone --zone-root 1.root.json /stick/proposal.json
   dcann zone sign --dir /stick/zone --zone-root 1.root.json --key anna.pem /stick/proposal.json`,
-		Args:        cli.Exactly("PROPOSAL"),
+		Args:        cli.ExactArgs("PROPOSAL"),
 		Annotations: map[string]string{cli.Effect: cli.Adds},
 	}
 
@@ -90,7 +90,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 	c.Flags().StringVar(&root, "zone-root", "", "your own trusted root file of the zone")
 	c.Flags().StringVar(&key, "key", "", "your key file; without it, the proposal is only shown")
 	c.Flags().BoolVar(&instead, "instead", false, "sign a second proposal for the same version, because the one that you signed was abandoned")
-	cli.WritesLastArgument(c, program.Edited)
+	cli.WritesLastArgument(c, program.EditedFile)
 
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
@@ -105,7 +105,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 		if p.Version != 1 || dir != "" {
 			base, err = pinnedZone(dir, root)
 		} else {
-			err = s.RefuseTyped("on a zone's first proposal, which has no earlier root", "zone-root")
+			err = s.RejectFlags("on a zone's first proposal, which has no earlier root", "zone-root")
 		}
 		if err != nil {
 			return err
@@ -132,7 +132,7 @@ func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 	if err != nil {
 		return nil, err
 	}
-	z, err := board.Published(federation.Dir(dir), root)
+	z, err := board.OpenPublished(federation.Dir(dir), root)
 	return z, program.ConfigError(err)
 }
 
@@ -182,7 +182,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")
-	program.Edited.Declare(c.Flags(), "dir")
+	program.EditedFile.Declare(c.Flags(), "dir")
 	c.Flags().StringVar(&key, "key", "", "the online key")
 
 	c.RunE = func(_ *cobra.Command, args []string) error {
@@ -198,10 +198,10 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 		if err := board.Publish(federation.Dir(dir), p, online, s.Now()); err != nil {
 			return program.ConfigError(err)
 		}
-		return s.Did(map[string]int64{"version": p.Version},
+		return s.ReportDone(map[string]int64{"version": p.Version},
 			"version %d of the zone is in %s; it stays valid for 24 hours, and for as long as dcann zone keep runs", p.Version, dir)
 	}
-	cli.Required(c, "dir", "key")
+	cli.RequireFlags(c, "dir", "key")
 	return c
 }
 
@@ -224,7 +224,7 @@ func readCopies(paths []string) (p *board.Proposal, err error) {
 }
 
 func readProposal(path string) (*board.Proposal, error) {
-	text, err := program.ReadJSON(path, board.MaxProposal)
+	text, err := program.ReadJSON(path, board.MaxProposalSize)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // ProofSummary describes what a verified bundle proves, both in structured fields and in sentences.
-type ProvedView struct {
+type ProofSummary struct {
 	About  string    `json:"about"` // an identifier, a subject, or else the origin
 	Origin string    `json:"origin"`
 	Size   int64     `json:"size"`
@@ -46,8 +46,8 @@ type provedStrand struct {
 }
 
 // SummariseProof describes what a verified bundle proves.
-func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
-	v := ProvedView{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
+func SummariseProof(b *proof.Bundle, a *proof.Answer) ProofSummary {
+	v := ProofSummary{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
 	v.AddProved("signed by the log %s at %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
 
 	switch {
@@ -69,16 +69,16 @@ func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 }
 
 // AddProved adds a claim that the bundle proves.
-func (v *ProvedView) AddProved(format string, args ...any) {
+func (v *ProofSummary) AddProved(format string, args ...any) {
 	v.Proved = append(v.Proved, fmt.Sprintf(format, args...))
 }
 
 // AddNotProved adds a claim that the bundle does not prove.
-func (v *ProvedView) AddNotProved(format string, args ...any) {
+func (v *ProofSummary) AddNotProved(format string, args ...any) {
 	v.NotProved = append(v.NotProved, fmt.Sprintf(format, args...))
 }
 
-func (v *ProvedView) addSubject(s *proof.Subject) {
+func (v *ProofSummary) addSubject(s *proof.Subject) {
 	v.About = "subject " + hex.EncodeToString(s.Key[:])
 	if s.Opening.Count == 0 {
 		v.Status = "absent"
@@ -87,7 +87,7 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 	}
 
 	v.AddProved("the log has %s about this subject, whose status is %d",
-		text.Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
+		text.Plural(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
 	switch merkle.Type(s.Opening.Status) {
 	case merkle.TypeAccepted:
 		v.AddProved("if the subject is a strand, its provider has accepted it")
@@ -97,7 +97,7 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 	v.AddNotProved("who signed these entries")
 }
 
-func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
+func (v *ProofSummary) addRecord(id registry.ID, a *proof.Answer) {
 	s := a.Record(id)
 	v.About = string(id)
 	v.Status = string(s.Status())
@@ -126,7 +126,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	} else {
 		v.AddProved("the passport is %s, and its head is %s", l.Status, l.Head)
 	}
-	v.AddProved("it has %s, validly signed, with none missing", text.Counted(len(operations), "operation", "operations"))
+	v.AddProved("it has %s, validly signed, with none missing", text.Plural(len(operations), "operation", "operations"))
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
 		v.AddNotProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}
@@ -151,7 +151,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	}
 }
 
-func (v *ProvedView) addStrands(strands []proof.Strand) {
+func (v *ProofSummary) addStrands(strands []proof.Strand) {
 	for _, s := range strands {
 		id := s.Strand.ID
 		provider := s.Strand.Provider
@@ -175,13 +175,13 @@ func (v *ProvedView) addStrands(strands []proof.Strand) {
 }
 
 // Write writes the summary as text.
-func (v *ProvedView) Write(w io.Writer) {
+func (v *ProofSummary) Write(w io.Writer) {
 	_ = program.PrintLine(w, "%s", v.About)
 	for i, text := range v.Proved {
-		_ = program.PrintLine(w, "  %-10s %s", program.First(i, "proved"), text)
+		_ = program.PrintLine(w, "  %-10s %s", program.LabelFirst(i, "proved"), text)
 	}
 	for i, text := range v.NotProved {
-		_ = program.PrintLine(w, "  %-10s %s", program.First(i, "not proved"), text)
+		_ = program.PrintLine(w, "  %-10s %s", program.LabelFirst(i, "not proved"), text)
 	}
 	for _, text := range v.Warnings {
 		_ = program.PrintLine(w, "  %-10s %s", "WARNING", text)

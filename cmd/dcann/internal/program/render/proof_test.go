@@ -9,12 +9,12 @@ import (
 )
 
 // One country's proof cannot show the endpoint of a foreign vault. The output must not make that vault look revoked.
-func TestVaultAbroadDoesNotLeadNowhere(t *testing.T) {
+func TestForeignVaultIsNotDescribedLikeRevokedOne(t *testing.T) {
 	t.Parallel()
 	for why, nowhere := range map[registry.Withheld]bool{registry.ProviderForeign: false, registry.ProviderRevoked: true} {
 		strand := proof.Strand{Withheld: why}
 		strand.Strand = registry.Strand{ID: "purchases", Provider: registry.NewID("de", registry.OpIDOf([32]byte{1}))}
-		var v ProvedView
+		var v ProofSummary
 		v.addStrands([]proof.Strand{strand})
 
 		var text strings.Builder

@@ -34,7 +34,7 @@ type shownRecord struct {
 }
 
 // DisplayFields decodes the fields of a record that are displayed to users.
-func Shown(r wire.Record) (s shownRecord) {
+func DisplayFields(r wire.Record) (s shownRecord) {
 	if len(r.Record) > 0 {
 		_ = wire.Decode(r.Record, &s) // unreadable parts are not shown
 	}
@@ -80,18 +80,18 @@ func Caveats(p *wire.Proof) (all []string) {
 
 // PrivateByDefaultNote is printed for a passport without public strands. The text is the same whether or not the holder has
 // private strands.
-const PrivateByDefault = "strands are private by default: a lookup does not show whether there are any, and a grant leads to them"
+const PrivateByDefaultNote = "strands are private by default: a lookup does not show whether there are any, and a grant leads to them"
 
 // HasNoPublicStrand reports whether r is an active passport without a public strand.
-func ShowsNoStrand(r wire.Record) bool {
+func HasNoPublicStrand(r wire.Record) bool {
 	return r.Kind == registry.Passport && r.Status == registry.Active && len(r.Strands) == 0
 }
 
 // WriteLookup is like WriteRecord, for a user who can see only public strands. If there are none, it adds PrivateByDefaultNote.
 func WriteLookup(w io.Writer, r wire.Record) {
 	WriteRecord(w, r)
-	if ShowsNoStrand(r) {
-		_ = program.PrintLine(w, "  %-10s %s", "", PrivateByDefault)
+	if HasNoPublicStrand(r) {
+		_ = program.PrintLine(w, "  %-10s %s", "", PrivateByDefaultNote)
 	}
 }
 
@@ -119,15 +119,15 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		line("recovery", "a stronger rotation key can undo changes until %s", r.FinalAt)
 	}
 
-	s := Shown(r)
+	s := DisplayFields(r)
 	if o := r.Organisation; o != nil {
-		line("status", "%s, epoch %d%s", Status(r), o.Epoch, text.After(", ", o.Reason))
+		line("status", "%s, epoch %d%s", Status(r), o.Epoch, text.PrefixIfSet(", ", o.Reason))
 		if decline.Reapplied(o.Status, o.Reason, r.Seq) {
 			line("", "the record has changed since, so the application waits for a new decision")
 		} else if decline.Is(o.Status, o.Reason) {
 			line("", "to apply again, correct the record with dcann org update")
 		}
-		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, text.After(", ", s.Domain), text.After(", LEI ", s.LEI))
+		line("name", "%s (%s)%s%s", s.Name, s.Jurisdiction, text.PrefixIfSet(", ", s.Domain), text.PrefixIfSet(", LEI ", s.LEI))
 		line("roles", "%s", strings.Join(s.Roles, ", "))
 	}
 	for _, e := range s.Endpoints {
@@ -138,18 +138,18 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		if slices.ContainsFunc(r.AccreditedUses, u.Equal) {
 			status = "accredited"
 		}
-		line(program.First(i, "uses"), "%s (%s)", input.FormatUse(u), status)
+		line(program.LabelFirst(i, "uses"), "%s (%s)", input.FormatUse(u), status)
 	}
 
 	for i, k := range s.Rotation {
-		line(program.First(i, "rotation"), "%d %s", i+1, k)
+		line(program.LabelFirst(i, "rotation"), "%d %s", i+1, k)
 	}
 	for i, k := range s.Keys {
 		retired := ""
 		if k.Retired != nil {
 			retired = ", retired"
 		}
-		line(program.First(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, Uses(k.Use), retired)
+		line(program.LabelFirst(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, KeyUses(k.Use), retired)
 	}
 
 	if r.Kind == registry.Passport && r.Record != nil {
@@ -157,14 +157,14 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	}
 	var rows [][]string
 	for _, strand := range r.Strands {
-		rows = append(rows, []string{"    " + strand.ID, LeadsTo(strand)},
+		rows = append(rows, []string{"    " + strand.ID, StrandEndpoints(strand)},
 			[]string{"", strings.Join(append(strand.Class, strand.Tags...), " ")})
 	}
-	program.PrintNamed(w, 16, rows)
+	program.PrintLabelled(w, 16, rows)
 }
 
 // StrandEndpoints returns the endpoints of a strand, or the reason why they are withheld.
-func LeadsTo(s wire.Strand) string {
+func StrandEndpoints(s wire.Strand) string {
 	if s.Withheld != "" {
 		return fmt.Sprintf("withheld: %s (provider %s)", s.Withheld, s.Provider)
 	}
@@ -173,12 +173,12 @@ func LeadsTo(s wire.Strand) string {
 
 // OrganisationLine describes an organisation in one line.
 func OrganisationLine(r wire.Record) string {
-	s := Shown(r)
+	s := DisplayFields(r)
 	return fmt.Sprintf("%s  %-9s  %s  %s", r.ID, Status(r), s.Name, strings.Join(s.Roles, ","))
 }
 
 // KeyUses joins the uses of a key with commas.
-func Uses(list []registry.Use) string {
+func KeyUses(list []registry.Use) string {
 	texts := make([]string, len(list))
 	for i, u := range list {
 		texts[i] = string(u)

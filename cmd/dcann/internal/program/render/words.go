@@ -10,10 +10,10 @@ import (
 )
 
 // RestoredReceiptNote explains a receipt that records a restore of the vault.
-const RestoredMeans = "the vault was restored from a backup, and may have lost receipts before this one"
+const RestoredReceiptNote = "the vault was restored from a backup, and may have lost receipts before this one"
 
 // OfferConsideration describes what an offer gives in return for the data.
-func Gives(o *grant.Offer) string {
+func OfferConsideration(o *grant.Offer) string {
 	if o.Consideration == nil {
 		return "nothing"
 	}
@@ -38,7 +38,7 @@ func WriteTable[T any](w io.Writer, list []T, head string, row func(T) []string)
 }
 
 // FormatTime formats a time as RFC 3339 in UTC.
-func When(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func FormatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // Join is strings.Join for any type of string.
 func Join[T ~string](list []T, separator string) string {

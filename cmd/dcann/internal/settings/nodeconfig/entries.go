@@ -42,7 +42,7 @@ func parseNetworkLimits(values []string) (limits []lookup.NetworkLimit, _ error)
 		}
 
 		network, networkErr := settings.ParseNetwork(key)
-		perHour, numberErr := strconv.Atoi(input.Whole(value))
+		perHour, numberErr := strconv.Atoi(input.NormaliseInt(value))
 		if networkErr != nil || numberErr != nil {
 			return nil, errtag.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
 				"and its creations per hour, such as 192.0.2.0/24=50000", entry)

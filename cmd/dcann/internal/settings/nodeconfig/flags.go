@@ -50,12 +50,12 @@ func (s *Settings) Add(f *pflag.FlagSet) {
 		}
 	}
 	settings.Annotate(f, settings.IsSocket, "admin")
-	settings.Alias(f, "listen", "http")
+	settings.AddAlias(f, "listen", "http")
 }
 
 // zeroMeansDefault reports whether a setting is a number whose default is neither 0 nor never.
 func zeroMeansDefault(field settingtag.Field) bool {
-	isComputed := field.DescribesDefault() && field.Tag.Get("never") == ""
+	isComputed := field.HelpDescribesDefault() && field.Tag.Get("never") == ""
 	return field.IsNumber() && (field.Tag.Get("default") != "" || isComputed)
 }
 

@@ -11,4 +11,4 @@ import (
 
 // parts returns the faulty parts that the environment asks for. Only this file and package faulty distinguish
 // a binary for scripts/e2e/chaos from a normal one.
-func parts() node.Parts { return faulty.Parts(os.Getenv) }
+func parts() node.Parts { return faulty.PartsFromEnv(os.Getenv) }

@@ -34,14 +34,14 @@ func ReadConfig(path string) (node.Config, error) {
 }
 
 // InputFiles returns the files that a node reads according to the settings file at path, which must be absolute.
-func FilesOf(path string) ([]string, error) {
+func InputFiles(path string) ([]string, error) {
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	new(Settings).Add(flags)
 	if err := settings.SetFromFile(flags, path); err != nil {
 		return nil, err
 	}
 
-	files := settings.Reads(flags)
+	files := settings.InputPaths(flags)
 	for _, name := range []string{"backup-credentials", "backup-ca"} {
 		if file := flags.Lookup(name).Value.String(); file != "" {
 			files = append(files, file)
@@ -71,7 +71,7 @@ func SettingsFrom(set func(*pflag.FlagSet) error) (Settings, error) {
 
 // IsGiven reports whether the command line or the environment sets a flag. Call it before settings.Configure.
 func IsGiven(a *program.Session, f *pflag.Flag) bool {
-	for _, variable := range program.VariablesOf(f) {
+	for _, variable := range program.EnvNamesOf(f) {
 		if _, set := a.Env[variable]; set {
 			return true
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestNeverSwitchesOffNodeSettings(t *testing.T) {
+func TestValueNeverDisablesOptionalNodeSettings(t *testing.T) {
 	const settings = "data: d\ndev: true\ncountry: xz\nadmin: off\n" +
 		"remove-dead-after: never\nrequests-per-second: Never\ncreations-per-hour: off\n"
 	c, err := ParseConfig(strings.NewReader(settings), "node.yaml")

@@ -1,4 +1,4 @@
-// This program uses the packages that TestGeneratedClients makes with oapi-codegen. It prints the same as main.mts.
+// This program uses the packages that TestClientsGeneratedFromOpenAPIWork makes with oapi-codegen. It prints the same as main.mts.
 package main
 
 import (

@@ -1,0 +1,33 @@
+package gate
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+)
+
+// Timeline returns the ID of the store's timeline, so that retention never deletes one timeline's backups in favour of another's.
+// Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins a new one. So does a
+// gate that may be running on a copy of the database, and it keeps that timeline when it is promoted. The first call at such a
+// gate takes up to three seconds.
+func (g *Gate) Timeline(ctx context.Context) (string, error) {
+	branch, err := g.ownership.Branch(ctx)
+	if err != nil {
+		return "", err
+	}
+	var storeRow rows.Gate
+	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
+		return "", err
+	}
+
+	id := fmt.Sprintf("%s-%d", storeRow.StoreID(), storeRow.Restored)
+	if branch != "" {
+		id += "-" + branch
+	}
+	return id, nil
+}
+
+// FlushJournal appends to the revocation journal any entries that may exist only in the store, for example after a failed write.
+// Call it before copying the journal. If it fails, the copy may lack revocations that the gate has acknowledged.
+func (g *Gate) FlushJournal(ctx context.Context) error { return g.maintenance.FlushJournal(ctx) }

@@ -1,0 +1,124 @@
+package files
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file tracks leftovers: files that may remain at an upstream whose deletions the gate cannot rely on. Their rows outlast an
+// erasure, which is not complete until the files are gone.
+
+// ErrMayRemain means that the gate has deleted a folder, but the upstream may still have its files.
+var ErrMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
+
+func mayRemain(folders []string, why error) error {
+	return fmt.Errorf("%w under %s/, because %v", ErrMayRemain, strings.Join(folders, "/, "), why)
+}
+
+// recordLeftovers records that p's upstream folder may still have files, and returns ErrMayRemain.
+func (u UpstreamFolders) recordLeftovers(ctx context.Context, p rows.Folder, folder string, why error) error {
+	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
+		t.PutLeftovers(p.Holder, folder, rows.FailedDeletion)
+		journal.RecordClaim(t, t.ClaimOn(p.Holder, folder), rows.ClaimLeftovers, u.Now())
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	u.Tester.log.Warn("the files of a deleted place may remain at the upstream: delete them there",
+		"place", p.Path, "customer", rows.PassportAlias(p.Holder), "error", why)
+	return mayRemain([]string{folder}, why)
+}
+
+// CheckErased returns ErrMayRemain, naming the folders, if the upstream may still have files of an erased customer. It stops
+// tracking folders that have a new owner and, if the upstream now passes the gate's test, folders that are empty.
+func (u UpstreamFolders) CheckErased(ctx context.Context, passport registry.ID) error {
+	if u.Vault == nil {
+		return nil
+	}
+
+	claims, err := rows.Query(ctx, u.Store, func(t *rows.Txn) []rows.Claim { return reservedClaims(t, passport) })
+	return errors.Join(err, claimsError(claims), u.checkLeftoverRows(ctx, passport))
+}
+
+// checkLeftoverRows is the part of CheckErased that handles the folders under rows.PrefixLeftovers.
+func (u UpstreamFolders) checkLeftoverRows(ctx context.Context, passport registry.ID) error {
+	var folders, settled []string
+	err := u.Store.View(ctx, func(t *rows.Txn) error {
+		for _, e := range t.LeftoversOf(passport) {
+			switch erasing := t.Account(passport).Erasing; {
+			case erasing && e.Value == rows.LeftByMove: // the erasure has yet to delete it, and a listing may hide its files
+			case !erasing && t.UpstreamFolderInUse(e.Key):
+				settled = append(settled, e.Key)
+			default:
+				folders = append(folders, e.Key)
+			}
+		}
+		return nil
+	})
+	if err != nil || len(folders)+len(settled) == 0 {
+		return err
+	}
+
+	var left []string
+	why := u.testResult(ctx, "")
+	for _, folder := range folders {
+		if why == nil && u.isGone(ctx, folder) {
+			settled = append(settled, folder)
+		} else {
+			left = append(left, folder)
+		}
+	}
+	err = u.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		for _, folder := range settled {
+			journal.ReleaseFolder(t, passport, folder, u.Now())
+		}
+		return nil
+	})
+	if err != nil || len(left) == 0 {
+		return err
+	}
+
+	if why == nil {
+		why = errFailedEarlierTest
+	}
+	return mayRemain(left, why)
+}
+
+var errFailedEarlierTest = fmt.Errorf("%w before", errFailedTest)
+
+func (u UpstreamFolders) isGone(ctx context.Context, folder string) bool {
+	items, err := u.Vault.ListAll(ctx, folder)
+	return err == nil && len(items) == 0 && u.verify(ctx) == nil
+}
+
+// ConfirmLeftoversDeleted records the provider's confirmation that an erased customer's leftover files are deleted, and returns
+// their folders. It does nothing before the erasure, which tells the provider what to delete.
+func (u UpstreamFolders) ConfirmLeftoversDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
+	err := u.Store.Update(ctx, passport, func(t *rows.Txn) error {
+		folders = nil
+		if t.Account(passport).Customer {
+			return nil
+		}
+		for _, e := range t.LeftoversOf(passport) {
+			folders = append(folders, e.Key+"/")
+			journal.ReleaseFolder(t, passport, e.Key, u.Now())
+		}
+		for _, c := range reservedClaims(t, passport) {
+			folders = append(folders, cmp.Or(c.Name, "a folder whose name was lost"))
+			journal.RecordClaim(t, c, rows.ClaimReleased, u.Now())
+		}
+		return nil
+	})
+	return folders, err
+}

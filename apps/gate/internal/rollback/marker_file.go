@@ -1,0 +1,125 @@
+package rollback
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/apps/gate/internal/journal"
+	"github.com/dcann/dcann/apps/gate/internal/rows"
+)
+
+// A gate must notice at startup if its store is the wrong one, or has lost commits (a rollback). The store alone cannot reveal
+// that. So the gate keeps a few facts about the store in a separate marker file, and compares them with the store when it starts.
+
+// MarkerFile is the content of the marker file, *.seen, which is stored next to the revocation journal.
+//
+// The file is overwritten in place and synced only at startup, so after a crash it may lag behind the store. That raises no false
+// alarm, because the gate rejects only a store that is behind the file.
+//
+// The file has two lines. Earlier releases read only the first:
+//
+//	1 <journal's id> <store> <restored> <stamp>... <CRC-32 of the preceding fields>
+//	<LastWrite> <CRC-32 of the first line's CRC and LastWrite>
+type MarkerFile struct {
+	store    string // the store's id; empty if the file is missing or damaged
+	restored int64  // the time of the last restore that the gate knows of, in Unix seconds
+
+	// stamps are the last committed values of counters in the store. Each update raises one counter; there are several so
+	// that concurrent updates do not wait for one row. The Guard compares these values with the store's. If a counter
+	// in the store is lower, the store has lost commits.
+	stamps []int64
+
+	// LastWrite is the time of the last write of customer data, in Unix microseconds. Writes that a read-only gate allows,
+	// such as revocations, do not count. Two values are special:
+	//   - 0: the store has no customer data, so there is nothing to lose;
+	//   - UnknownTime: the store has customer data, but the time of the last write is unknown.
+	LastWrite int64
+}
+
+// UnknownTime is the MarkerFile.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any restore
+// or migration is treated as later than the write.
+const UnknownTime = 1
+
+// markerSuffix is appended to the journal's path to give the marker file's path.
+const markerSuffix = ".seen"
+
+// ReadMarkerFile reads the marker file of the journal with this path and ID. If the file is missing, damaged or belongs to
+// another journal, it returns a zero MarkerFile and no error. The only error is a failure to read the file.
+func ReadMarkerFile(path, journalID string) (marker MarkerFile, _ error) {
+	text, err := os.ReadFile(path + markerSuffix)
+	if errors.Is(err, fs.ErrNotExist) {
+		return marker, nil
+	}
+
+	// After any other read error the text is invalid, so one of the next two checks fails and returns that error. If the file was
+	// read but is invalid, they return a nil error.
+	first, rest, _ := strings.Cut(string(text), "\n")
+	fields := strings.Fields(first)
+	const minFields = 6 // with one stamp
+	if len(fields) < minFields {
+		return marker, err
+	}
+	sum := fields[len(fields)-1]
+	fields = fields[:len(fields)-1]
+	if fields[0] != "1" || fields[1] != journalID || sum != journal.Checksum(strings.Join(fields, " ")) {
+		return marker, err
+	}
+
+	number := func(text string) int64 {
+		n, _ := strconv.ParseInt(text, 10, 64) // cannot fail, since the checksum is right
+		return n
+	}
+	marker = MarkerFile{store: fields[2], restored: number(fields[3]), LastWrite: UnknownTime}
+	for _, stamp := range fields[4:] {
+		marker.stamps = append(marker.stamps, number(stamp))
+	}
+
+	// Without a valid second line, LastWrite stays UnknownTime.
+	if second := strings.Fields(rest); len(second) >= 2 && second[1] == journal.Checksum(sum+second[0]) {
+		marker.LastWrite = number(second[0])
+	}
+	return marker, nil
+}
+
+func (f MarkerFile) encode(journalID string) []byte {
+	first := fmt.Sprintf("1 %s %s %d %s", journalID, f.store, f.restored, strings.Trim(fmt.Sprint(f.stamps), "[]"))
+	sum := journal.Checksum(first)
+	written := strconv.FormatInt(f.LastWrite, 10)
+	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, journal.Checksum(sum+written))
+}
+
+// MarkerFileOf reads the journal's marker file. If there is no such file but the journal has entries, the gate must have had
+// customers, so LastWrite is set to UnknownTime.
+func MarkerFileOf(j *journal.File) (MarkerFile, error) {
+	marker, err := ReadMarkerFile(j.Path(), j.ID())
+	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }
+	if marker.store == "" && journal.ReadEntries(j.LinesAfter(0), stopAtFirst) == rows.ErrStopIteration {
+		marker.LastWrite = UnknownTime
+	}
+	return marker, err
+}
+
+// DataMissingFrom reports whether the store that storeRow describes lacks data that the gate wrote in its last run.
+//
+// A store whose ID differs from the last run's can still have the data: it may have been filled from the old store, by a
+// migration or by restoring a backup. It is accepted if that happened after the gate's last write.
+func (f MarkerFile) DataMissingFrom(storeRow rows.Gate) bool {
+	switch {
+	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store
+		return false
+	case f.store == "": // no marker file, so only an empty store is known to be wrong
+		return storeRow.Unused()
+	case storeRow.Migrated != 0: // the time of the last write that the migration copied, in microseconds like LastWrite
+		return f.LastWrite > storeRow.Migrated
+	}
+
+	// Unlike Migrated, Restored is in Unix seconds.
+	neverRestored := storeRow.Restored == 0
+	writtenAfterRestore := time.UnixMicro(f.LastWrite).Unix() > storeRow.Restored
+	return neverRestored || writtenAfterRestore
+}

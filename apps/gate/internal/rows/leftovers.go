@@ -1,0 +1,74 @@
+package rows
+
+import "github.com/dcann/dcann/registry"
+
+// Leftovers records why the upstream may still hold files of a deleted folder. Its row outlives the Folder row, so that an
+// erasure can find the upstream folder, and so that the folder is not assigned to another passport.
+type Leftovers bool
+
+// The causes of leftovers.
+const (
+	LeftByMove     Leftovers = false // a move deleted only the files that it had copied
+	FailedDeletion Leftovers = true  // the gate deleted the folder, but cannot be sure that the upstream removed everything
+)
+
+func leftoversKey(alias, folder string) string { return PrefixLeftovers + alias + "/" + folder }
+
+// LeftoversOf returns a passport's Leftovers rows, keyed by upstream folder.
+func (t *Txn) LeftoversOf(passport registry.ID) []KeyValue[Leftovers] {
+	return Scan[Leftovers](t, leftoversKey(PassportAlias(passport), ""), "", NoLimit)
+}
+
+// PutLeftovers records that an upstream folder may still contain a passport's files.
+func (t *Txn) PutLeftovers(passport registry.ID, folder string, cause Leftovers) {
+	t.Put(leftoversKey(PassportAlias(passport), folder), cause)
+	t.Put(PrefixReserved+folder, PassportAlias(passport))
+}
+
+// DeleteLeftovers removes the rows that PutLeftovers wrote.
+func (t *Txn) DeleteLeftovers(passport registry.ID, folder string) {
+	alias := PassportAlias(passport)
+	t.Delete(leftoversKey(alias, folder))
+
+	var reservedFor string
+	if t.Get(PrefixReserved+folder, &reservedFor) && reservedFor == alias {
+		t.Delete(PrefixReserved + folder)
+	}
+}
+
+// IsLeftByMove reports whether the folder has leftovers because its strand was moved to another vault.
+func (t *Txn) IsLeftByMove(p Folder) bool {
+	var cause Leftovers
+	return t.Get(leftoversKey(PassportAlias(p.Holder), t.UpstreamFolder(p.Path)), &cause) && cause == LeftByMove
+}
+
+// OverlappingLeftovers looks for leftovers in this upstream folder, its parents or its subfolders. It returns the passport's
+// alias and the folder of the first match. A PrefixReserved row is ignored without its PrefixLeftovers row, because a gate of
+// release 0.21.0 deletes only the latter.
+func (t *Txn) OverlappingLeftovers(folder string) (alias, found string) {
+	var candidates []string
+	for above := range PathPrefixes(folder + "/") {
+		candidates = append(candidates, above)
+	}
+	for _, e := range Scan[Raw](t, PrefixReserved+folder+"/", "", PageSize) {
+		candidates = append(candidates, folder+"/"+e.Key)
+	}
+
+	for _, candidate := range candidates {
+		if t.Get(PrefixReserved+candidate, &alias) && t.Get(leftoversKey(alias, candidate), new(Raw)) {
+			return alias, candidate
+		}
+	}
+	return "", ""
+}
+
+// LeftoversAsFolders returns a Folder for each of a passport's Leftovers rows, with the upstream folder as its path. It omits
+// upstream folders that are in use again.
+func (t *Txn) LeftoversAsFolders(passport registry.ID) (all []Folder) {
+	for _, e := range t.LeftoversOf(passport) {
+		if !t.UpstreamFolderInUse(e.Key) {
+			all = append(all, Folder{Holder: passport, Path: e.Key})
+		}
+	}
+	return all
+}

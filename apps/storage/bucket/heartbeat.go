@@ -1,0 +1,65 @@
+package bucket
+
+import (
+	"context"
+	"io"
+	"path"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+)
+
+const (
+	heartbeatPrefix   = "dcann-gate-mark-" // cannot collide with a blob name
+	maxHeartbeatBytes = 1 << 10
+	maxPruned         = 100 // the most versions that one PruneHeartbeat call removes
+)
+
+// ReadHeartbeat implements storage.HeartbeatStore.
+func (s *Store) ReadHeartbeat(ctx context.Context, owner string) (string, error) {
+	name := heartbeatPrefix + owner
+	body, _, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, name), minio.GetObjectOptions{})
+	if err != nil {
+		return "", wrapError("read", name, err)
+	}
+	defer body.Close()
+
+	text, err := io.ReadAll(io.LimitReader(body, maxHeartbeatBytes))
+	return string(text), wrapError("read", name, err)
+}
+
+// WriteHeartbeat implements storage.HeartbeatStore.
+func (s *Store) WriteHeartbeat(ctx context.Context, owner, text string) error {
+	return s.put(ctx, heartbeatPrefix+owner, strings.NewReader(text))
+}
+
+// PruneHeartbeat removes up to 100 old versions of the heartbeat object from a versioned bucket, and stops at the first failure.
+// It needs the ListBucketVersions and DeleteObjectVersion permissions. Several gates may call it while they write heartbeats.
+func (s *Store) PruneHeartbeat(ctx context.Context, owner string) (removed int, _ error) {
+	name := heartbeatPrefix + owner
+	key := path.Join(s.prefix, name)
+	options := minio.ListObjectsOptions{Prefix: key, WithVersions: true, MaxKeys: maxPruned + 1}
+
+	for version := range s.client.ListObjectsIter(ctx, s.bucket, options) {
+		if version.Err != nil {
+			return removed, wrapError("list the versions of", name, version.Err)
+		}
+
+		// While versioning is off or suspended, each new heartbeat takes over the version ID "null", so that version must not be
+		// deleted.
+		hasOwnID := version.VersionID != "" && version.VersionID != "null"
+		if version.Key != key || version.IsLatest || !hasOwnID {
+			continue
+		}
+
+		err := s.client.RemoveObject(ctx, s.bucket, key, minio.RemoveObjectOptions{VersionID: version.VersionID})
+		if err != nil {
+			return removed, wrapError("delete a version of", name, err)
+		}
+		removed++
+		if removed == maxPruned {
+			break
+		}
+	}
+	return removed, ctx.Err()
+}

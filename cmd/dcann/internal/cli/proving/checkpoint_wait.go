@@ -1,0 +1,100 @@
+package proving
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/stall"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// This file waits once for each country's next checkpoint, so that a list reflects a change made a moment ago. For a single
+// record, the same request does not wait, and only opens the connection.
+//
+// The wait is only a convenience, and its response is ignored. If it fails, the lookup that follows contacts the same nodes, and
+// reports the cause. Only a timeout matters: a proof of absence may then be out of date.
+
+// checkpointWait tracks the wait for one country's next checkpoint.
+type checkpointWait struct {
+	done     chan struct{} // closed once timedOut is set
+	timedOut bool
+}
+
+// awaitCheckpoint blocks until a country has published its newest changes. It returns false on a timeout, or if ctx ends. It
+// returns an error only for a problem with the trust file, the root zone or the TLS settings.
+func (p *Prover) awaitCheckpoint(ctx context.Context, country registry.Country) (inTime bool, _ error) {
+	wait, err := p.beginCheckpointWait(ctx, p.trust, country)
+	if err != nil {
+		return false, err
+	}
+
+	select {
+	case <-wait.done:
+		return !wait.timedOut, nil
+	case <-ctx.Done():
+		return false, nil
+	}
+}
+
+// beginCheckpointWait returns the wait for a country, starting it if necessary.
+func (p *Prover) beginCheckpointWait(ctx context.Context, trust resolver.Trust, country registry.Country) (*checkpointWait, error) {
+	if known, ok := p.CheckpointWaits.Load(country); ok {
+		return known.(*checkpointWait), nil
+	}
+
+	home, err := trust.Registry(ctx, country)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := p.checkpointClient(home)
+	if err != nil {
+		return nil, err
+	}
+
+	wait := &checkpointWait{done: make(chan struct{})}
+	if known, loaded := p.CheckpointWaits.LoadOrStore(country, wait); loaded {
+		return known.(*checkpointWait), nil
+	}
+
+	p.session.Network().Go(func(ctx context.Context) {
+		defer close(wait.done)
+		ctx, cancel := context.WithTimeout(ctx, p.checkpointTimeout(len(home.Nodes)))
+		defer cancel()
+
+		var noSubject merkle.Key // the zero key's proof is small, and reveals nothing about the command
+		_, err := nodes.SubjectBundle(ctx, noSubject, p.forList)
+		wait.timedOut = err != nil && ctx.Err() != nil
+	})
+	return wait, nil
+}
+
+// checkpointClient returns a client that hedges to another node after each 2 s without a response. A single URL is listed twice,
+// because it may be a load balancer that has lost the request. Both requests share a connection, since the wait is often merely
+// slow.
+func (p *Prover) checkpointClient(home resolver.Registry) (*client.Client, error) {
+	transport, err := p.session.Network().Transport()
+	if err != nil {
+		return nil, err
+	}
+
+	urls := home.Nodes
+	if len(urls) == 1 {
+		urls = slices.Repeat(urls, 2)
+	}
+	return client.New(strings.Join(urls, ","), client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable})
+}
+
+// checkpointTimeout returns how long a command waits for the newest changes to be published. In a busy country with distant
+// witnesses, that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
+func (p *Prover) checkpointTimeout(nodes int) time.Duration {
+	minority := time.Duration(nodes / 2) // this many nodes may be unresponsive
+	atLeast := 3*time.Second + minority*stall.HedgeDelay
+	return max(atLeast, min(cmp.Or(p.session.Timeout, wire.MaxWait), wire.MaxWait))
+}

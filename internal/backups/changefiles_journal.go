@@ -1,0 +1,179 @@
+package backups
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/backups/lastbackup"
+)
+
+// This file names and parses the change files of a gate's revocation journal. That is done here because they share a destination
+// with backups, and belong to a timeline. Package gatebackups writes, reads and expires them. The server cannot decrypt a change
+// file, so its name carries everything that a later run needs. The format is in apps/gate/DESIGN.md, "Copies of the journal".
+
+// JournalPosition identifies a point in a gate's revocation journal. Entries contain random IDs and exact times, so a journal
+// that was rolled back and has grown again has a different digest at the same offset.
+type JournalPosition struct {
+	Offset int64
+	Digest uint64 // of the last bytes before Offset
+}
+
+// JournalOrigin identifies the revocation journal, owner and timeline that a JournalChangeFile belongs to.
+type JournalOrigin struct {
+	Journal  string `json:"journal"`  // the random ID in the journal's first line
+	Owner    string `json:"owner"`    // the gate's series name; see OrganisationSeries
+	Timeline string `json:"timeline"` // a lastbackup.Timeline's ID
+}
+
+// JournalChangeFile is a stored byte range of a gate's revocation journal, with the metadata parsed from its name. An empty range
+// records that the journal had not grown.
+type JournalChangeFile struct {
+	File
+	JournalOrigin
+	Time     time.Time       // the journal had nothing after End at this time
+	Whole    bool            // it starts at the journal's first byte instead of at Previous
+	Previous JournalPosition // the end of the previous change file; zero if there is none
+	End      JournalPosition
+	Damaged  bool // its size differs from the size in its name, or its content failed a check
+}
+
+// journalChangeName matches the name of a JournalChangeFile. These names sort before a gate's backups. They do not match
+// journal-*, the pattern that scripts use to find the plain copies.
+var journalChangeName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.IDPattern +
+	`)-([0-9a-f-]+)\.journal(?:\.age)?$`)
+
+const extentLayout = "%d-%x-%d-%x-%d"
+
+// IsJournalChangeFile reports whether name has the form of a journal change file's name.
+func IsJournalChangeFile(name string) bool { return journalChangeName.MatchString(name) }
+
+// CompareJournalChangeFiles orders journal change files by time, and then by end offset.
+func CompareJournalChangeFiles(a, b JournalChangeFile) int {
+	return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.End.Offset, b.End.Offset))
+}
+
+// ParseJournalChangeFiles picks out the journal change files among files by their names, and returns them oldest first.
+func ParseJournalChangeFiles(files []File) (changes []JournalChangeFile) {
+	for _, f := range files {
+		parts := journalChangeName.FindStringSubmatch(f.Name)
+		if parts == nil {
+			continue
+		}
+		made, err := time.Parse(timeLayout, parts[4])
+		if err != nil {
+			continue
+		}
+
+		p := JournalChangeFile{File: f, Time: made, Whole: parts[2] == "whole"}
+		p.JournalOrigin = JournalOrigin{Journal: parts[1], Owner: parts[3], Timeline: parts[5]}
+		var written int64
+		_, err = fmt.Sscanf(parts[6], extentLayout, &p.Previous.Offset, &p.Previous.Digest, &p.End.Offset, &p.End.Digest, &written)
+		if err != nil || p.Previous.Offset < 0 || p.End.Offset < p.Previous.Offset {
+			continue
+		}
+
+		p.Damaged = f.Size != written
+		changes = append(changes, p)
+	}
+
+	slices.SortStableFunc(changes, CompareJournalChangeFiles)
+	return changes
+}
+
+// FilterJournalChangeFiles returns a new slice with the files for which keep returns true.
+func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChangeFile) bool) []JournalChangeFile {
+	return slices.DeleteFunc(slices.Clone(changes), func(p JournalChangeFile) bool { return !keep(p) })
+}
+
+// JournalBranchTips returns a journal's newest change file, and the last change file of every other branch. A journal branches
+// when it is rolled back. Old branches still matter: if the database was rolled back with the journal, later backups also lack
+// their entries.
+func JournalBranchTips(changes []JournalChangeFile) (tips []JournalChangeFile) {
+	covered := map[JournalPosition]bool{}
+	for _, p := range changes {
+		if p.End != p.Previous {
+			covered[p.Previous] = true
+		}
+	}
+
+	for _, p := range slices.Backward(changes) {
+		if len(tips) == 0 || !covered[p.End] {
+			tips = append(tips, p)
+			covered[p.End] = true
+		}
+	}
+	return tips
+}
+
+// WholeJournalPrefix returns the name prefix of the change files that hold a whole copy of the given journal.
+func WholeJournalPrefix(journal string) string { return "changes-journal-" + journal + "-whole-" }
+
+// Prefix returns the part of the file's name that precedes the time.
+func (p JournalChangeFile) Prefix() string {
+	if p.Whole {
+		return WholeJournalPrefix(p.Journal) + p.Owner + "-"
+	}
+	return "changes-journal-" + p.Journal + "-piece-" + p.Owner + "-"
+}
+
+// DatedPrefix returns the file's name up to and including the time.
+func (p JournalChangeFile) DatedPrefix() string { return p.Prefix() + p.Time.UTC().Format(timeLayout) }
+
+// NewName returns the name under which to store the file.
+func (p JournalChangeFile) NewName(encrypted bool) string {
+	extent := fmt.Sprintf(extentLayout, p.Previous.Offset, p.Previous.Digest, p.End.Offset, p.End.Digest, p.Size)
+	name := p.DatedPrefix() + "-" + p.Timeline + "-" + extent + ".journal"
+	if encrypted {
+		name += ".age"
+	}
+	return name
+}
+
+// Length returns the number of journal bytes in the file.
+func (p JournalChangeFile) Length() int64 {
+	if p.Whole {
+		return p.End.Offset
+	}
+	return p.End.Offset - p.Previous.Offset
+}
+
+// LastJournalChangeFiles returns the newest change file of each journal and timeline.
+func LastJournalChangeFiles(changes []JournalChangeFile) []JournalChangeFile {
+	last := map[JournalOrigin]JournalChangeFile{}
+	for _, p := range changes {
+		last[p.JournalOrigin] = p
+	}
+	return slices.SortedFunc(maps.Values(last), CompareJournalChangeFiles)
+}
+
+// journalName matches the names of the plain journal copies that releases up to 0.19.0 wrote.
+var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
+
+// PlainJournals returns the unencrypted journal copies (journal-TIME) that releases up to 0.19.0 wrote.
+func (c Catalog) PlainJournals() []File {
+	return slices.DeleteFunc(slices.Clone(c.files), func(f File) bool { return !journalName.MatchString(f.Name) || f.special })
+}
+
+// JournalTimelines returns the timelines in one provider's catalog, sorted by the time of their first file. Unlike Timelines, it
+// includes those that have only journal change files.
+func (c Catalog) JournalTimelines() []Timeline {
+	all := c.Timelines()
+	withBackups := len(all)
+	for _, p := range c.JournalChanges {
+		i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == p.Timeline })
+		if i < 0 {
+			i = len(all)
+			all = append(all, Timeline{ID: p.Timeline, Owner: p.Owner + ", no backup", First: p.Time})
+		}
+		if i >= withBackups {
+			all[i].addFile(p.File, p.Time)
+		}
+	}
+
+	slices.SortStableFunc(all, func(a, b Timeline) int { return a.First.Compare(b.First) })
+	return all
+}

@@ -1,0 +1,189 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/bytesize"
+	"github.com/dcann/dcann/internal/hostfs"
+	"github.com/dcann/dcann/internal/timeutil"
+	"github.com/dcann/dcann/internal/vfsutil"
+)
+
+// TestRestore restores a backup into a scratch directory (--rehearse), only to check it.
+type TestRestore struct {
+	Env
+	Dir    string // the scratch directory
+	Report func(found TestRestoreResult, dir string, took time.Duration) error
+
+	Unattended  bool          // remove the copy afterwards and check its age; enables the next four fields
+	MaxAge      time.Duration // overrides each RecoveryPoint.MaxAge
+	Began       time.Time     // ages are measured from this time; set it before listing the files
+	MetricsFile string
+	Log         *slog.Logger // for the lock on Dir
+
+	registry *RegistryMetrics // the last result's registry metrics, for WriteMetrics
+
+	free func(dir string) (bytes uint64, _ error) // nil means vfsutil.FreeSpace
+}
+
+// TestRestoreResult describes the copy that a test restore has restored and checked.
+type TestRestoreResult struct {
+	Summary        string // for the operator
+	Details        any    // for -o json
+	Problem        error  // set if the copy lacks data; the command then fails
+	RecoveryPoints []RecoveryPoint
+
+	Registry *RegistryMetrics // nil for other servers
+}
+
+// RegistryMetrics holds the metrics that only a registry's test restore reports.
+type RegistryMetrics struct {
+	KeyChecked    bool // the last checkpoint is signed by a trusted key
+	RecoveryPoint time.Time
+	OmittedWrites int // writes in the backup files that the restore has left out
+}
+
+// Run prepares the scratch directory, calls restore with its path, and reports the result. If restore fails, Run empties the
+// directory. data is the production server's data directory, or empty.
+func (r *TestRestore) Run(ctx context.Context, data string, restore restoreFunc) error {
+	if r.free == nil {
+		r.free = vfsutil.FreeSpace
+	}
+	if r.Unattended {
+		return r.runUnattended(ctx, data, restore)
+	}
+
+	dir, err := r.scratchPath(data)
+	if err == nil {
+		err = makeEmptyDir(dir)
+	}
+	if err != nil {
+		return Usagef("--rehearse: %w", err)
+	}
+	return r.runIn(ctx, dir, restore)
+}
+
+// restoreFunc restores a copy into an empty directory, and checks it.
+type restoreFunc func(ctx context.Context, dir string) (TestRestoreResult, error)
+
+func (r *TestRestore) runIn(ctx context.Context, dir string, restore restoreFunc) error {
+	if err := r.checkSpace(dir); err != nil {
+		return err
+	}
+
+	began := time.Now()
+	ctx, stop := r.watchSpace(ctx, dir)
+	found, err := restore(ctx, dir)
+	if full := stop(); full != nil {
+		err = full
+	}
+	if err != nil {
+		if cleanErr := emptyDir(dir); cleanErr != nil {
+			r.Say("WARNING: remove the unfinished copy in %s yourself: %v", dir, cleanErr)
+		}
+		return err
+	}
+	took := time.Since(began).Round(time.Millisecond)
+	r.registry = found.Registry
+
+	if r.Unattended {
+		found.Problem = errors.Join(found.Problem, r.checkAges(found.RecoveryPoints))
+	}
+
+	if err := r.Report(found, dir, took); err != nil {
+		return err
+	}
+
+	if !r.Unattended {
+		r.Say("the copy in %s is not encrypted: start no server on it, and remove it when you are done", dir)
+	}
+	return found.Problem
+}
+
+// checkSpace fails if the disk is nearly full. The production server may share it, and would stop accepting writes.
+func (r *TestRestore) checkSpace(dir string) error {
+	if free, err := r.free(dir); err == nil && free < DefaultMinFree {
+		return fmt.Errorf("the disk of %s is too full for the test restore, which leaves %s free for running servers: use another disk",
+			dir, bytesize.Format(DefaultMinFree))
+	}
+	return nil
+}
+
+// watchSpace polls checkSpace, and returns a context that is cancelled when it fails. stop ends the polling, and returns that
+// error.
+func (r *TestRestore) watchSpace(parent context.Context, dir string) (_ context.Context, stop func() error) {
+	ctx, cancel := context.WithCancel(parent)
+	var full error
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer cancel()
+		for full == nil && timeutil.Sleep(ctx, 50*time.Millisecond) {
+			full = r.checkSpace(dir)
+		}
+	})
+
+	return ctx, func() error {
+		cancel()
+		watcher.Wait()
+		return full
+	}
+}
+
+// scratchPath returns the absolute path of r.Dir. It fails if that overlaps the server's data directory, data.
+func (r *TestRestore) scratchPath(data string) (string, error) {
+	if r.Dir == "" {
+		return "", errors.New("the value is empty: expected a scratch directory")
+	}
+	dir, err := filepath.Abs(r.Dir)
+	if err != nil {
+		return "", err
+	}
+	if data != "" && (isWithin(dir, data) || isWithin(data, dir)) {
+		return "", fmt.Errorf("%s overlaps the server's data directory %s: choose a directory elsewhere", r.Dir, data)
+	}
+	return dir, nil
+}
+
+func makeEmptyDir(dir string) error {
+	if err := os.Mkdir(dir, 0o700); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	entries, err := contentOf(dir)
+	if len(entries) > 0 {
+		return fmt.Errorf("%s is not empty: choose a new directory", dir)
+	}
+	return err
+}
+
+// isWithin reports whether path is dir or lies below it. Neither has to exist.
+func isWithin(path, dir string) bool {
+	relative, err := filepath.Rel(hostfs.RealPath(dir), hostfs.RealPath(path))
+	return err == nil && filepath.IsLocal(relative)
+}
+
+// contentOf returns the paths in dir, except lost+found.
+func contentOf(dir string) (paths []string, _ error) {
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		if entry.Name() != "lost+found" {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return paths, err
+}
+
+func emptyDir(dir string) error {
+	paths, err := contentOf(dir)
+	for _, path := range paths {
+		err = errors.Join(err, os.RemoveAll(path))
+	}
+	return err
+}

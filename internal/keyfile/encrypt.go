@@ -1,0 +1,117 @@
+package keyfile
+
+import (
+	"bytes"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/dcann/dcann/internal/cause"
+	"github.com/dcann/dcann/internal/input"
+)
+
+// ErrPassphrase is returned by Decrypt for a wrong passphrase.
+var ErrPassphrase = errors.New("the passphrase is wrong")
+
+// maxWork is the largest scrypt work factor that a file may specify. It needs 1 GiB of memory, whereas age's default needs 256
+// MiB.
+const maxWork = 20
+
+// Encrypt encrypts a key file with a passphrase. The result is an armored age file (c2sp.org/age), which age --decrypt can also
+// open. It takes about a second.
+func Encrypt(file []byte, passphrase string) ([]byte, error) {
+	recipient, err := age.NewScryptRecipient(passphrase)
+	if err != nil {
+		return nil, err
+	}
+	var encrypted bytes.Buffer
+	text := armor.NewWriter(&encrypted)
+	w, err := age.Encrypt(text, recipient)
+	if err != nil {
+		return nil, err
+	}
+	_, err = w.Write(file)
+	err = errors.Join(err, w.Close(), text.Close())
+	return encrypted.Bytes(), err
+}
+
+// Decrypt decrypts a file for which Parse returned ErrEncrypted. Pass the result to Parse: it is the original content of an age
+// file, or PKCS#8 for an OpenSSH key.
+func Decrypt(file []byte, passphrase string) ([]byte, error) {
+	if !isAge(file) {
+		return decryptSSH(savedPEM(file), passphrase)
+	}
+
+	identity, err := age.NewScryptIdentity(passphrase)
+	if err != nil {
+		return nil, ErrPassphrase // the passphrase is empty
+	}
+	identity.SetMaxWorkFactor(maxWork)
+
+	plain, err := age.Decrypt(unarmored(file), identity)
+	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
+		if IsForAgeKey(file) {
+			return nil, errors.New("the file is encrypted to an age key, not with a passphrase: " +
+				"decrypt it with age, by passing <(age -d -i IDENTITY FILE) in place of the file name")
+		}
+		return nil, ErrPassphrase
+	}
+	if err == nil {
+		file, err = io.ReadAll(plain)
+	}
+	if err != nil {
+		return nil, cause.FileDamaged.Attach(fmt.Errorf("the encrypted file is damaged, or from a newer release: %w", err))
+	}
+	return file, nil
+}
+
+func decryptSSH(text []byte, passphrase string) ([]byte, error) {
+	raw, err := ssh.ParseRawPrivateKeyWithPassphrase(text, []byte(passphrase))
+	if errors.Is(err, x509.IncorrectPasswordError) || passphrase == "" {
+		return nil, ErrPassphrase
+	} else if err != nil {
+		return nil, fmt.Errorf("the file's encryption cannot be read: %w", err)
+	}
+	key, err := fromPrivate(raw)
+	if err != nil {
+		return nil, err
+	}
+	return key.Private.PEM()
+}
+
+const ageIntro = "age-encryption.org/"
+
+func isAge(file []byte) bool {
+	return bytes.HasPrefix(file, []byte(ageIntro)) || bytes.HasPrefix(savedPEM(file), []byte(armor.Header))
+}
+
+// IsForAgeKey reports whether a file is encrypted to an age key rather than with a passphrase. Decrypt cannot open such a file.
+func IsForAgeKey(file []byte) bool {
+	_, err := age.Decrypt(unarmored(file), noIdentity{})
+	header, ok := errors.AsType[*age.NoIdentityMatchError](err)
+	return ok && !slices.Contains(header.StanzaTypes, "scrypt")
+}
+
+// noIdentity opens no file, so age.Decrypt only parses the header.
+type noIdentity struct{}
+
+func (noIdentity) Unwrap([]*age.Stanza) ([]byte, error) { return nil, age.ErrIncorrectIdentity }
+
+func unarmored(file []byte) io.Reader {
+	if bytes.HasPrefix(file, []byte(ageIntro)) {
+		return bytes.NewReader(file)
+	}
+	return armor.NewReader(bytes.NewReader(savedPEM(file)))
+}
+
+// savedPEM returns a file's content as cleaned-up PEM text, or nil if the file is not text.
+func savedPEM(file []byte) []byte {
+	text, _ := input.Text(file, "")
+	return input.PEM(text)
+}

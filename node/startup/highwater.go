@@ -1,0 +1,129 @@
+package startup
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/internal/vfsutil"
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+// HighWaterMark identifies the last Raft entry that a node has applied. An applied entry is committed, so the node held it
+// durably and must never lose it. A node whose data end before its high-water mark has been rolled back to an older copy, for
+// example to a snapshot of its disk. A node may legitimately start afresh, as when it rejoins with an empty disk. That begins a
+// new generation of its data, to which the older high-water marks do not apply.
+type HighWaterMark struct {
+	Generation uint64 `cbor:"1,keyasint"` // the Raft term in which the data's generation began
+	Index      uint64 `cbor:"2,keyasint"`
+	Term       uint64 `cbor:"3,keyasint"` // term of the entry at Index
+}
+
+// Before reports whether r precedes later: it has an older generation, or the same generation and a lower index.
+func (r HighWaterMark) Before(later HighWaterMark) bool {
+	return r.Generation < later.Generation || r.Generation == later.Generation && r.Index < later.Index
+}
+
+// HighWaterMarks records the high-water mark of each member, so that the peers notice when a member restarts with an older
+// copy of its data.
+//
+// The leader collects the marks from the members' reports, and returns all of them in each reply. Each node keeps them
+// in a small file, because all nodes may restart at the same time. Safe for concurrent use.
+type HighWaterMarks struct {
+	path string
+
+	mu    sync.Mutex
+	marks map[string]HighWaterMark // by node name
+	dirty bool                     // the file is out of date
+}
+
+// highWaterFile is the file beside the Raft log that stores the high-water marks.
+const highWaterFile = "reach"
+
+// readHighWaterMarks loads the high-water marks from dir. An unreadable file is treated as empty, because the marks are used only
+// to check other nodes.
+func readHighWaterMarks(dir string) *HighWaterMarks {
+	r := &HighWaterMarks{path: filepath.Join(dir, highWaterFile), marks: make(map[string]HighWaterMark)}
+	data, err := os.ReadFile(r.path)
+	if err != nil {
+		return r
+	}
+	if err := peerrpc.Decode(data, &r.marks); err != nil {
+		r.marks = make(map[string]HighWaterMark)
+	}
+	return r
+}
+
+// Merge records the given high-water marks, by node name. It ignores a mark that is not newer than the node's recorded one.
+func (r *HighWaterMarks) Merge(all map[string]HighWaterMark) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for name, mark := range all {
+		old, known := r.marks[name]
+		newer := known && old.Before(mark)
+		hasRoom := !known && len(r.marks) < maxLearnedPeers
+		if newer || hasRoom {
+			r.marks[name] = mark
+			r.dirty = true
+		}
+	}
+}
+
+// Get returns the recorded high-water mark of a node, or the zero value if there is none.
+func (r *HighWaterMarks) Get(name string) HighWaterMark {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.marks[name]
+}
+
+// All drops the high-water marks of nodes that are not in members, and returns a copy of the rest.
+func (r *HighWaterMarks) All(members raft.Configuration) map[string]HighWaterMark {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	maps.DeleteFunc(r.marks, func(name string, _ HighWaterMark) bool { return !IsMember(members, name) })
+	return maps.Clone(r.marks)
+}
+
+// Save writes the file if it is out of date. If that fails, for example on a full disk, the next call tries
+// again.
+func (r *HighWaterMarks) Save() {
+	r.mu.Lock()
+	data, err := peerrpc.Encode(r.marks)
+	dirty := r.dirty
+	r.dirty = false
+	r.mu.Unlock()
+
+	if !dirty || err != nil {
+		return
+	}
+	if err := vfsutil.Replace(r.path, data, 0o600); err != nil {
+		r.mu.Lock()
+		r.dirty = true
+		r.mu.Unlock()
+	}
+}
+
+// OwnHighWaterMark returns this node's current high-water mark.
+func (d *Data) OwnHighWaterMark() HighWaterMark {
+	index, term := d.State.Applied()
+	return HighWaterMark{Generation: d.own.Generation, Index: index, Term: term}
+}
+
+// CoversHighWaterMark reports whether this node's data still include the high-water mark that a peer has recorded for it. Entries
+// in the Raft log qualify even if they are not applied yet.
+func (d *Data) CoversHighWaterMark(known HighWaterMark) bool {
+	switch index, _ := d.State.Applied(); {
+	case d.own.Generation != known.Generation:
+		return d.own.Generation > known.Generation // a newer generation supersedes the mark; an older one is a rollback
+	case known.Index <= index:
+		return true
+	}
+
+	var l raft.Log
+	return d.Log.GetLog(known.Index, &l) == nil && l.Term == known.Term
+}

@@ -1,0 +1,196 @@
+package startup
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/peerrpc"
+)
+
+// Peers is this node's connection to its peers. It sends calls, dispatches incoming calls, and resolves node names
+// to addresses. It is used both before and after Raft starts. Safe for concurrent use.
+type Peers struct {
+	Links     peerrpc.Links // nil for a node without a Network
+	ProcessID uint64        // start time of this process in ns since 1970; distinguishes two processes with the same node name
+
+	cfg     Config
+	data    *Data
+	ctx     context.Context // ends when this node closes
+	learned learnedPeers    // peers that this node has heard of from other nodes
+	phase   atomic.Pointer[phase]
+	outages outages
+
+	split      splitSigns
+	leftBehind splitSigns // the warnings which show that a recovery dropped this node
+
+	// These fields decide which peers are trusted (see trust.go).
+	reported reportedVoters
+	caughtUp atomic.Bool // this node has caught up with a leader since it opened its data
+}
+
+// phase holds the two functions that change when Raft starts: the handler of incoming calls, and the source of the member list.
+type phase struct {
+	members func() raft.Configuration // returns the newest configuration that this node knows
+	answer  peerrpc.Handler
+}
+
+// SetPhase replaces the functions that change when Raft starts. From then on, answer serves incoming calls, and members supplies
+// the newest Raft configuration.
+func (o *Peers) SetPhase(members func() raft.Configuration, answer peerrpc.Handler) {
+	o.phase.Store(&phase{members, answer})
+}
+
+// IsKnown reports whether the named node is in this node's settings, its Raft configuration or its learned peers. A known node
+// may have been removed from the cluster: see Trusts.
+func (o *Peers) IsKnown(name string) bool {
+	if o.isConfigured(name) || IsMember(o.members(), name) {
+		return true
+	}
+	_, ok := o.learned.addressOf(name)
+	return ok
+}
+
+// isConfigured reports whether the settings list the named node.
+func (o *Peers) isConfigured(name string) bool {
+	return slices.ContainsFunc(o.cfg.Nodes, func(p peerrpc.Peer) bool { return p.Name == name })
+}
+
+// LearnedPeers returns the peers that this node has learned of from other nodes (see learnedPeers).
+func (o *Peers) LearnedPeers() []peerrpc.Peer { return o.learned.all() }
+
+// ClearLearnedPeers forgets the peers learned from other nodes. Call it when this node has caught up with a leader: from then on,
+// its own Raft configuration lists the members.
+func (o *Peers) ClearLearnedPeers() {
+	o.caughtUp.Store(true)
+	o.learned.clear()
+	o.reported.clear()
+}
+
+// connect opens the links to the peers and starts serving their calls.
+func (o *Peers) connect() (err error) {
+	o.Links, err = o.cfg.Net.Connect(o.AddressOf, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
+		return o.phase.Load().answer(ctx, from, method, request)
+	})
+	return err
+}
+
+func (o *Peers) members() raft.Configuration { return o.phase.Load().members() }
+
+// Call calls a method on the named node and decodes the result into reply, which may be nil.
+func (o *Peers) Call(ctx context.Context, name, method string, request, reply any) error {
+	if o.Links == nil {
+		return peerrpc.Unavailable("node %s cannot be asked: this node is alone", name)
+	}
+
+	// Closing this node cancels the call.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stop := context.AfterFunc(o.ctx, cancel)
+	defer stop()
+
+	err := peerrpc.Call(ctx, o.Links, name, method, request, reply)
+	if !errors.Is(ctx.Err(), context.Canceled) { // a cancelled call says nothing about the peer
+		o.outages.record(name, err)
+	}
+	return err
+}
+
+// Outage returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil if the
+// last call got a response, or is older than outageTTL. Callers of Call may therefore drop its error: the cause still reaches the
+// operator through Outage.
+func (o *Peers) Outage(name string) (time.Duration, error) { return o.outages.of(name) }
+
+// AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
+// among the learned peers. Because the settings take precedence, an operator can move all nodes to new addresses at once.
+func (o *Peers) AddressOf(name string) (string, bool) {
+	if name == o.cfg.Name {
+		return o.cfg.Address, true
+	}
+	if i := slices.IndexFunc(o.cfg.Nodes, func(p peerrpc.Peer) bool { return p.Name == name }); i >= 0 {
+		return o.cfg.Nodes[i].Address, true
+	}
+	for _, s := range o.members().Servers {
+		if s.ID == raft.ServerID(name) {
+			return string(s.Address), true
+		}
+	}
+	return o.learned.addressOf(name)
+}
+
+// Alone reports whether this node has no Network, and so no other nodes.
+func (o *Peers) Alone() bool { return o.Links == nil }
+
+// Close closes the links to the peers.
+func (o *Peers) Close() error {
+	if o.Links == nil {
+		return nil
+	}
+	return o.Links.Close()
+}
+
+// KnownPeers returns the nodes in this node's settings, followed by the members of its newest Raft configuration.
+func (o *Peers) KnownPeers() []peerrpc.Peer {
+	return slices.Concat(o.cfg.Nodes, peersOf(o.members()))
+}
+
+// voters returns the voters of the newest configuration that this node knows, with the addresses from AddressOf.
+func (o *Peers) voters() (voters []peerrpc.Peer) {
+	for _, name := range VoterNames(o.members()) {
+		if address, ok := o.AddressOf(name); ok {
+			voters = append(voters, peerrpc.Peer{Name: name, Address: address})
+		}
+	}
+	return voters
+}
+
+// learnedPeers holds the addresses of peers that this node's settings and Raft configuration may lack. A new node, for
+// example, may not know the current leader. It learns of a peer when another node names that peer, or when the peer calls
+// it before Raft has started. The list is cleared once this node has caught up with a leader.
+type learnedPeers struct {
+	mu        sync.Mutex
+	addresses map[string]string // node name -> address
+}
+
+func (v *learnedPeers) add(peers []peerrpc.Peer) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.addresses == nil {
+		v.addresses = make(map[string]string)
+	}
+	for _, p := range peers {
+		if p.Validate() == nil && len(v.addresses) < maxLearnedPeers {
+			v.addresses[p.Name] = p.Address
+		}
+	}
+}
+
+func (v *learnedPeers) addressOf(name string) (address string, ok bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	address, ok = v.addresses[name]
+	return address, ok
+}
+
+func (v *learnedPeers) all() (peers []peerrpc.Peer) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for name, address := range v.addresses {
+		peers = append(peers, peerrpc.Peer{Name: name, Address: address})
+	}
+	return peers
+}
+
+func (v *learnedPeers) clear() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.addresses = nil
+}
+
+// maxLearnedPeers limits how many nodes are polled or remembered because other nodes named them.
+const maxLearnedPeers = 64

@@ -1,0 +1,84 @@
+package company
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// This file reads the grant feed of a provider's gate, the server in front of its vaults. The feed contains receipts, which are
+// the provider's signed records of what happened to each grant, and it lists the grants whose data has changed.
+
+// News is one page of a provider's grant feed, which reports the events of the company's grants.
+type News struct {
+	Receipts []Receipt    // oldest first, verified as by Company.Receipts
+	Changed  []grant.Name // grants that allow "subscribe" and whose data has changed
+
+	// Origins lets the company match a revoked grant that it has never seen to a stored grant. The case arises when a holder
+	// moves to this provider, replaces an old grant with a new one, and revokes the new grant before the company has fetched it.
+	// A gate does not return revoked grants, so an Origin names the old grant that the revoked one replaced. The holder has not
+	// signed that claim. Trust it only together with the revocation's receipt, and only if the old vault no longer honours the
+	// old grant.
+	Origins []vault.Origin
+
+	Next string // cursor for the next page; store it atomically with the results of processing this page
+	More bool   // another page is available now
+
+	// Reset reports that the gate has lost feed entries that the caller has already read, for example in a restore. The feed then
+	// restarts at the first entry that may be affected, not at the beginning. So keep the receipts that you have, and expect
+	// duplicates. Check all grants at this provider again, and treat every grant that allows "subscribe" as changed.
+	Reset bool
+
+	// Forged is non-nil if the page had a line that is not signed by any of the provider's keys. Such lines are
+	// omitted.
+	Forged error
+}
+
+// Changes returns the page of the grant feed after a cursor. Pass "" for the first page. Call it when a vault.Notice arrives, and
+// every few minutes in case a notice was lost. It costs one request, apart from token requests, and is not recorded as an access
+// to the holder's data.
+//
+// A "granted" receipt may announce the successor of a grant whose vault is gone. To find out, call Resume with a Grant in which
+// only Name (the receipt's grant ID) and Aud (the provider) are set. grant.Grant.Succeeds then reports whether the verified grant
+// replaces a stored one.
+func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
+	life := func(*vault.Gate) time.Duration {
+		return 24 * time.Hour // a long TTL for the gate's metadata, so that polling costs no extra requests
+	}
+
+	var page vault.News
+	err := c.atGate(ctx, provider, life, func(d discovered) (err error) {
+		page, err = d.companySession.News(ctx, after)
+		if err != nil {
+			c.gates.CompareAndDelete(provider, d) // the gate's clock or features may have changed
+		}
+		return err
+	})
+	if err != nil {
+		return News{}, err
+	}
+
+	n := News{Next: page.Next, More: page.More, Reset: page.Reset, Origins: page.Origins}
+	for _, change := range page.Changed {
+		n.Changed = append(n.Changed, change.Grant)
+	}
+
+	resumed := after != "" && !page.Reset // a resumed page may begin in the middle of a grant's receipt chain
+	list := c.newReceiptList(provider, resumed)
+	for _, line := range page.Receipts {
+		switch r, err := list.check(ctx, line); {
+		case errors.Is(err, vault.WrongGate):
+			n.Forged = cmp.Or(n.Forged, err)
+		case err != nil:
+			return News{}, err
+		default:
+			n.Receipts = append(n.Receipts, r)
+		}
+	}
+	return n, nil
+}

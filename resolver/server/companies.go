@@ -1,0 +1,33 @@
+package server
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/resolver"
+)
+
+const maxCompanies = 10_000 // per country
+
+// Companies returns the IDs of a country's first 10,000 active companies, the organisations that are accredited to receive
+// people's data. If there are more, it logs a warning. The list is not verified: call FindFresh for each identifier.
+func (s *Server) Companies(ctx context.Context, c Country) (ids []registry.ID, err error) {
+	listed, err := s.listActive(ctx, c, registry.RoleRecipient, maxCompanies)
+	if errors.Is(err, client.ErrTooManyOrganisations) {
+		s.log.Warn("the list of a country's companies is incomplete", "country", c.Code, "error", err)
+	} else if err != nil {
+		return nil, err
+	}
+
+	for _, entry := range listed {
+		ids = append(ids, entry.ID)
+	}
+	return ids, nil
+}
+
+// FindFresh fetches and verifies the current record, bypassing the cache. The errors are those of resolver.Find.
+func (s *Server) FindFresh(ctx context.Context, id registry.ID) (*resolver.Result, error) {
+	return s.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true})
+}

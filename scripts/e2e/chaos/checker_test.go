@@ -1,0 +1,114 @@
+//go:build e2e && linux
+
+package chaos
+
+import (
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/history"
+)
+
+// checker checks each passport's history once the clients have finished with it, and collects the violations. take, add, found
+// and acknowledged are safe for concurrent use.
+type checker struct {
+	first func() // called at the first violation, once
+	log   *slog.Logger
+	queue chan *history.Subject
+	ended chan struct{}
+
+	mu           sync.Mutex
+	subjects     []*history.Subject
+	ledger       history.Ledger
+	violations   []history.Violation
+	hasViolation map[*history.Subject]bool
+	undecided    int
+}
+
+// checkTimeout limits the check of one passport's history. Most checks take less than a millisecond.
+const checkTimeout = 10 * time.Second
+
+func newChecker(log *slog.Logger, first func()) *checker {
+	c := &checker{first: sync.OnceFunc(first), log: log, queue: make(chan *history.Subject, 4096), ended: make(chan struct{}), hasViolation: map[*history.Subject]bool{}}
+	go func() {
+		defer close(c.ended)
+		for s := range c.queue {
+			c.judge(s)
+		}
+	}()
+	return c
+}
+
+// take queues a passport's history for checking, once the clients have finished with it.
+func (c *checker) take(s *history.Subject) { c.queue <- s }
+
+// drain waits until all queued histories are checked. take must not be called afterwards.
+func (c *checker) drain() {
+	close(c.queue)
+	<-c.ended
+}
+
+func (c *checker) judge(s *history.Subject) {
+	v := history.Check(s, checkTimeout)
+
+	c.mu.Lock()
+	c.subjects = append(c.subjects, s)
+	found := append(v.Violations, c.ledger.Add(s)...)
+	if v.Undecided {
+		c.undecided++
+	}
+	if len(found) > 0 {
+		c.hasViolation[s] = true
+	}
+	c.mu.Unlock()
+
+	for _, f := range found {
+		c.add(f)
+	}
+}
+
+// add records a violation.
+func (c *checker) add(v history.Violation) {
+	c.log.Error("violation", "kind", v.Kind, "id", v.ID, "detail", v.Detail)
+	c.mu.Lock()
+	c.violations = append(c.violations, v)
+	c.mu.Unlock()
+	c.first()
+}
+
+// judgeAgain rechecks all histories, after more calls were appended to them.
+func (c *checker) judgeAgain() {
+	c.mu.Lock()
+	subjects := c.subjects
+	c.subjects = nil
+	c.undecided = 0
+	c.mu.Unlock()
+
+	for _, s := range subjects {
+		if c.hasViolation[s] { // its violations are recorded already
+			c.mu.Lock()
+			c.subjects = append(c.subjects, s)
+			c.mu.Unlock()
+			continue
+		}
+		c.judge(s)
+	}
+}
+
+func (c *checker) found() (violations []history.Violation, subjects, undecided int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.violations, len(c.subjects), c.undecided
+}
+
+// acknowledged returns how many operations were acknowledged. It counts each operation once.
+func (c *checker) acknowledged() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n := 0
+	for _, s := range c.subjects {
+		n += len(s.Acked())
+	}
+	return n
+}
