@@ -43,12 +43,12 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 
 // AddFolder assigns a folder of the provider's choice, such as an account's directory at the upstream, to a passport under the
 // given id. If folder is not a valid strand path, such as anna@example.org, the strand gets a random path that is mapped to it.
-// AddFolder is idempotent. It fails unless the registry proves that the passport is active.
+// AddFolder is idempotent. A new assignment fails unless the registry proves that the passport is active.
 func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder string) (MappedFolder, error) {
 	if err := rows.ReadOnly(g.config.ReadOnly).Check(); err != nil {
 		return MappedFolder{}, err
 	}
-	if err := g.folders.RequirePassport(ctx, passport); err != nil {
+	if err := g.folders.RequirePassport(ctx, passport, folder); err != nil {
 		return MappedFolder{}, err
 	}
 

@@ -274,6 +274,23 @@ func TestEraseDeletesKeptFolderOnceAddFolderConfirmsOwner(t *testing.T) {
 	})
 }
 
+func TestAddFolderConfirmsOwnerWhosePassportIsClosed(t *testing.T) {
+	withEachFolder(t, func(s *claimScene) {
+		s.noError(s.assign(s.carol, s.folder))
+		s.backUp()
+		s.restoreWith()
+		s.carol.Deactivate()
+		s.ExpireCaches()
+		s.errorIs(s.erase(s.carol.ID), gate.ErrFilesMayRemain)
+
+		s.wantReason(vault.NotFound, s.assign(s.carol, "accounts/1")) // never Carol's folder
+		s.noError(s.assign(s.carol, s.folder))
+		s.noError(s.erase(s.carol.ID))
+		s.equal("files", s.filesLeft(), 0)
+		s.wantReason(vault.NotFound, s.assign(s.carol, s.folder)) // the erasure has released it
+	})
+}
+
 // The restore brings Carol's deleted folder back into the trash, although the upstream folder has since been assigned to Alice.
 func TestRestoredTrashItemDoesNotAffectReassignedFolder(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {

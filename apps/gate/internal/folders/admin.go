@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,10 +104,16 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 	return err
 }
 
-// RequirePassport returns an error unless the registry proves that id is an active passport.
-func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
+// RequirePassport returns an error unless the registry proves that id is an active passport. It needs no proof if id already
+// has the folder: after a restore, the provider must confirm the owner before an erasure, even if that passport is closed.
+func (ps *Set) RequirePassport(ctx context.Context, id registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
+	}
+
+	has, err := rows.Query(ctx, ps.Store, func(t *rows.Txn) bool { return hasFolder(t, id, strings.Trim(folder, "/")) })
+	if has || err != nil {
+		return err
 	}
 
 	holder := ps.Lookups.GetFresh(ctx, id)
@@ -122,6 +129,12 @@ func (ps *Set) RequirePassport(ctx context.Context, id registry.ID) error {
 		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", id)
 	}
 	return nil
+}
+
+// hasFolder reports whether a passport has exactly this folder, or a claim on it. A folder that 0.21.0 assigned has no claim.
+func hasFolder(t *rows.Txn, passport registry.ID, folder string) bool {
+	matches := func(p rows.Folder) bool { return p.Deleted == "" && t.UpstreamFolder(p.Path) == folder }
+	return t.ClaimOn(passport, folder).IsHeld() || slices.ContainsFunc(t.FoldersOf(passport), matches)
 }
 
 const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
