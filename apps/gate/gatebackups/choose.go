@@ -85,8 +85,9 @@ const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If th
 
 // addOwnJournals replaces addJournals when the backup's name has no timeline. It adds the journals of the timeline given by
 // --timeline. Without that flag, it adds the journals of the timelines in served, and fails if another timeline has entries that
-// js lacks: only the operator knows whether those come from a test restore or from a gate whose machine is lost.
-func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, js *journals) error {
+// js lacks: only the operator knows whether those come from a test restore or from a gate whose machine is lost. If served is empty, a
+// plan or a test restore only warns, because it changes nothing.
+func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, changesNothing bool, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
 		own = []string{ch.Timeline}
@@ -105,7 +106,10 @@ func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []str
 		return slices.ContainsFunc(changeFilesOf(c, t.ID), func(p changeFile) bool { return hasEntries(p) && !js.isLive(p) })
 	}
 	if ch.Timeline == "" && slices.ContainsFunc(others, lacksEntries) {
-		return unknownTimelinesError(others, served)
+		if len(served) > 0 || !changesNothing {
+			return unknownTimelinesError(others, served)
+		}
+		ch.Say("WARNING: the backup's name has no timeline, so a real restore needs --timeline or --no-changes")
 	}
 	for _, t := range others {
 		ch.Say(leftOutWarning, t, js.replayFlags(c, t))

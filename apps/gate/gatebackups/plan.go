@@ -160,19 +160,20 @@ func (p *Plan) chooseBackup(ctx context.Context) error {
 	return addJournals(ch, plan, b, &p.sources)
 }
 
+func (p *Plan) changesNothing() bool { return p.gate.IsTestRestore || p.choice.PlanOnly }
+
 // checkIsOwn returns an error if there are several timelines and the latest may come from a test restore that ran while the gate
 // was down.
 func (p *Plan) checkIsOwn(plan backups.Plan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
-	changesNothing := p.gate.IsTestRestore || p.choice.PlanOnly
 
 	switch {
 	case len(plan.Earlier) == 0 || served(plan.Timeline):
 		return nil
 	case slices.ContainsFunc(plan.Earlier, served):
 		return backups.AmbiguousTimelineError("the latest timeline is not the one that this gate has served, so it may be from a test restore", all)
-	case len(p.gate.ServedTimelines) == 0 && !changesNothing:
+	case len(p.gate.ServedTimelines) == 0 && !p.changesNothing():
 		return backups.AmbiguousTimelineError("without the gate's journal, nothing shows whether the latest timeline served your customers, "+
 			"or is from a test restore", all)
 	}
@@ -251,7 +252,8 @@ func (p *Plan) takeNamedBackup(ctx context.Context) error {
 		}
 		return p.addJournalsBeside(catalog, b)
 	}
-	return addOwnJournals(ch, catalog.WithSeriesPrefix(backups.OrganisationSeries("gate", p.gate.Provider)), p.gate.ServedTimelines, &p.sources)
+	catalog = catalog.WithSeriesPrefix(backups.OrganisationSeries("gate", p.gate.Provider))
+	return addOwnJournals(ch, catalog, p.gate.ServedTimelines, p.changesNothing(), &p.sources)
 }
 
 // addJournalsBeside adds the journals in c that must be replayed after b, just as if b had been chosen automatically from c.

@@ -157,6 +157,7 @@ func TestBackupWithoutTimelineReplaysOnlyOwnOrChosenJournals(t *testing.T) {
 		served         []string
 		others         origins // other stored journals, each with the entries 1, 2 and 9
 		noChanges      bool
+		isTest, isPlan bool
 		want, says     string // the replayed entries, and the expected warning
 	}{
 		"own journal":                       {live: "12", served: own, want: "12"},
@@ -171,6 +172,9 @@ func TestBackupWithoutTimelineReplaysOnlyOwnOrChosenJournals(t *testing.T) {
 		"lost machine, chosen":              {timeline: own[0], want: "12"},
 		"lost machine, drill, chosen":       {timeline: own[0], others: origins{laterGate}, want: "12", says: "left out"},
 		"lost machine, no changes":          {noChanges: true, want: ""},
+		"lost machine, test restore":        {isTest: true, want: "", says: "a real restore needs --timeline"},
+		"lost machine, plan":                {isPlan: true, want: "", says: "a real restore needs --timeline"},
+		"own journal, drill, test restore":  {live: "12", served: own, others: origins{laterGate}, isTest: true, want: refused},
 	} {
 		for _, where := range []string{"beside", "backup-dir"} {
 			t.Run(name+", "+where, func(t *testing.T) {
@@ -186,7 +190,11 @@ func TestBackupWithoutTimelineReplaysOnlyOwnOrChosenJournals(t *testing.T) {
 					f.choice.File = filepath.Join(t.TempDir(), "manual.backup")
 					f.choice.BackupDir = f.output.Dir
 				}
-				gate := Options{ServedTimelines: test.served, NoChanges: test.noChanges}
+				if test.isPlan {
+					f.choice.PlanOnly = true
+					check(t, os.WriteFile(f.choice.File, nil, 0o600))
+				}
+				gate := Options{ServedTimelines: test.served, NoChanges: test.noChanges, IsTestRestore: test.isTest}
 				if test.live != "" {
 					gate.Replay = []string{f.journal(firstGate, test.live).Name()}
 				}
