@@ -1,11 +1,13 @@
 package input
 
 import (
+	"bytes"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
 	"io"
 	"regexp"
+	"unicode/utf8"
 
 	"github.com/dcann/dcann/internal/errtag"
 	"github.com/dcann/dcann/registry"
@@ -20,7 +22,15 @@ func TrustFile(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckUTF8(commentLine.ReplaceAll(text, nil)); err != nil {
+
+	var spaced []byte
+	for line := range bytes.Lines(text) {
+		if !utf8.Valid(line) {
+			line = bytes.ReplaceAll(line, []byte("\xa0"), []byte(" ")) // the no-break space of Windows-1252
+		}
+		spaced = append(spaced, line...)
+	}
+	if err := CheckUTF8(commentLine.ReplaceAll(spaced, nil)); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return PlainSpaces(text), nil

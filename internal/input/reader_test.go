@@ -55,6 +55,12 @@ func TestInvalidUTF8IsRejectedExceptInComments(t *testing.T) {
 	if err := trust("  # M\xfcller\nquorum none\n"); err != nil {
 		t.Errorf("a comment in a trust file: %v", err)
 	}
+	if err := trust("quorum\xa0none\xa0\nwitness\u00a0voilà\n"); err != nil {
+		t.Errorf("no-break spaces in a trust file: %v", err)
+	}
+	if err := trust("quorum\xa0M\xfcller\n"); err == nil {
+		t.Error("a Windows-1252 letter after a no-break space in a trust file: got no error")
+	}
 
 	_, inJSON := JSON([]byte("[\n\"M\xfcller\"]"))
 	for name, err := range map[string]error{

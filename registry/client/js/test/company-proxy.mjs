@@ -101,3 +101,11 @@ test('an invalid proxy is refused, and not quoted', async (t) => {
     await failsWithoutPassword(async () => new Company({ ...options, proxy, proxyByName: true }), 'invalid')
   }
 })
+
+test("a proxy's password must be UTF-8", async (t) => {
+  const { options } = await play(t)
+  const create = async (password) => new Company({ ...options, proxy: `http://u:${password}@127.0.0.1:3128` })
+  await failsWithoutPassword(create('s3cret%e4x'), 'invalid')
+  await create('s3cret%c3%a4x')
+  await create('s3cret%')
+})

@@ -47,8 +47,9 @@ with the file that the operator has published elsewhere. With --key, it asks no 
 To replace a published file after a restore or a key change, pass that file as --from, and write to a
 new file. The command asks the URL in that file, unless you give --registry. The output keeps the
 file's witnesses and quorum, whatever a node says, and replaces only this country's log lines. A file
-without witnesses gets the registry's. The command fails if the file's quorum is weaker than the
-registry's, or needs witnesses that the registry does not ask. During a key change, give --key twice.
+without witnesses gets the registry's, or only a warning if it has other countries' logs. The command
+fails if any other file's quorum is weaker than the registry's, or needs witnesses that the registry
+does not ask. During a key change, give --key twice.
 
 The leader confirms that the log is current. If there is no leader within --retry, the command
 prints the nodes' last log with a warning, as it does for a new log that has no checkpoint yet. It
@@ -110,13 +111,12 @@ func runTrust(ctx context.Context, opts *trustOptions) error {
 	askedNode := len(opts.keys) == 0
 	var notes []string
 	if askedNode && old != nil {
-		var added bool
-		if file, added, err = fitQuorum(file, log); err != nil {
+		var notice string
+		if file, notice, err = fitQuorum(file, log); err != nil {
 			return err
 		}
-		if added {
-			s.Say("the file of --from lists no witness, so the output has the registry's witnesses and quorum. " +
-				"These lines lack the URLs that the voters' own file needs")
+		if notice != "" {
+			s.Say("%s", notice)
 		}
 		warnOfOtherURL(ctx, s, file, log.keys[0])
 	}

@@ -5,6 +5,7 @@ package verifycmd
 import (
 	"errors"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/registry/proof"
@@ -21,33 +22,46 @@ var (
 		"pass the file that was published, or ask a voter with --registry")
 )
 
+const (
+	noticeWitnessesAdded = "the file of --from lists no witness, so the output has the registry's witnesses and quorum. " +
+		"These lines lack the URLs that the voters' own file needs"
+	noticeSharedQuorum = "WARNING: the registry has witnesses, but the output requires none, because its quorum also applies to " +
+		"other countries' logs. To require them, give this country a trust file of its own"
+)
+
 // fitQuorum returns a trust file that the registry's proofs can satisfy, and whose quorum is at least as strong as the voters'.
 // The result is file itself or, if file has no witnesses, file with the registry's witnesses added. So a node can only strengthen
-// a file.
-func fitQuorum(file string, log logDescription) (fitted string, added bool, _ error) {
+// a file. The exception is a file with several countries and no witnesses: it stays weaker, because one country's quorum would
+// reject the others' proofs. notice is a message for the user, or empty.
+func fitQuorum(file string, log logDescription) (fitted, notice string, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {
-		return "", false, err
+		return "", "", err
 	}
 	stated, err := proof.ParseTrust([]byte(statedText))
 	if err != nil {
-		return "", false, err
+		return "", "", err
 	}
 	own, err := proof.ParseTrust([]byte(file))
 	if err != nil {
-		return "", false, err
+		return "", "", err
 	}
 
 	if len(own.Witnesses("")) == 0 {
 		isCosigned := strings.Count(log.checkpoint, "\n— ") > 1 // the first signature is the log's own
+		hasUnknownWitnesses := log.witnesses == "" && isCosigned
+		country := stated.Logs()[0].Country
+		isShared := slices.ContainsFunc(own.Logs(), func(l proof.Log) bool { return l.Country != country })
 		switch {
+		case isShared && (!stated.IsQuorum(nil) || hasUnknownWitnesses):
+			return file, noticeSharedQuorum, nil
 		case !stated.IsQuorum(nil):
 			fitted, err = replaceQuorum(file, stated.QuorumLines())
-			return fitted, true, err
-		case log.witnesses == "" && isCosigned:
-			return "", false, errUnknownWitnesses
+			return fitted, noticeWitnessesAdded, err
+		case hasUnknownWitnesses:
+			return "", "", errUnknownWitnesses
 		}
-		return file, false, nil
+		return file, "", nil
 	}
 
 	// The two files may call a witness by different names.
@@ -63,14 +77,14 @@ func fitQuorum(file string, log logDescription) (fitted string, added bool, _ er
 		available[w.Name] = hasCosigned || statedNames[w.Key] != ""
 	}
 	if !own.IsQuorum(available) {
-		return "", false, errOtherWitnesses
+		return "", "", errOtherWitnesses
 	}
 
 	q := quorums{own: own, stated: stated, statedNames: statedNames}
 	if own.QuorumLines() != stated.QuorumLines() && q.ownIsWeaker(own.Witnesses(origin), map[string]bool{}, map[string]bool{}) {
-		return "", false, errWeakerQuorum
+		return "", "", errWeakerQuorum
 	}
-	return file, false, nil
+	return file, "", nil
 }
 
 // quorums compares the quorum in the operator's file (own) with the one that the registry reports (stated).

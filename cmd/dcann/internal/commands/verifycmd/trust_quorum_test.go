@@ -29,6 +29,9 @@ func TestTrustFileWithWeakerQuorumThanRegistryIsRejected(t *testing.T) {
 	}
 	expand := strings.NewReplacer(append(keys, ";", "\n")...).Replace
 
+	otherCountry := "log " + newLogKey("b.example/xb") + "\n"
+	sameCountry := "log " + newLogKey("a.example/xa") + "\n"
+
 	body := &note.Note{Text: "a.example/xa\n1\n" + strings.Repeat("A", 43) + "=\n"}
 	cosigned := string(rogue.Must(note.Sign(body, signers[0], signers[1])))
 
@@ -41,6 +44,7 @@ func TestTrustFileWithWeakerQuorumThanRegistryIsRejected(t *testing.T) {
 	for name, test := range map[string]struct {
 		own, stated, checkpoint string
 		want                    string // if empty, own is expected unchanged
+		moreLogs, notice        string
 		err                     error
 	}{
 		"no witnesses":                 {own: none, stated: ""},
@@ -48,7 +52,11 @@ func TestTrustFileWithWeakerQuorumThanRegistryIsRejected(t *testing.T) {
 		"other names":                  {own: "witness x C;witness y B;witness z A;group h 2 x y z;quorum h;", stated: two},
 		"a higher threshold":           {own: three + "group g all a b c;quorum g;", stated: two},
 		"two of the three":             {own: "witness a A;witness c C;group g all a c;quorum g;", stated: two},
-		"a first witness was added":    {own: none, stated: one, want: one},
+		"a first witness was added":    {own: none, stated: one, want: one, notice: noticeWitnessesAdded},
+		"two keys of one country":      {moreLogs: sameCountry, own: none, stated: one, want: one, notice: noticeWitnessesAdded},
+		"two countries":                {moreLogs: otherCountry, own: none, stated: one, notice: noticeSharedQuorum},
+		"two countries, at a replica":  {moreLogs: otherCountry, own: none, checkpoint: cosigned, notice: noticeSharedQuorum},
+		"two countries, no witnesses":  {moreLogs: otherCountry, own: none},
 		"a replica knows no witness":   {own: one, stated: "", checkpoint: cosigned},
 		"more witnesses were added":    {own: one, stated: two, err: errWeakerQuorum},
 		"a lower threshold":            {own: three + "group g any a b c;quorum g;", stated: two, err: errWeakerQuorum},
@@ -59,14 +67,15 @@ func TestTrustFileWithWeakerQuorumThanRegistryIsRejected(t *testing.T) {
 		"only the checkpoint has some": {own: none, stated: "", checkpoint: cosigned, err: errUnknownWitnesses},
 	} {
 		log := logDescription{keys: []string{logKey}, witnesses: expand(test.stated), checkpoint: test.checkpoint}
-		got, added, err := fitQuorum(logLine+expand(test.own), log)
+		logLines := logLine + test.moreLogs
+		got, notice, err := fitQuorum(logLines+expand(test.own), log)
 
-		want := logLine + expand(test.own)
+		want := logLines + expand(test.own)
 		if test.want != "" {
-			want = logLine + expand(test.want)
+			want = logLines + expand(test.want)
 		}
-		if !errors.Is(err, test.err) || err == nil && (got != want || added != (test.want != "")) {
-			t.Errorf("%s: got %q, added %t, error %v; want %q, error %v", name, got, added, err, want, test.err)
+		if !errors.Is(err, test.err) || err == nil && (got != want || notice != test.notice) {
+			t.Errorf("%s: got %q, notice %q, error %v; want %q, notice %q, error %v", name, got, notice, err, want, test.notice, test.err)
 		}
 	}
 }
