@@ -25,7 +25,7 @@ func TestPrivateReadRequestAllowsOneMinuteOfClockSkew(t *testing.T) {
 		text := must(content.Sign(key(t, "b")))(t).Compact()
 		ask := must(ParseAsk([]byte(text)))(t)
 
-		err := ask.Check("de", start+999, passport(t, "a b")) // the last millisecond of the second now
+		err := ask.Check("de", start+999, passport(t, "a b")) // the last millisecond of the current second
 
 		if good != (err == nil) {
 			t.Errorf("iat %d s from now: got error %v, want valid: %t", iat-now, err, good)

@@ -74,7 +74,7 @@ func TestFormatDocExamplesAreReproducible(t *testing.T) {
 		}
 	}
 
-	// signed signs the example that has the label payload with the named key. An empty kid defaults to the key's Multikey.
+	// signed signs an example with the named key. payload is the example's label. An empty kid defaults to the key's Multikey.
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {

@@ -14,7 +14,7 @@ func (h Home) Of(id ID) Country {
 	return h(id)
 }
 
-// Check returns a Misdirected error unless record id is currently registered in the country here.
+// Check returns a Misdirected error unless record id is currently registered in the given country.
 func (h Home) Check(id ID, here Country) error {
 	if c := h.Of(id); c != here {
 		return &Error{Kind: Misdirected, Country: c, Detail: fmt.Sprintf("%s belongs to country %s: this is the registry of %s",

@@ -140,10 +140,11 @@ func (s KeySpan) validBetween(latest, earliest Millis) bool {
 type Logged struct {
 	Time    Millis
 	Abroad  bool // the provider is foreign, so the proof of its keys may have been minutes old
-	Carried bool // it moved with the passport: Time is the arrival time, and only iat dates it
+	Carried bool // imported in a move: Time is the arrival time, so only iat shows its age
 }
 
-// Logged returns the Logged for a, an acceptance of one of this passport's strands, which country here logged at time t.
+// Logged describes how the acceptance a, of one of this passport's strands, entered the log. here is the country that logged it,
+// and t is the time of the log entry.
 func (l *Lineage) Logged(a *Acceptance, here Country, t Millis) Logged {
 	return Logged{Time: t, Abroad: a.Iss.Country() != here,
 		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == t })}

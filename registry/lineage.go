@@ -17,7 +17,7 @@ const (
 	Active      Status = "active"
 	Deactivated Status = "deactivated"
 	Erased      Status = "erased"
-	Moved       Status = "moved" // closed here, after a move to another country
+	Moved       Status = "moved" // this registry has closed the passport for a move to another country
 )
 
 // Lineage is the summary of a record's history that is needed to validate the record's next operation. Its size does not grow
@@ -57,8 +57,8 @@ type EffectiveOperation struct {
 	Base   uint64 // seq of the operation that contains the base: the record before this operation
 	Strong bool   // signed by the base's strongest rotation key, so it cannot be undone
 
-	// First is the base's strongest rotation key, or empty if Strong. Once First has signed a later operation on the stack, this
-	// operation can no longer be undone, because no key outranks First.
+	// First is the strongest rotation key of the base, or empty if Strong is set. Once that key has signed a later operation on
+	// the stack, this operation can no longer be undone, because no key outranks it.
 	First jws.Multikey
 }
 
@@ -311,7 +311,7 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 }
 
 // FinalAt returns the last millisecond at which a stronger key can still undo an operation of the record, or false if no
-// operation can be undone. The time may be in the past: callers should compare it with their clock, and not display it then.
+// operation can be undone. The time may be in the past, so callers should display it only if it is ahead of their clock.
 func (l *Lineage) FinalAt(window time.Duration) (Millis, bool) {
 	for s := range l.outranked() {
 		return s.Time.Add(window), true
@@ -342,8 +342,8 @@ func (l *Lineage) OldestUndoable(now Millis, window time.Duration) (oldest Effec
 	return oldest, ok
 }
 
-// outranked yields the operations on the stack that some key could undo, ignoring the recovery window, newest first. Undoing an
-// operation also undoes all later ones, which is impossible once its base's strongest key has signed any of them.
+// outranked yields the operations on the stack that some key could undo, newest first. It ignores the recovery window. Undoing an
+// operation also undoes all later ones. That is impossible once the strongest key of the operation's base has signed any of them.
 func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 	return func(yield func(*EffectiveOperation) bool) {
 		var signers []jws.Multikey // the signers of this and all later operations
@@ -419,7 +419,7 @@ func (r *Record) checkRetired(before *Record, now Millis) error {
 	return nil
 }
 
-// checkIat compares iat with clock, the leader's clock, or with now, the registry time, if clock is 0. The leader's clock is
+// checkIat compares iat with the leader's clock. If clock is 0, it uses the registry time (now) instead. The leader's clock is
 // preferred because registry time can stay ahead long after a leader's clock ran fast.
 func checkIat(iat int64, clock, now Millis, p *Policy) error {
 	if clock == 0 {

@@ -119,7 +119,7 @@ func rank(op *modelOp, signer string) int {
 	return noRank
 }
 
-// top returns the newest operation on the stack, and last the newest one that was accepted.
+// top returns the newest operation on the stack. The method last returns the newest accepted operation.
 func (r *modelRecord) top() *modelOp  { return r.stack[len(r.stack)-1] }
 func (r *modelRecord) last() *modelOp { return r.accepted[len(r.accepted)-1] }
 
@@ -269,7 +269,7 @@ func (r *modelRecord) push(op *modelOp) {
 	r.dropUnreferenced(op.time)
 }
 
-// refundQuota removes the operation undone and all later ones from the quotas. Only three recovers a day get a refund, or six if
+// refundQuota removes the undone operation and all later ones from the quotas. Only three recovers a day get a refund, or six if
 // they leave nothing that can be undone.
 func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0

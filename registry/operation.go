@@ -187,7 +187,8 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 	return signer, nil
 }
 
-// checkKeyPoints checks that every key in the record is a valid public key. It skips good, which the caller has checked.
+// checkKeyPoints checks that every key in the record is a valid public key. It skips the key "good", which the caller has already
+// checked.
 func (r *Record) checkKeyPoints(good jws.Multikey, keys parseKey) error {
 	for i, k := range r.Rotation {
 		if k == good {

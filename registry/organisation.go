@@ -29,8 +29,8 @@ type Accreditation struct {
 	Seq uint64
 }
 
-// EffectiveStatus derives an organisation's status from a and from inForce, its current record. named is the record in operation
-// a.Seq, or nil if the organisation was never active.
+// EffectiveStatus derives an organisation's status from this accreditation and from the organisation's current record, inForce.
+// named is the record in operation a.Seq, or nil if the organisation was never active.
 func (a Accreditation) EffectiveStatus(inForce, named *Record) OrgStatus {
 	switch {
 	case a.Status == OrgSuspended || a.Status == OrgRevoked:

@@ -20,8 +20,8 @@ type Counted struct {
 	Undone bool // an undone deactivation, which counts only towards the deactivation quota
 }
 
-// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. Two types of operation are exempt: a recover, because
-// only a stronger key can undo it in turn, and an erase, because nothing can follow it.
+// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. Two types of operation are exempt. A recover is
+// exempt because only a still stronger key can undo it, and an erase because nothing can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
@@ -55,8 +55,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// refund removes all operations at or after since from the quotas, because this recover or an earlier one has undone them. l is
-// the lineage after the recover.
+// refund removes from the quotas all operations from the given time on, because this recover or an earlier one has undone them. l
+// is the lineage after the recover.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
 	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {

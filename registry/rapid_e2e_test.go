@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// This runs TestRulesMatchModel with more random histories than a plain go test does.
+// This runs TestRulesMatchModel with more random histories than a plain "go test" does.
 func TestRulesMatchModelLargeSample(t *testing.T) {
 	testkit.SetRapidChecks(t, 200)
 	t.Run("RulesMatchModel", TestRulesMatchModel)

@@ -49,8 +49,8 @@ type randomHistory struct {
 	strands []Disclosure
 }
 
-// keyNames is short, so that the same keys are often drawn again. To provoke collisions too, two strands have the id "x", which a
-// key may also have.
+// keyNames is short, so that the same keys are often drawn again. IDs collide too: two strands have the ID "x", which a key may
+// also have.
 var keyNames = []string{"a", "b", "c", "d"}
 
 func newRandomHistory(tb testing.TB) *randomHistory {

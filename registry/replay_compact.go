@@ -51,7 +51,8 @@ const (
 	bytesPerSigned    = 4   // for each byte of signed text: that text, its decoded parts, and the parsed record
 )
 
-// sharing returns a copy of r that shares memory with earlier where they are equal, and the estimated size of the unshared rest.
+// sharing returns a copy of r that reuses the memory of an earlier record for the parts that are equal. It also returns the
+// estimated size of the other parts.
 func (r *Record) sharing(earlier *Record) (_ *Record, bytes int) {
 	c := *r
 	if slices.Equal(r.Rotation, earlier.Rotation) {

@@ -160,7 +160,7 @@ var organisationScenarios = map[string]scenario{
 		payload = strings.Replace(payload, `"v":0`, `"v":1`, 1)
 		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, key(s, "registry").multikey(), TypStatus)
 
-		// wantInvalid replaces part with by in the payload, and expects an error that contains wantText.
+		// wantInvalid replaces the text "part" with "by" in the payload, and expects an error that contains wantText.
 		wantInvalid := func(wantText, part, by string) {
 			text := string(s.signText("registry", header, strings.Replace(payload, part, by, 1)))
 			s.submitStatusText(Invalid, wantText, strings.TrimSuffix(text, "~"), false)
@@ -345,7 +345,7 @@ var acceptanceScenarios = map[string]scenario{
 		payload := fmt.Sprintf(`{"v":1,"iss":"%s","sub":"%s","strand":"%s","accepted":true,"iat":%d}`,
 			vault, s.id, x.Digest, s.now.Unix())
 
-		// wantInvalid signs with this kid in the header, after replacing part with by in the payload.
+		// wantInvalid replaces the text "part" with "by" in the payload, and signs the result with this kid in the header.
 		wantInvalid := func(wantText, kid, part, by string) {
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, kid, TypAcceptance)
 			text := string(s.signText("sign-1", header, strings.Replace(payload, part, by, 1)))

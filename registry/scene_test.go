@@ -10,7 +10,7 @@ import (
 )
 
 // scene runs a scenario against an in-memory registry, and records every step, so that the history can be written to testdata.
-// The next operation applies to the record id, at registry time now.
+// The fields id and now are the record and the registry time for the next operation.
 type scene struct {
 	*testing.T
 	reg         *memRegistry

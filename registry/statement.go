@@ -208,7 +208,7 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 		return AcceptanceState{}, err
 	}
 	if moves := env.Passport.closedMoves(); moves != nil && a.Iat < moves[len(moves)-1].Closed.Unix() {
-		// The provider may have withdrawn it before the move, and the holder may have omitted that withdrawal.
+		// The provider may have withdrawn the acceptance before the move, and the holder may have omitted that withdrawal.
 		return AcceptanceState{}, conflict(env.Passport,
 			"iat is %d, before the passport has moved: sign the statement again", a.Iat)
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// skipLeaderConfirmation makes a node reply to its own leadership confirmations. A leader that was paused and deposed meanwhile
-// then serves stale reads, and rejects writes based on its stale state.
+// skipLeaderConfirmation makes a node confirm its own leadership instead of asking the other voters. A leader that was deposed
+// during a pause then serves stale reads, and rejects writes based on its stale state.
 func skipLeaderConfirmation(c *cluster.Config) {
 	if c.Net != nil {
 		c.Net = selfConfirmed{c.Net}

@@ -51,7 +51,6 @@ func (d *Draft) SetSavepoint() (vfs.File, error) {
 	return fs.Create(fs.PathJoin(d.savepointDir(), "notes"), vfs.WriteCategoryUnspecified)
 }
 
-// ReleaseSavepoint removes the savepoint from the disk.
 func (d *Draft) ReleaseSavepoint() error { return d.options.FS.RemoveAll(d.savepointDir()) }
 
 // Rewind discards all entries applied since SetSavepoint. It can be called once per savepoint. After an error, only Close may be

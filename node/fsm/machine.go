@@ -58,7 +58,6 @@ func (m *Machine) Wait(ctx context.Context, quit <-chan struct{}, index uint64) 
 	return m.applied.wait(ctx, quit, index)
 }
 
-// IsApplying reports whether entries are being applied.
 func (m *Machine) IsApplying() bool { return m.applying.Load() }
 
 // Progress is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.

@@ -24,7 +24,7 @@ type SnapshotInfo struct {
 	Name          string // directory name
 	Purpose       string // "a backup", for example
 	Created       time.Time
-	ScrubbedIndex uint64 // holds no data erased at or before this Raft index
+	ScrubbedIndex uint64 // the snapshot holds no data erased at or before this Raft index
 }
 
 const purposeBackup = "a backup"
@@ -37,7 +37,6 @@ func (s SnapshotInfo) String() string {
 	return fmt.Sprintf("%s (for %s, since %s)", s.Name, s.Purpose, s.Created.UTC().Format(time.RFC3339))
 }
 
-// snapshotSet is the set of a Dir's snapshots.
 type snapshotSet struct {
 	mu  sync.Mutex
 	all map[*trackedSnapshot]bool

@@ -270,9 +270,9 @@ func (ws *Witnesses) Objections() []Objection {
 	return slices.Clone(ws.objections)
 }
 
-// ExpireOverrules marks each overruled objection in kept as ended, if its witness has cosigned the log again. The leader ignores
-// a witness's objection while it is overruled; once it has ended, a new objection stops signing again. kept is the node's
-// objection store. The error is that of Objections.Add.
+// ExpireOverrules marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores a witness
+// while its objection is overruled. Once the objection has ended, a new one stops signing again. kept is the node's objection
+// store, and any error comes from Objections.Add.
 func (ws *Witnesses) ExpireOverrules(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

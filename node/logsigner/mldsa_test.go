@@ -48,8 +48,8 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	ws := NewWitnesses(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
 	defer ws.Close()
 
-	// Like a new leader, first check the published checkpoint with the witness, and then request a cosignature for the next one,
-	// v.
+	// As a new leader would, first check the published checkpoint with the witness. Then request a cosignature for v, the next
+	// checkpoint.
 	published, v := r.Seal(), r.Seal()
 	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, MaxSignedSize: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)

@@ -57,8 +57,8 @@ func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge returns a copy of known with the objections in more added. For each log, witness and value of Proved, it keeps only the
-// objection with the latest generation and stage. So nodes that exchange their lists in any order converge on the same
+// merge adds the objections in more to a copy of known, and returns the copy. For each log, witness and value of Proved, it keeps
+// only the objection with the latest generation and stage. So nodes that exchange their lists in any order converge on the same
 // objections.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)

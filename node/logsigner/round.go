@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums: the first is that of its own
-// witnesses, and the second that of the root zone (proof.Trust.WithWitnessesOf). Different clients require each quorum, but a
-// checkpoint is published only once.
+// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums: one of its own witnesses (the
+// first), and one of the root zone's witnesses (the second; see proof.Trust.WithWitnessesOf). Some clients require the first and
+// others the second, but a checkpoint is published only once.
 
 // reportedAttempts is the number of failed requests after which a witness is considered down. A single failure may be just a
 // broken connection.
@@ -22,7 +22,7 @@ type Round struct {
 	trust      *proof.Trust
 	began      time.Time
 	awaited    map[string]bool          // witnesses that were fast last time, and have not responded yet
-	working    map[string]time.Duration // each witness's second-quorum timeout, from began; 0 if it is down
+	working    map[string]time.Duration // how long after began to wait for each witness for the second quorum; 0 if it is down
 	answers    chan cosignature
 }
 

@@ -67,8 +67,8 @@ func (s *Signer) Sign(c proof.Checkpoint, log Log) (string, error) {
 	return s.SignWithConfigIndex(c, log, 0)
 }
 
-// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, from where LastJWS returns it. configIndex
-// is the Raft index of the cluster's current configuration, or 0 if it is unknown.
+// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, where LastSigned reads it. configIndex is the
+// Raft index of the cluster's current configuration, or 0 if it is unknown.
 func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log Log, configIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
 	if err != nil {
@@ -129,14 +129,14 @@ func (s *Signer) SignedSize(timeline uint64) int64 {
 	return 0
 }
 
-// LastJWS describes the last checkpoint that a node has signed. It is zero if there is none.
+// LastSigned describes the last checkpoint that a node has signed. It is zero if there is none.
 type LastSigned struct {
 	TimelineNumber uint64 `cbor:"1,keyasint"`
 	Size           int64  `cbor:"2,keyasint"`
 	ConfigIndex    uint64 `cbor:"3,keyasint"` // index of the Raft configuration at signing; 0 if unknown
 }
 
-// LastJWS returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
+// LastSigned returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign reports
 // that error. It may be called from any goroutine.
 func (s *Signer) LastSigned() *LastSigned {
 	c, configIndex, err := s.readGuard()

@@ -29,12 +29,12 @@ const QuorumWait = 30 * time.Second
 const (
 	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
 
-	// stragglerWait is how long a checkpoint that has its quorum waits for more cosignatures, because a client may require other
-	// witnesses than the fastest. It waits only for witnesses that responded within this time last round.
+	// stragglerWait is how long a checkpoint that has its quorum waits for more cosignatures, because a client may require those
+	// of slower witnesses. The checkpoint waits only for witnesses whose previous response took less than stragglerWait.
 	stragglerWait = time.Second
 
-	// secondQuorumWait is how long a checkpoint that has the first of two quorums waits for a working witness of the second. A
-	// witness that is known to be slower gets twice its last response time.
+	// secondQuorumWait is how long a checkpoint that has the first of two quorums waits for each working witness of the second
+	// quorum. For a witness that is known to be slower, the wait is twice its last response time.
 	secondQuorumWait = 8 * time.Second
 
 	retryPause = 500 * time.Millisecond
@@ -74,8 +74,7 @@ type witnessState struct {
 	failed bool          // the last request failed, and the operator was notified
 }
 
-// CheckWitnesses returns an error of kind Invalid if the log of this host cannot get its quorum from the
-// witnesses of a trust file.
+// CheckWitnesses returns an error of kind Invalid if the witnesses in trust cannot form the quorum for this host's log.
 func CheckWitnesses(trust *proof.Trust, host string) error {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(host) {
@@ -94,7 +93,6 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 	return nil
 }
 
-// isHTTPURL reports whether address is an http or https URL with a host.
 func isHTTPURL(address string) bool {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -166,8 +164,8 @@ type cosignature struct {
 }
 
 // RequestCosignatures sends a signed checkpoint to all witnesses, and returns the Round that collects their responses. Failed
-// requests are retried until the next call. That call does not cancel a request in flight, which ends only with ctx or after
-// QuorumWait, so a slow witness still keeps up with the log.
+// requests are retried until RequestCosignatures is called again. The new call does not cancel requests in flight, so a slow
+// witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumWait.
 func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *Round {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumWait)

@@ -12,8 +12,7 @@ import (
 // This file detects local problems that keep the other nodes from connecting to this one. Its messages contain no paths or host
 // names.
 
-// remoteDialMemory is how long a failed dial to a remote address is treated as evidence that this node has peers on other
-// machines.
+// remoteDialMemory is how long a failed dial to a remote address counts as evidence that this node has peers on other machines.
 const remoteDialMemory = 10 * time.Second
 
 var errLoopback = errors.New("this node listens for its peers only on a loopback address, which other machines cannot reach " +
@@ -63,8 +62,8 @@ func (id *identity) validity() (warning string, valid bool) {
 	return "the certificate of this node's authority (node-ca) " + warning + ": replace it, see dcann cluster renew --help", valid
 }
 
-// firstToExpire returns the earliest-expiring certificate of the longest-lived verified chain. If a leaf and its CA expire
-// together, it returns the CA certificate, because renewing the leaf would not help.
+// firstToExpire picks the verified chain that stays valid longest, and returns the certificate in it that expires first. If a
+// leaf and its CA expire together, it returns the CA certificate, because renewing the leaf would not help.
 func firstToExpire(chains [][]*x509.Certificate) *x509.Certificate {
 	var latest *x509.Certificate
 	for _, chain := range chains {

@@ -17,7 +17,7 @@ type identity struct {
 	pair tls.Certificate
 	ca   *x509.CertPool
 
-	firstToExpire *x509.Certificate // in the chain from pair to ca
+	firstToExpire *x509.Certificate // the first certificate to expire in the chain from pair to ca
 	summary       wire.NodeCertificate
 }
 

@@ -217,7 +217,7 @@ func TestNodesCallEachOtherByNameOverHTTP(t *testing.T) {
 			t.Errorf("call from n1 to itself: got %q, %v, want a reply that names n1 twice", got, err)
 		}
 
-		// A call fails at its deadline, for an unknown node, and with another scheme than http.
+		// A call fails if its deadline passes, if the node is unknown, or if the scheme is not http.
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if _, err := call(ctx, c1, "http://N2.registry.example/wait"); !errors.Is(err, context.DeadlineExceeded) {

@@ -53,7 +53,8 @@ type Mesh struct {
 	unlinked map[string]time.Time // when each member's connection last closed; guarded by mu
 }
 
-// kind is the purpose of a connection. For an authenticated incoming connection it is the dialler's first byte.
+// kind is the purpose of a connection. For an authenticated incoming connection, the value is the first byte that the dialler
+// sent.
 type kind byte
 
 const (

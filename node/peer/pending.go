@@ -32,7 +32,7 @@ type pendingConns struct {
 // Indexes into link.groups. Index 0 is the top-level group.
 const (
 	addressGroup  = 1 // the connections from the same address
-	progressGroup = 2 // the same address's idle, or handshaking, connections
+	progressGroup = 2 // the connections from that address in the same state: idle or handshaking
 )
 
 // addrCounts counts the unauthenticated connections from one address.
@@ -76,7 +76,8 @@ func (s *pendingConns) add(l *link) (evicted *link) {
 	return evicted
 }
 
-// evictionOrder sorts connections in larger groups first. It compares the groups from the widest to the narrowest.
+// evictionOrder orders connections so that those in larger groups come first. It compares the groups from the widest to the
+// narrowest.
 func evictionOrder(a, b *link) int {
 	for i := range a.groups {
 		if more := *b.groups[i] - *a.groups[i]; more != 0 {

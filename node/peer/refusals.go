@@ -51,8 +51,8 @@ type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }
 
-// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Its Raft connections are routine
-// only if it was just removed: it may have missed the entry that removes it, and then starts elections.
+// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Raft connections from such a node
+// are routine only if it was just removed: a node that missed its own removal starts elections.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
 	wasMember := m.wasLinked(name)
 	advice := "if it is new, run dcann cluster join " + name + "=HOST:PORT on a member"

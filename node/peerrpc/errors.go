@@ -71,7 +71,8 @@ var (
 	// known address.
 	ErrDuplicateNode error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 
-	// ErrCallerNotMember is returned to a node that is not a member of the cluster. Its text is addressed to that node's clients.
+	// ErrCallerNotMember is returned to a node that is not a member of the cluster. The message is worded for that node's
+	// clients.
 	ErrCallerNotMember = &registry.Error{
 		Kind: registry.Unavailable, RetryAfter: RetryAfter, Cause: cause.NotMember,
 		Detail: "the node that was asked is not a member of the registry any more: ask another",

@@ -16,7 +16,7 @@ import (
 // Peer is a node's name and the host:port where it is reached.
 type Peer struct{ Name, Address string }
 
-// Validate returns an error if p has no valid name or address.
+// Validate returns an error if the name or the address of p is invalid.
 func (p Peer) Validate() error {
 	if !IsValidName(p.Name) {
 		return fmt.Errorf("node %s=%s: the name is %q: expected 1 to 63 of a-z, 0-9, . and -", p.Name, p.Address, p.Name)
@@ -78,8 +78,9 @@ type Interrupter interface{ Interrupt() }
 
 // RaftGuard is implemented by Links that can filter Raft connections by the peer's authenticated name.
 type RaftGuard interface {
-	// GuardRaft installs the filter, and must be called before Transport. Whenever bytes arrive on an incoming connection, the
-	// Links call accepts with the peer's authenticated name. If it returns false, they drop the bytes and close the connection.
+	// GuardRaft installs the filter, and must be called before Transport. Whenever bytes arrive on an incoming connection,
+	// accepts is called with the peer's authenticated name. If it returns false, the bytes are dropped and the connection is
+	// closed.
 	GuardRaft(accepts func(from string) bool)
 }
 
@@ -96,7 +97,7 @@ func IsValidName(name string) bool { return namePattern.MatchString(name) }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 
-// NodeProfile is a node's description of itself, for dcann cluster status. Only the operator may see it.
+// NodeProfile is a node's description of itself, which "dcann cluster status" shows. Only the operator may see it.
 type NodeProfile struct {
 	ConfiguredPeers []Peer            `cbor:"1,keyasint,omitempty"` // the 'node' setting that the next start would read
 	Settings        map[string]string `cbor:"2,keyasint,omitempty"` // active settings that voters usually share, by name

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Cluster is a cluster directory, as dcann cluster init writes it.
+// Cluster is the directory that "dcann cluster init" writes.
 type Cluster struct {
 	Dir     string // absolute path
 	Country registry.Country
@@ -99,7 +99,7 @@ func (d *Cluster) BackupKeyFile() string {
 	return filepath.Join(d.Dir, backupKey)
 }
 
-// RequiresManualBootstrap reports whether empty nodes wait for dcann cluster found before they bootstrap the registry.
+// RequiresManualBootstrap reports whether empty nodes wait for "dcann cluster found" before they bootstrap the registry.
 func (d *Cluster) RequiresManualBootstrap() bool {
 	return !d.Country.UserAssigned() || d.extras.settings["manual-founding"] == "true"
 }
@@ -168,7 +168,7 @@ func (d *Cluster) filesOf(n Node, now time.Time) (map[string][]byte, error) {
 	return all, nil
 }
 
-// checkYAML parses a node's settings as dcann serve will, so that mistakes are reported early.
+// checkYAML parses a node's settings in the same way as "dcann serve", so that mistakes are reported early.
 func (d *Cluster) checkYAML(n Node, text []byte) error {
 	if _, err := d.env.ParseConfig(bytes.NewReader(text), d.path(n.Name, nodeFile)); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)

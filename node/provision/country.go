@@ -22,7 +22,7 @@ const (
 	backupKey   = "backup-key.txt"
 )
 
-// CountryOptions describe the first country of a network. Errors refer to each option by its flag in dcann country init.
+// CountryOptions describe the first country of a network. Error messages name each option by its "dcann country init" flag.
 type CountryOptions struct {
 	Dir               string // absolute path
 	Code              registry.Country
@@ -31,7 +31,7 @@ type CountryOptions struct {
 	Members           []string // the root zone's board members, each as NAME=KEY
 	Servers           []Server // from ParseServers
 	CheckpointKey     string   // a key name for the keyring; empty to generate a key
-	ManualFounding    bool     // require dcann cluster found even for a test country
+	ManualFounding    bool     // require "dcann cluster found" even for a test country
 }
 
 // NewCountry generates the keys and settings of all of a country's servers, and the root zone's first proposal. It writes

@@ -20,7 +20,7 @@ import (
 
 const publishedDir = "zone"
 
-// CountryDir is a country's directory on disk, as dcann country init writes it.
+// CountryDir is the directory that "dcann country init" writes.
 type CountryDir struct {
 	env     Env
 	dir     string

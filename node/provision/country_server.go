@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// serverSettings is the template for a server's settings files, except the node's. Each file is named by its path on the server.
+// serverSettings is the template for all of a server's settings files except the node's. In the template, each file's name is its
+// path on the server.
 //
 //go:embed country.tmpl
 var serverSettings string

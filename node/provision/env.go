@@ -14,8 +14,8 @@ type Env struct {
 	Notify func(format string, args ...any) // reports a warning or progress
 	Keys   *keyring.Keyring
 
-	// The remaining fields read and edit a node's settings file. The caller implements them, because the file follows the rules
-	// of its flags.
+	// The remaining fields read and edit a node's settings file. The caller implements them, because the file is parsed by the
+	// same rules as the caller's flags.
 
 	// ReadConfig reads and validates a settings file, without applying flags or environment variables.
 	ReadConfig func(path string) (node.Config, error)

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// extras holds the optional settings that dcann cluster init writes in addition to the ones that every node has.
+// extras holds the optional settings that "dcann cluster init" writes in addition to the ones that every node has.
 type extras struct {
 	settings map[string]string // keyed by name; values may contain nodePlaceholder
 	files    map[string][]byte // contents of files to copy, keyed by setting name
@@ -39,8 +39,8 @@ const extrasHeading = "# Further settings: dcann serve --help explains them."
 var extraFiles = map[string]string{"tls-cert": "tls-cert.pem", "tls-key": "tls-key.pem", "zone-root": "zone-root.json",
 	"witnesses": "witnesses.txt", "ca": "other-ca.pem"}
 
-// NodeOptions are optional settings for the new nodes. Errors refer to each option by its flag in dcann cluster init. In TLSCert,
-// TLSKey and Settings, {node} is replaced by each node's name.
+// NodeOptions are optional settings for the new nodes. Error messages name each option by its "dcann cluster init" flag. In
+// TLSCert, TLSKey and Settings, {node} is replaced by each node's name.
 type NodeOptions struct {
 	TLSCert, TLSKey string   // paths of the HTTPS certificate and key, which are copied
 	Zone            []string // URLs or directories of the root zone
@@ -172,8 +172,8 @@ func sameCertificate(a, b node.Config) bool {
 	return a.TLSCert == b.TLSCert || err == nil && bytes.Equal(one, other)
 }
 
-// take inherits a member's file setting. A file in the member's directory is copied. Any other path is kept as it is, and is
-// expected to exist on each node's machine.
+// take copies one of a member's settings whose value is a file path. If the file is in the member's directory, it is copied too.
+// Any other path is kept as it is, and is expected to exist on each node's machine.
 func (x *extras) take(m member, name, path string) {
 	if path == "" {
 		return

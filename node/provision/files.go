@@ -76,7 +76,8 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	return durable.Rename(written, path)
 }
 
-// keepAccess gives path the owner and group of the file old. It also copies old's permissions, limited to mode plus group read.
+// keepAccess gives path the owner and group of the file old. It also copies old's permission bits, but only those in mode and the
+// group read bit.
 func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	const groupRead = 0o040
 	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {

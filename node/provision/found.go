@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ClusterOptions describe a new registry. Errors refer to each option by its flag in dcann cluster init.
+// ClusterOptions describe a new registry. Error messages name each option by its "dcann cluster init" flag.
 type ClusterOptions struct {
 	NodeOptions
 

@@ -1,6 +1,6 @@
 package provision
 
-// This file keeps dcann cluster init --add from copying retired keys. A removed node's directory often stays in the cluster
+// This file keeps "dcann cluster init --add" from copying retired keys. A removed node's directory often stays in the cluster
 // directory, and misses later key rotations.
 
 import (
@@ -62,7 +62,8 @@ func checkInheritedKeys(env Env, voters, members []member, settings []string) er
 	return nil
 }
 
-// publicKeys returns the keys of the setting checkpoint-key or backup-recipients in a comparable form, or "" if they are unknown.
+// publicKeys returns the member's keys for a setting, either checkpoint-key or backup-recipients, in a comparable form. It
+// returns "" if the keys are unknown.
 func (m member) publicKeys(env Env, setting string) string {
 	if setting == "checkpoint-key" {
 		key, err := keyring.PeekKey(m.config.CheckpointKey)

@@ -24,7 +24,7 @@ const (
 	trustFile         = "trust.txt"
 )
 
-// Node is a node whose files dcann cluster init writes.
+// Node describes a node for which "dcann cluster init" writes files.
 type Node struct {
 	Name    string
 	Address string // host:port at which the other nodes reach it
@@ -93,7 +93,6 @@ func parseNode(text string, replica bool) (Node, error) {
 	return n, nil
 }
 
-// isLoopback reports whether the host in HOST:PORT is localhost or a loopback IP address.
 func isLoopback(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	return host == "localhost" || strings.HasSuffix(host, ".localhost") || net.ParseIP(host).IsLoopback()

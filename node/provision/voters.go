@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// SettingsWithVoters returns the text of a node's settings file with its voter list replaced, validated as by dcann serve. It
-// writes nothing. cluster is the leader's view, or empty if the voters did not come from the leader.
+// SettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as "dcann
+// serve" would, and writes nothing. cluster is the leader's view, or empty if the voters did not come from the leader.
 func SettingsWithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := env.ReadConfig(path)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// update-config must not overwrite a node's list of voters while the cluster may lag behind that list.
+// The update-config command must not overwrite a node's voter list if that list may be newer than the leader's view.
 func TestUpdateConfigKeepsVoterListNewerThanLeadersView(t *testing.T) {
 	// listed is the voter list in the node's file, and member is what the leader reports.
 	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}

@@ -91,8 +91,8 @@ func (l *Log) AlignWithSnapshot(index, term uint64) error {
 	return l.measure()
 }
 
-// deleteTail deletes the entries in the range from..last, in batches from the end. The first of them is the evidence of the
-// conflict, and is deleted last, so that after a crash the next start finds it and deletes the rest.
+// deleteTail deletes the entries in the range from..last, in batches from the end. The entry at from reveals the conflict, so it
+// is deleted last. After a crash, the next start then finds the conflict again and finishes the deletion.
 func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -57,7 +57,7 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.stopNode(err, err) // err fails later writes, and is also the reason for stopping
+	g.stopNode(err, err) // later writes fail with err, and the node stops because of err
 	runtime.Goexit()
 	return err
 }

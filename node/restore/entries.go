@@ -28,7 +28,7 @@ const (
 type verifiedFile struct {
 	path   string
 	header archive.ChangesHeader
-	before registry.Millis // latest entry time before this file; with it as --until, the file is not opened
+	before registry.Millis // the latest entry time before this file; as --until, it stops a restore before the file is opened
 }
 
 // fileEntry is a Raft entry from a change file.
@@ -131,7 +131,7 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 }
 
 // prepareTape starts recording entries for a possible rewind, before the first command that may have to be omitted. It discards a
-// large recording once a checkpoint covers all such commands in it.
+// large recording once a checkpoint covers every such command in the recording.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {

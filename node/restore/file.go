@@ -46,8 +46,8 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Entry times are not monotonic. To exclude an entry that is dated before earlier ones, --until must exclude some of
-		// those too.
+		// Entry times are not monotonic. If an entry has an earlier time than some of its predecessors, --until can exclude it
+		// only by excluding some of them too.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

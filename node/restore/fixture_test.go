@@ -106,8 +106,8 @@ func headerOf(store *state.Store) archive.Header {
 	return archive.Header{Kind: "backup", Country: "xz", Index: index, StateHash: fmt.Sprintf("%x", hash)}
 }
 
-// write creates the file described by a spec such as "3-5:truncated", and returns its path. That file has the entries after 3 and
-// up to 5, and is truncated. A spec that starts at 0 is a backup. It uses the change file format, which the fixture's
+// write creates the file described by a spec, and returns its path. For example, "3-5:truncated" is a truncated file with the
+// entries 4 and 5. A spec that starts at 0 describes a backup. Such a backup has the format of a change file, which the fixture's
 // Restore.Unpack reads.
 func (h *history) write(t *testing.T, dir, file string) string {
 	has := func(suffix string) bool { return strings.Contains(file, ":"+suffix) }

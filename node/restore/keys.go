@@ -20,7 +20,7 @@ import (
 // must not trust its contents.
 type KeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
-// LogKeys returns a KeySource for those of the given note verifier keys that belong to a log of the restored country.
+// LogKeys returns a KeySource that filters the given note verifier keys, and keeps those for a log of the restored country.
 func LogKeys(keys []string) KeySource {
 	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
 		for _, key := range keys {

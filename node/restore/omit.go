@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file omits the commands that only a checkpoint could prove, if no checkpoint covers them.
+// Some commands can be proved only by a checkpoint. This file omits those that no checkpoint covers.
 //
-// It runs after all files have passed their checks, because no state hash matches after an omission. It rewinds the state, and
+// The omission runs after all files have passed their checks, because no state hash matches afterwards. It rewinds the state, and
 // applies the entries again without those commands. The ordinary rules then reject the writes that depend on them. The result
 // depends only on the files, so all voters reach the same state.
 

@@ -32,7 +32,8 @@ type Trust struct {
 	// IsTestRestore is set for a test restore, which accepts an unknown checkpoint key unless HasKey is set.
 	IsTestRestore bool
 
-	// Unverified accepts an unknown key, a missing checkpoint, a future time, and writes that only a checkpoint can prove.
+	// Unverified makes the restore accept an unknown key, a missing checkpoint, a future time, and writes that only a checkpoint
+	// can prove.
 	Unverified bool
 }
 
@@ -40,9 +41,9 @@ type Trust struct {
 type evidence struct {
 	signers []signer // one element per run of checkpoints with the same key
 
-	// These hold the first suspect command after the last checkpoint's seal: beforeSeal if a later seal follows the command, and
-	// otherwise afterSeal. A new checkpoint clears only beforeSeal, because it does not cover commands between its seal and
-	// itself.
+	// These fields track the first suspect command after the last checkpoint's seal. The command is in beforeSeal if a later seal
+	// follows it, and otherwise in afterSeal. A new checkpoint clears only beforeSeal, because a checkpoint does not cover the
+	// commands that follow its seal.
 	beforeSeal, afterSeal *finding
 
 	stored *finding // the first bad signature that the state stored, even if a checkpoint covers it
@@ -139,8 +140,8 @@ func (e *evidence) notBefore(now time.Time) time.Time {
 	return now
 }
 
-// needsCheckpoint reports whether a command type was validated against the root zone, which only the leader could do. A restore
-// can trust such a command only if a checkpoint covers it.
+// needsCheckpoint reports whether commands of this type are validated against the root zone, a check that only the leader can
+// make. A restore can trust such a command only if a checkpoint covers it.
 func needsCheckpoint(kind state.CommandType) bool {
 	switch kind {
 	case state.SuccessionCommand, state.ZoneCommand, state.ArrivalCommand, state.DepartureCommand, state.ForeignAcceptanceCommand:

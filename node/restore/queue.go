@@ -76,8 +76,8 @@ func (q *backupQueue) replaceHead(failure error) error {
 	return nil
 }
 
-// replaceChanges handles a replay that failed after the given Raft index. It drops the failed change file if other files
-// cover it, or else switches to a backup with a higher index.
+// replaceChanges handles a replay that failed after the given Raft index. If other files hold the same entries as the failed
+// change file, it drops that file. Otherwise it switches to a backup with a higher index.
 func (q *backupQueue) replaceChanges(index uint64, failure error) error {
 	head := q.waiting[0]
 

@@ -157,7 +157,7 @@ type replayer struct {
 	unusable []unusableFile
 
 	postponed map[string]bool // the paths of files that were already postponed: see backups.IsPostponed
-	suspects  map[string]bool // the nodes, by backup series, that have a failed file
+	suspects  map[string]bool // nodes with a failed file, keyed by backup series
 }
 
 // unusableFile is a change file that failed verification. Another node's file may have the same entries.
@@ -215,8 +215,8 @@ func (r *replayer) advise(err error) error {
 		"add --until %s", err, until)
 }
 
-// hasReachedUntil reports whether the replay has reached Restore.Until, and so must open no further file. It decides without the
-// next file's entry times, because a bad file could backdate them.
+// hasReachedUntil reports whether the replay has reached Restore.Until, and so must open no further file. It ignores the entry
+// times in the next file, because they could be backdated.
 func (r *replayer) hasReachedUntil() bool { return r.stopped || r.isTooLate(r.latest+1) }
 
 func (r *replayer) isTooLate(t registry.Millis) bool {

@@ -68,7 +68,7 @@ func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err erro
 	}
 	rolledBack := b.data.own.RolledBack
 	if !empty && !rolledBack {
-		// The usual restart. It waits only if the data were just restored from a backup.
+		// This is an ordinary restart. The node waits only if its data were just restored from a backup.
 		return false, b.awaitRestored(ctx)
 	}
 

@@ -41,12 +41,10 @@ func hasOtherVoters(c raft.Configuration, name string) bool {
 	})
 }
 
-// IsMember reports whether c has a node of this name.
 func IsMember(c raft.Configuration, name string) bool {
 	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
 }
 
-// VoterNames returns the names of the voters in conf.
 func VoterNames(conf raft.Configuration) (names []string) {
 	for _, s := range conf.Servers {
 		if s.Suffrage == raft.Voter {

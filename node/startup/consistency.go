@@ -32,9 +32,8 @@ func (d *Data) alignLogWithSnapshot() error {
 	return d.Log.AlignWithSnapshot(index, term)
 }
 
-// invalidStateFile is a file beside the Raft log. It marks a state that failed the consistency check between the nodes,
-// and holds the name of the state's directory and the reason. Without the file, a restarted node would serve that state
-// again until the next check.
+// invalidStateFile is a marker file beside the Raft log. It names the directory of a state that failed the consistency check
+// between the nodes, and gives the reason. Without the file, a restarted node would serve that state again until the next check.
 const invalidStateFile = "unfit"
 
 // MarkStateInvalid writes a marker file that declares the current state invalid, so that the node refuses to start on that state

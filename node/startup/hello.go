@@ -47,7 +47,7 @@ type HelloReply struct {
 	ConfigurationIndex uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
 	RolledBack         bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
 
-	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is running dcann cluster found on the node
+	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is running "dcann cluster found" on the node
 	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller
 
 	Term uint64 `cbor:"17,keyasint,omitempty"` // the node's Raft term; 0 unless Restored is set

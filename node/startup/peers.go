@@ -27,7 +27,7 @@ type Peers struct {
 	outages outages
 
 	split      splitSigns
-	leftBehind splitSigns // the warnings which show that a recovery dropped this node
+	leftBehind splitSigns // warnings that a recovery dropped this node
 
 	// These fields decide which peers are trusted (see trust.go).
 	reported reportedVoters

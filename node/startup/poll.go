@@ -55,7 +55,7 @@ func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) PollResu
 }
 
 // RequestAdmission asks the named node to admit this node to its cluster. It succeeds only if the named node is the leader, and
-// only once this node is not a voter.
+// only after this node has lost any vote that it had.
 func (o *Peers) RequestAdmission(ctx context.Context, name string) (reply AdmitReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()

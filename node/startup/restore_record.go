@@ -30,8 +30,8 @@ type restoreRecord struct {
 	// there on.
 	Position uint64 `cbor:"5,keyasint,omitempty"`
 
-	// Edited is nonzero if the restore left out a write. It is the number of Raft indexes, ending at Index, that differ from the
-	// old history.
+	// Edited is nonzero if the restore omitted a write. It is then the number of Raft entries that differ from the old history,
+	// counted back from Index.
 	Edited uint64 `cbor:"6,keyasint,omitempty"`
 }
 

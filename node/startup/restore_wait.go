@@ -56,9 +56,9 @@ func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 	return term
 }
 
-// checkPeersRestored evaluates one poll of all members. If this node may start Raft, with maps the name of each node that starts
-// with it to that node's restore ID. Otherwise with is nil, and waitingFor names the missing nodes. The error's kind is Invalid
-// when waiting does not help.
+// checkPeersRestored evaluates one poll of all members. If this node may start Raft, the result "with" holds the restore IDs of
+// the nodes that start together, keyed by name. Otherwise "with" is nil, and waitingFor names the missing nodes. The error's kind
+// is Invalid when waiting does not help.
 func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult) (with map[string][]byte, waitingFor, err error) {
 	with = map[string][]byte{b.cfg.Name: local.RestoreID}
 

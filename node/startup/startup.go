@@ -34,8 +34,8 @@ type Config struct {
 	OpenLog func(path string) (raftlog.File, error)
 }
 
-// startup is a node that has not started Raft yet. It checks its data. If it has none, it bootstraps a new cluster
-// or joins an existing one.
+// startup holds the state of a node that has not started Raft yet. The node checks its data or, if it has none, bootstraps a new
+// cluster or joins an existing one.
 type startup struct {
 	cfg        Config
 	data       *Data

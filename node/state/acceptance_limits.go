@@ -29,7 +29,7 @@ func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider accepti
 	if last == nil || last.Count < strandStatements {
 		return nil
 	}
-	if last.Accepted && !acc.Accepted { // a provider can always end an acceptance
+	if last.Accepted && !acc.Accepted { // a provider can always withdraw an acceptance
 		return nil
 	}
 

@@ -60,7 +60,8 @@ func TestAcceptancesAreRateLimitedPerStrand(t *testing.T) {
 			t.Errorf("a statement with a wrong key: got %v, want a refusal that does not reveal the limit", err)
 		}
 
-		// At the limit, the provider can still withdraw once, and can once replace a statement that a key change has invalidated.
+		// At the limit, the provider may still withdraw once. It may also replace, once, a statement that a key change has
+		// invalidated.
 		s.xa.mustSucceed(s.send(false))
 		s.wantRefused(registry.Quota, "", errorOf(s.send(false)))
 		s.wantRefused(registry.Quota, "", errorOf(s.send(true)))

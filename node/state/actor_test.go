@@ -33,7 +33,7 @@ type actor struct {
 func newActor(rt *rapid.T, fs vfs.FS) *actor {
 	fx := fixtureOn(rt, openMem(rt, fs))
 
-	// With a small sweep limit, due rows pile up.
+	// A small sweep limit lets a backlog of expired rows build up.
 	fx.store.writer.sweeps = rapid.SampledFrom([]int{1, 3, maxSweep}).Draw(rt, "sweeps")
 	a := &actor{
 		fixture:    fx,

@@ -152,8 +152,8 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
-		// This is damage, not a command of a newer release: that release would first have raised the cluster version, which stops
-		// this node.
+		// The entry is damaged. The command cannot come from a newer release, which would first have raised the cluster version
+		// and so stopped this node.
 		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 
@@ -243,7 +243,8 @@ func (a *applier) appendRow(row logEntryRow) (position uint64) {
 	position = a.counters.NextPosition
 	a.w.add(logEntryKey(position), row.encode()) // the key is new: Store.load has checked where the log ends
 
-	// Record which readers commit must wake. Most readers ignore seals, the periodic entries with the Merkle map's root.
+	// Record which readers to wake at the next commit. Most readers ignore seals, the periodic entries with the Merkle map's
+	// root.
 	if row.entry.Type == registry.EntrySeal {
 		a.w.sealed = true
 	} else {

@@ -14,8 +14,8 @@ import (
 // ApplyBatch validates each command separately, so the leader must know in advance that both will be accepted. See "Approvals" in
 // DESIGN.md and in node/cluster/DESIGN.md.
 
-// ApprovalRequest is the command type that identifies an approval to Parse, and when a follower forwards it to the leader. It
-// never appears in a Raft entry.
+// ApprovalRequest is the command type of an approval. It is used only to call Parse and to forward the approval from a follower
+// to the leader, and never appears in a Raft entry.
 const ApprovalRequest CommandType = 255
 
 // Approval is an organisation's update operation, paired with the "active" status statement that accredits it. Only Parse creates
@@ -79,11 +79,11 @@ func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Resu
 	return Proposal{Command{Type: TickCommand, object: a}}, nil, nil
 }
 
-// ApprovalCommands validates an approval. It returns exactly one of: the approval's two commands, the status statement's original
-// result if the approval is a duplicate, or an error as Check does.
+// ApprovalCommands validates an approval. It returns exactly one of three things: the approval's two commands, the status
+// statement's original result if the approval is a duplicate, or an error like those of Check.
 //
-// ApplyBatch accepts both commands if they form a batch whose Time is now, and if no operation, status or policy is applied
-// between this call and that batch. The caller must ensure both.
+// ApplyBatch accepts both commands if they form a batch whose Time equals the argument now, and if no operation, status or policy
+// is applied between this call and that batch. The caller must ensure both.
 func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *Result, error) {
 	cur := s.visible.Load()
 	if cur.policy == nil {
@@ -118,8 +118,8 @@ func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *
 	}, nil, nil
 }
 
-// newDryRun returns an applier that tries an organisation's operation as if in a Raft entry with the time now. It shares nothing
-// with ApplyBatch, and its writes stay in memory.
+// newDryRun returns an applier that tries out an organisation's operation, as if a Raft entry with the given time contained it.
+// The applier shares nothing with ApplyBatch, and its writes stay in memory.
 func (s *Store) newDryRun(cur *visibleState, snap snapshot, now registry.Millis) *applier {
 	return &applier{
 		Store:   &Store{counters: cur.counters},

@@ -72,8 +72,8 @@ type Result struct {
 	// Err is nil, or the reason why the command was rejected. It wraps a registry.Kind.
 	Err error
 
-	// Index is the Raft index of the command's entry or, for a duplicate that Check found, the applied index at that time. Reads
-	// on a node that has applied Index reflect the result.
+	// Index is the Raft index of the command's entry. For a duplicate that Check found, it is the applied index at the time of
+	// the check. Reads on a node that has applied Index reflect the result.
 	Index uint64
 
 	// Duplicate means that the object was already stored. ID, Op, Seq and Position then describe the original.

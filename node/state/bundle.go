@@ -78,8 +78,8 @@ type prover struct {
 	providers  map[registry.ID]proof.Bytes // cache of the providers' map proofs
 }
 
-// prove builds a bundle for the published checkpoint, with fill adding the content. If a newer checkpoint is
-// published meanwhile, it starts again.
+// prove builds a bundle for the published checkpoint, and calls fill to add the content. If a newer checkpoint is published
+// meanwhile, it starts again.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
 		next := l.NotifyPublished()
@@ -244,7 +244,7 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	return seq, err
 }
 
-// policies adds the history of the policy, skipping the first from entries.
+// policies adds the history of the policy. from is the number of entries to skip.
 func (p *prover) policies(from uint64) error {
 	if p.omitPolicy {
 		return nil
@@ -279,7 +279,7 @@ func (p *prover) policies(from uint64) error {
 // pageBytes is the total size of signed objects at which a page ends. It leaves room for the strands and their proofs.
 const pageBytes = proof.MaxBundle / 4
 
-// history adds one page of a record's history, starting after the first from leaves. count is the record's total number of
+// history adds one page of a record's history. from is the number of leaves to skip, and count is the record's total number of
 // published leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
 	w, err := p.seek(rec, from)

@@ -12,7 +12,7 @@ type historyCursor struct{ operations, orgStatuses uint64 }
 
 func (w *historyCursor) leaves() uint64 { return w.operations + w.orgStatuses }
 
-// seek returns a cursor positioned after the first from leaves of a record.
+// seek returns a cursor that has skipped a record's first leaves; from is their number.
 //
 // A passport has one leaf per operation, so its cursor can jump. An organisation also has a leaf for each change of its effective
 // status, so its cursor walks from the nearer end. A client that has cached the history asks for a position near the newest

@@ -17,13 +17,13 @@ type Proposal struct{ command Command }
 // Command returns the command to put into a Batch. The caller must not modify it.
 func (p Proposal) Command() Command { return p.command }
 
-// times returns the times against which the leader validates an object when its clock shows clock.
+// times returns the times against which the leader validates an object, given the leader's current clock reading.
 func (cur *visibleState) times(clock registry.Millis) checkTimes {
 	return checkTimes{now: max(clock, cur.counters.LastTime+1), clock: clock}
 }
 
-// withIndex adds the applied index and the timeline number to known, the result of a duplicate. It passes err and a nil result
-// through.
+// withIndex adds the applied index and the timeline number to known, the result of a duplicate. If err is set or known is nil,
+// there is nothing to add.
 //
 // The index must cover the rows in which the duplicate was found. cur may be older than those rows, so the index is read from the
 // database. The timeline number can come from cur, because a leader begins a new timeline before it accepts any write.

@@ -61,7 +61,7 @@ func (c *organisationCounter) takeChanged() []ref {
 // update reads the next few organisations in the queue, and publishes the counts once the queue is empty.
 func (c *organisationCounter) update(db pebble.Reader) (more bool, err error) {
 	if len(c.queue) == 0 {
-		c.queue = c.takeChanged() // must precede the first list too, so that no write is missed
+		c.queue = c.takeChanged() // also before the first call of list, so that no write is missed
 	}
 	if c.status == nil {
 		if err := c.list(db); err != nil {
@@ -151,8 +151,8 @@ func (c *organisationCounter) publish() {
 	c.published.Store(counts)
 }
 
-// waitingSince returns the time since which an organisation has awaited the operator's decision, as dcann org queue shows it. It
-// returns 0 if the organisation is not waiting.
+// waitingSince returns when an organisation began to wait for the operator's decision, or 0 if it is not waiting. "dcann org
+// queue" shows the same time.
 func waitingSince(r reader, org *record) (registry.Millis, error) {
 	status := org.OrgStatus
 	switch {

@@ -151,8 +151,8 @@ type departure struct {
 	Seq  uint64        // seq of the transfer operation
 }
 
-// loadClosed returns the closed passport that c names, and the result of c. The result is a duplicate if the passport is already
-// purged, or its purge is scheduled. c.Seq is 0 until the leader has filled it in from this result.
+// loadClosed returns the closed passport that c names, and the command's result. The result is a duplicate if the passport is
+// already purged, or its purge is scheduled. c.Seq is 0 until the leader has filled it in from this result.
 func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
@@ -229,9 +229,9 @@ func (a *applier) tombstoneMoved(rec *record) error {
 	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
-// purgeAway runs the scheduled task with the key due. It removes up to budget rows of a passport that does not reside
-// here, and returns the budget used. It keeps spaceStrand, which counts each provider's statements about the passport,
-// because the log continues these counts if the passport returns.
+// purgeAway runs a scheduled purge; due is the task's key. It removes up to budget rows of a passport that does not reside here,
+// and returns the budget used. It keeps spaceStrand, which counts each provider's statements about the passport, because the log
+// continues these counts if the passport returns.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {

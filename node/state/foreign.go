@@ -165,7 +165,7 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 }
 
 // cachedSigner returns the cached foreign provider of a statement, if a recent bundle has proved the key that signed the
-// statement. Otherwise it returns nil rather than an error, because the key may be newer than that bundle, and because outsiders
+// statement. Otherwise it returns nil. That is not an error, because the key may be newer than the bundle, and because outsiders
 // must not learn which providers have sent a bundle.
 func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
 	trust, err := in.zone(acc.Iss.Country())

@@ -40,7 +40,7 @@ const (
 	thirdKey
 )
 
-// noUndo is the undo argument for every act but a recover.
+// noUndo is the undo argument for every operation except a recover.
 const noUndo registry.OpID = ""
 
 // failer is the part of testing.T that the harness uses. rapid.T implements it too.

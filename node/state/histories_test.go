@@ -89,7 +89,8 @@ func (p *player) step(st historyStep) (Result, error) {
 		}
 		c, known, err := p.s.Check(op, st.Time)
 		if st.Error == "" && errors.Is(err, registry.Forbidden) && p.isRevoked(op.ID) {
-			// A leader before 0.15.0 lets a revoked organisation rename itself. This release must reach the same state.
+			// Leaders of releases before 0.15.0 let a revoked organisation rename itself. This release must reach the same state
+			// as they do.
 			return p.submit(st.Time, Proposal{Command{Type: CommandFor(op), Bytes: op.Bytes()}}, nil, nil)
 		}
 		return p.submit(st.Time, c, known, err)
@@ -206,7 +207,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 	p := &player{s: s}
 	founded := h.Steps[0].Time - 1
 	if clusterVersion >= VersionWithLog {
-		founded-- // the entry that raises the cluster version takes a millisecond of registry time, too
+		founded-- // the entry that raises the cluster version also advances registry time by 1 ms
 	}
 
 	c, known, err := checkPolicy(s, []byte(h.Policy))

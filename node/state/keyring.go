@@ -129,8 +129,8 @@ func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged)
 		return false, err
 	}
 
-	// Below this cluster version, some nodes may run a release that never checks an imported statement again.
-	// So import it only if the provider's current record still lists the key.
+	// Below this cluster version, some nodes may run a release that never rechecks an imported statement. So import the statement
+	// only if the provider's current record still lists the key.
 	if in.counters.ClusterVersion < versionWithGrants {
 		provider, err := rec.inForce()
 		stands, _ := a.Stands(provider, in.now)

@@ -189,8 +189,7 @@ func prefixEnd(prefix []byte) []byte {
 	return nil
 }
 
-// keyZones stores how many versions of the root zone (the list of all registries) are in the log. zoneKey returns the key of each
-// version.
+// keyZones is the key of the row that counts the root zone versions in the log. zoneKey returns the key of each version.
 var keyZones = []byte("mzones")
 
 func zoneKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mfollowed"), seq) }

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// This file has the exhaustive versions of tests that a plain go test only samples.
+// This file has the exhaustive versions of tests that check only a sample under a plain "go test".
 
 // This runs the two property tests with 60 random histories each.
 func TestModelAndCrashLargeSample(t *testing.T) {

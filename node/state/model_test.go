@@ -154,7 +154,7 @@ func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	}
 }
 
-// canUndo reports whether the base of the first operation in stack has a key that outranks all signers in
+// canUndo reports whether the record before the first operation in stack has a key that outranks the signers of all operations in
 // stack.
 func (m *model) canUndo(r *modelRecord, stack []registry.EffectiveOperation) bool {
 	base := r.record(stack[0].Base)

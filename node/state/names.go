@@ -78,9 +78,9 @@ func indexForms(clusterVersion uint32, name string) []string {
 	return slices.Compact([]string{names.Fold(name), foldName(name)}) // the old form remains until refold reaches it
 }
 
-// refold migrates the name index to names.Fold, as a scheduled task with the key due. One Raft entry may do only
-// limited work, so refold rewrites up to budget names, beginning with organisation r, and schedules itself again if
-// more remain. It returns how much of the budget it used.
+// refold is the scheduled task that migrates the name index to names.Fold; due is the task's key. One Raft entry may do only
+// limited work, so refold rewrites up to budget names, beginning with organisation r, and schedules itself again if more remain.
+// It returns how much of the budget it used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
 	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)

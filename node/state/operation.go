@@ -94,8 +94,9 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// storeOperation writes an operation to a row of its own, and indexes its seq by its name (its hash). addRow requires new keys.
-// Both keys are new, because each operation has a higher seq than the last and is stored here only once.
+// storeOperation writes an operation to a row of its own, and adds an index row from the operation's name (its hash) to its seq.
+// addRow requires new keys. Both keys are new, because each operation has a higher seq than the last and is stored here only
+// once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err

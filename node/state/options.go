@@ -123,7 +123,7 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 		l.FilterPolicy = bloom.FilterPolicy(10) // bits per key
 		l.Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
 	}
-	// Files have 4 MiB in the first level, and twice as much in each further one, up to lastLevelFiles.
+	// The target file size is 4 MiB in the first level, and doubles with each further level, up to lastLevelFiles.
 	for i := range p.TargetFileSizes {
 		p.TargetFileSizes[i] = min(int64(4<<20)<<i, lastLevelFiles)
 	}

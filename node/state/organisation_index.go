@@ -2,12 +2,10 @@ package state
 
 import "github.com/dcann/dcann/registry"
 
-// This file updates what the state derives from an organisation's record: its status and the search indexes. The
-// effective status follows from the operator's last status statement, and from
-// whether the record still matches the version that was accredited.
+// This file updates the data that are derived from an organisation's record: its status and the search indexes. The effective
+// status depends on the operator's last status statement, and on whether the record still matches the accredited version.
 //
-// For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new
-// version.
+// For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new version.
 
 // organisationChanged carries the accreditation over to next, the organisation's new record, and updates the indexes. If the
 // operation changes the status, it appends a second log entry.
@@ -92,8 +90,8 @@ func (a *applier) index(r ref, old, updated *registry.Record) error {
 	return a.reindex(r, indexLEI, []string{old.LEI}, updated.LEI)
 }
 
-// reindex moves an organisation's row to newValue in the index named by the argument by. The row may currently be under any of
-// oldValues. An empty value has no row.
+// reindex moves an organisation's row to newValue in one index, which the argument "by" selects. The row may currently be under
+// any of oldValues. An empty value has no row.
 func (a *applier) reindex(r ref, by byte, oldValues []string, newValue string) error {
 	if len(oldValues) == 1 && oldValues[0] == newValue {
 		return nil

@@ -33,7 +33,7 @@ type Publication struct {
 }
 
 // maxRewind limits how many log entries a node reads at startup to roll the newest map back to the published one. The published
-// seal is further behind only if the registry has stopped publishing.
+// seal lags by more than that only if the registry has stopped publishing.
 const maxRewind = 1 << 16
 
 // checkpointRow holds the bytes of the last CheckpointCommand of a timeline.

@@ -33,9 +33,9 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 	return true, errors.Join(err, closer.Close())
 }
 
-// bloomReader is a reader for rows that usually do not exist, such as the record of a create. It checks the Bloom
-// filters of all LSM levels before it reads a block. Pebble's Get, which committed uses, skips the filters of the lowest
-// level, where nearly all rows are, and so reads a block from the disk to find nothing.
+// bloomReader is a reader for rows that usually do not exist, such as the record that a create operation is about to add. It
+// checks the Bloom filters of all LSM levels before it reads a block. The reader "committed" uses Pebble's Get instead. Get skips
+// the filters of the lowest level, where nearly all rows are, and so reads a block from the disk only to find nothing.
 //
 // A bloomReader sees the rows as of its first read, until close resets it. It is not safe for concurrent use.
 type bloomReader struct {

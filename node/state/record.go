@@ -151,8 +151,8 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 	return rec, nil
 }
 
-// checkHome returns an error of kind Misdirected unless the record id resides in here, which is this registry's country. rec is
-// nil if the record has no row.
+// checkHome returns an error of kind Misdirected unless the record with this id resides in this registry's country (the argument
+// "here"). rec is nil if the record has no row.
 func (rec *record) checkHome(id registry.ID, here registry.Country) error {
 	if rec == nil {
 		return checkIssuedIn(id, here)
@@ -301,7 +301,6 @@ func (v *strandValue) strand() *registry.Strand {
 	return &registry.Strand{ID: v.ID, Provider: v.Provider, Path: v.Path, Visibility: v.Visibility, Class: v.Class, Tags: v.Tags}
 }
 
-// public reports whether everyone may see the strand.
 func (s *strandRow) public() bool { return s.Strand.Visibility == registry.Public }
 
 // digestOf returns the digest of a disclosure (RFC 9901, section 4.2.3).

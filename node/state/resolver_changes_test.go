@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A company caches records in a table with the algorithm of docs/recipes/customers.py, using two resolvers, through outages and
-// lost responses. Each row that it considers usable must match what the registries published at or after the row's as-of time.
-// The SEED environment variable selects the random history.
+// A company caches records in a table, using two resolvers and the algorithm of docs/recipes/customers.py. The test injects
+// outages and lost responses. Each row that the company considers usable must match what the registries published at or after the
+// row's as-of time. The SEED environment variable selects the random history.
 func TestChangeFeedKeepsCompanyCacheUpToDate(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -124,8 +124,8 @@ func (h *followedHistory) runSteps() {
 	}
 }
 
-// check advances the clock past the refresh interval, so that a cached result expires unless the resolver extends it from the
-// log. It then publishes all logs and calls h.observe.
+// check advances the clock past the refresh interval, so that a cached result expires unless the resolver renews it by following
+// the log. It then publishes all logs and calls h.observe.
 func (h *followedHistory) check() {
 	h.advance(resolver.DefaultRefresh)
 	for _, fx := range h.all() {
@@ -176,7 +176,7 @@ func (h *followedHistory) answer(r *resolver.Resolver, id registry.ID) string {
 }
 
 func (h *followedHistory) text(found *resolver.Result) string {
-	// A resolver does not fetch the keys of a provider that is not active, so Accepted depends on whether it has them already.
+	// A resolver does not fetch the keys of an inactive provider, so Accepted depends on whether the keys are already cached.
 	// Clear the field to make results comparable.
 	for i, s := range found.Strands {
 		if strings.HasPrefix(string(s.Withheld), "provider-") {

@@ -307,8 +307,9 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n.resolve(r, alice, noError)
 }
 
-// A passport moves from xc to xb, xc and xa, and then leaves for xb again. Until it arrives, xb still has the forwarding pointer
-// to xc from the first stay. The resolver must not follow that pointer, whether xb has kept or purged the passport's rows.
+// A passport moves from xc to xb, back to xc, and on to xa. It then leaves for xb again. Until it arrives, xb still has the
+// forwarding pointer to xc from the first stay. The resolver must not follow that pointer, whether xb has kept or purged the
+// passport's rows.
 func TestResolverIgnoresForwardingPointerOfEarlierMove(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {

@@ -131,8 +131,8 @@ func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A recover at once drops the disclosures that only the undone operations referred to. The disclosures of the record before the
-// first undone operation are retained for a new recovery window.
+// A recover operation immediately drops the disclosures that only the undone operations referred to. The disclosures of the
+// record before the first undone operation are retained for a new recovery window.
 func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -35,7 +35,7 @@ type scrubRow struct {
 type scrubPass struct {
 	scrubRow
 
-	// The tables before the key position are compacted. After a restart, the next step recomputes position from the tables.
+	// position is a key: all tables before it have been compacted. After a restart, the next step recomputes it from the tables.
 	position  []byte
 	compacted float64 // the fraction of table bytes before position
 }

@@ -40,8 +40,8 @@ func (s *Store) OldestErasure() (index uint64, at registry.Millis, err error) {
 	return scrubIndex(it.Key()), at, nil
 }
 
-// DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. The queue
-// contains the erased keys, so its rows are wiped from the files too.
+// DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. The queue's
+// rows contain the erased keys, so it also wipes those rows from the files.
 func (s *Store) DequeueErasures(ctx context.Context, through uint64) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err

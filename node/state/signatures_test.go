@@ -181,7 +181,7 @@ func TestLeaderRejectsCommandCorruptedAfterEncoding(t *testing.T) {
 }
 
 // If a corrupt entry stops the followers, their error reports corruption and does not advise an upgrade. The leader keeps
-// running, so that dcann cluster recover can use it.
+// running, so that "dcann cluster recover" can use its data.
 func TestLeaderSurvivesCorruptEntryThatStopsFollowers(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)

@@ -78,8 +78,8 @@ type inputs struct {
 	// or if the record is not stored here.
 	issuer *record
 
-	// proposing is true in Store.Check, and false in ApplyBatch. Some rules, such as those for names, apply only when
-	// proposing. So does validation's check of the signature with the issuer's key; ApplyBatch has its own (signatures.go).
+	// proposing is true in Store.Check, and false in ApplyBatch. Some rules, such as those for names, apply only when proposing.
+	// Validation also checks the signature against the issuer's key only then; ApplyBatch has a separate check (signatures.go).
 	// The leader pins the issuer's record: the command is rejected if the record has changed when the command is applied.
 	proposing      bool
 	zone           TrustFunc // the keys of other countries' registries; set only when proposing

@@ -208,7 +208,7 @@ func (a *applier) purgeDependents(r ref, key []byte) error {
 	}
 }
 
-// due updates firstDue for a new task that is due after t.
+// due lowers firstDue to t, the time of a newly scheduled task.
 func (w *writer) due(t registry.Millis) { w.firstDue = min(w.firstDue, t) }
 
 // dueBefore returns the keys of up to limit tasks that are due at now, in order. It also updates firstDue.

@@ -19,7 +19,8 @@ import (
 // These tests cover the sweep, which deletes expired disclosures, a bounded number per Raft entry.
 
 // backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. The field strand is the last
-// disclosure in the sweep queue. It was in holder's record, and provider has accepted it, withdrawn and accepted it again.
+// disclosure in the sweep queue. That strand was in the holder's record, and the provider has accepted it, withdrawn, and
+// accepted it again.
 type backlog struct {
 	*fixture
 	provider *org

@@ -76,7 +76,6 @@ func TimelineProposal(position, index uint64) Proposal {
 	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(position), be64(index)...)}}
 }
 
-// applyTimeline applies the command of a TimelineProposal.
 func (a *applier) applyTimeline(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
 		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery has %d bytes: expected 16",

@@ -29,11 +29,11 @@ const (
 // errUnchecked means that this node cannot tell whether a record verifies.
 var errUnchecked = errors.New("the record cannot be checked")
 
-// VerifyHistories verifies the signed histories of the records whose IDs sort after the given one, or of all records if after is
-// empty. It calls proceed after each record, while it holds no snapshot. If proceed returns false, it stops, and the result's
-// Next says where to continue.
+// VerifyHistories verifies the signed histories of all records with an ID greater than the argument "after", which may be empty.
+// It calls proceed after each record, without holding a snapshot. If proceed returns false, VerifyHistories stops, and the
+// result's Next says where to continue.
 //
-// The error's kind is Invalid for a malformed after, and Unavailable once ctx is done. No error message contains a record's ID.
+// The error's kind is Invalid if "after" is malformed, and Unavailable once ctx is done. No error message contains a record's ID.
 func (l Log) VerifyHistories(ctx context.Context, after registry.ID, proceed func() bool) (wire.HistoryCheck, error) {
 	var result wire.HistoryCheck
 	if _, err := registry.ParseID(string(after)); after != "" && err != nil {
@@ -137,7 +137,7 @@ func (c *historyChecker) loadTrust(ctx context.Context) error {
 		return err
 	}
 	answer, err := proof.Verify(b, c.trust, nil, b.Seal.Time.Time())
-	if errors.Is(err, proof.ErrNotAdmitted) { // the node warns of this separately, and no record is at fault
+	if errors.Is(err, proof.ErrNotAdmitted) { // a separate warning covers this, and no record is at fault
 		c.trust = c.trust.InZone(nil)
 		answer, err = proof.Verify(b, c.trust, nil, b.Seal.Time.Time())
 	}

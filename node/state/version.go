@@ -7,12 +7,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The cluster version fixes every rule that determines what ApplyBatch writes, and
-// everything that a command may contain.
+// The cluster version fixes every rule that determines what ApplyBatch writes, and everything that a command may contain.
 //
-// A release that changes a rule keeps the old rule for lower versions. During a rolling upgrade, old and new nodes
-// therefore write the same rows, until an operator raises the cluster version (dcann cluster upgrade). A new registry starts at
-// the highest version that all its nodes support. DESIGN.md in this directory explains how to add one.
+// A release that changes a rule keeps the old rule for lower versions. During a rolling upgrade, old and new nodes therefore
+// write the same rows, until an operator raises the cluster version with "dcann cluster upgrade". A new registry starts at the
+// highest version that all its nodes support. DESIGN.md in this directory explains how to add a cluster version.
 const (
 	firstClusterVersion = 1
 	MaxClusterVersion   = 8 // the newest cluster version that this release knows

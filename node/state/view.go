@@ -260,8 +260,8 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.Stamp) (
 	return v, nil
 }
 
-// carrierOf returns the operation that holds the record's content as of the operation row. That is usually row itself. A
-// deactivation holds no record, but the operation before it does, because only an active record can be deactivated.
+// carrierOf returns the operation that holds the record's content at the time of row. That is usually row itself. A deactivation
+// holds no record, but the operation before it does, because only an active record can be deactivated.
 func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) {
 	if row.recordJSON() != nil {
 		return row, nil

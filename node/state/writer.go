@@ -12,9 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxOverlay is how many bytes of rows, read and written, ApplyBatch collects before it commits them to
-// Pebble. It commits only between Raft entries. So each commit has its own applied index, and one large entry
-// can exceed the limit.
+// maxOverlay is how many bytes of read and written rows ApplyBatch buffers before it commits to Pebble. ApplyBatch commits only
+// between Raft entries, so that each commit has its own applied index. One large entry can therefore exceed the limit.
 const maxOverlay = 8 << 20
 
 // writer buffers the writes of one or more Raft entries in an in-memory overlay. Reads through the writer see the
@@ -105,9 +104,9 @@ func (w *writer) set(key, value []byte) error {
 	return nil
 }
 
-// add is like set, but does not read the old value, which makes creating a record a tenth cheaper. Use it only for a
-// key that cannot exist, and say at the call why it cannot. If add overwrites a row, the old row's hash is never
-// subtracted, and the content hash is permanently wrong.
+// add is like set, but does not read the old value, which makes creating a record 10% cheaper. Use it only for a key that cannot
+// exist yet, and explain why in a comment at the call site. If add overwrites a row, the old row's hash is never subtracted, and
+// the content hash is permanently wrong.
 func (w *writer) add(key, value []byte) {
 	o := w.rows[key[0]][string(key)]
 	if o == nil {

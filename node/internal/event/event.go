@@ -29,7 +29,7 @@ const (
 // ErrNodeRemoved is the cause in the errors with which a node rejects requests after its removal from the cluster.
 var ErrNodeRemoved = errors.New("the node was removed")
 
-// Events of the network between the nodes.
+// Events about the network between the nodes.
 const (
 	MemberUnreachable    Kind = "member unreachable"
 	MemberReachable      Kind = "member reachable"

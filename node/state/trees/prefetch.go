@@ -14,7 +14,7 @@ import (
 // a block from each Pebble level, which means waiting for the disk if the state is larger than memory. Each bucket is therefore
 // read only once, and buckets are read in parallel.
 
-// prefetch divides the buckets among up to maxReaders goroutines, and gives each at least minBucketsPerReader.
+// prefetch divides the buckets among up to maxReaders goroutines, with at least minBucketsPerReader buckets for each.
 const (
 	maxReaders          = 32
 	minBucketsPerReader = 32

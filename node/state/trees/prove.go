@@ -32,8 +32,8 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 	return opening, proof, err
 }
 
-// PublishedMap returns the map as of the last published checkpoint, whose log size is t.PublishedSize. since must hold all leaves
-// of the log from that size on.
+// PublishedMap returns the map as of the last published checkpoint, whose log size is t.PublishedSize. The argument "since" must
+// hold all leaves that were added after that checkpoint.
 func (t Trees) PublishedMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
 	rows, err := openRows(r)
 	if err != nil {

@@ -41,7 +41,7 @@ const headSize = 8 + 32 + 32
 
 var keyHead = []byte{local, spaceHead}
 
-// Load reads the stored trees, and verifies them against the head row. It reads one short row per ten subjects or so.
+// Load reads the stored trees, and verifies them against the head row. It reads about one short row per ten subjects.
 func Load(r pebble.Reader) (Trees, error) {
 	value, closer, err := r.Get(keyHead)
 	if errors.Is(err, pebble.ErrNotFound) {

@@ -50,7 +50,7 @@ type Autopilot struct {
 	Leader           Leader
 }
 
-// Run starts raft-autopilot whenever this node leads, and stops it when it does not. It returns when the node closes.
+// Run runs raft-autopilot whenever this node is the leader. It returns when the node closes.
 func (a *Autopilot) Run() {
 	var running *autopilot.Autopilot
 	stop := func() {

@@ -99,8 +99,8 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 		"see dcann cluster status --config FILE", name, role)
 }
 
-// fetchStatus gets a member's status from the leader. If the leader is unreachable, the status of any node but this one lacks the
-// member's report.
+// fetchStatus gets a member's status from the leader. If the leader is unreachable, the status includes a report only if the
+// member is this node.
 func (c *Changer) fetchStatus(ctx context.Context, name string) wire.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()

@@ -62,7 +62,8 @@ func (d *DuplicateDetector) IsDuplicate(name string, process uint64) bool {
 	return false
 }
 
-// findOriginal finds out which process listens at the node's address. If it is not caller, caller is recorded as a duplicate.
+// findOriginal finds out which process listens at the node's address. If that process is not caller, it records caller as a
+// duplicate.
 func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 	answer := d.Hello(d.Life.Context(), peerrpc.Peer{Name: name})
 
@@ -75,7 +76,8 @@ func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 		return
 	}
 	d.original[name] = original
-	// If the node was just restarted, caller is its previous process and is marked too. That is harmless: it has exited.
+	// If the node was just restarted, caller is its previous process and is also marked as a duplicate. That is harmless, because
+	// that process has exited.
 	if original != caller {
 		d.duplicate[name] = caller
 	}

@@ -29,8 +29,8 @@ func (p *Prober) ping(ctx context.Context, name string) error {
 	return peerrpc.Ping(ctx, p.Links, name)
 }
 
-// checkVoterHasData returns an error if a voter is unreachable or has no data. It runs when an existing voter is joined again,
-// which an operator who replaces disks one by one does to confirm that the node is back. If that join succeeded while the node
+// checkVoterHasData returns an error if a voter is unreachable or has no data. It runs when an existing voter is joined again. An
+// operator who replaces disks one by one repeats the join to confirm that each node is back. If the join succeeded while the node
 // was still empty, the operator would move on to the next disk too early.
 func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 	answer := p.Hello(ctx, peerrpc.Peer{Name: name})

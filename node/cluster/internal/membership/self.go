@@ -31,7 +31,6 @@ type Self struct {
 // IsSoleVoter reports whether this node is the only voter, and has led since it started.
 func (s *Self) IsSoleVoter() bool { return s.soleVoter.Load() }
 
-// UpdateSoleVoter updates IsSoleVoter from the current configuration.
 func (s *Self) UpdateSoleVoter(hasLed bool) {
 	s.soleVoter.Store(hasLed && startup.IsSoleVoter(s.Raft.Members(), s.Name))
 }

@@ -192,7 +192,7 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.PollRes
 	voters := ownVoters
 	latest := ownIndex
 	for _, answer := range answers {
-		// HasRun says that the node has data, and Changed is the index of its latest committed configuration.
+		// HasRun is true if the node has data. ConfigurationIndex is the index of the node's latest committed configuration.
 		if answer.Err != nil || !answer.Hello.HasRun || answer.Hello.ConfigurationIndex <= latest {
 			continue
 		}

@@ -130,7 +130,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	}
 
 	switch {
-	case quorum && c.lacksQuorum && !lackedQuorum: // log only the first of a run of such checkpoints
+	case quorum && c.lacksQuorum && !lackedQuorum: // log only the first of several in a row
 		const what = "the root zone's witnesses and auditors do not cosign: checkpoints are published with only the quorum " +
 			"of the setting 'witnesses', and clients of the zone refuse all proofs"
 		c.Event(event.NoWitnessQuorum, what, "size", checkpoint.Size)

@@ -1,6 +1,7 @@
 package publish
 
-// This file tells the operator why the registry's Merkle log is not published, in /readyz and dcann cluster status.
+// This file tells the operator why the registry's Merkle log is not published. The reason appears in /readyz and in "dcann
+// cluster status".
 
 import (
 	"cmp"

@@ -40,10 +40,10 @@ type Report struct {
 
 	Health        wire.Fitness       `cbor:"14,keyasint,omitempty"` // the node's overall health
 	Faults        []wire.HealthFault `cbor:"15,keyasint,omitempty"`
-	Recovered     bool               `cbor:"16,keyasint,omitempty"` // all of Faults have just ended
+	Recovered     bool               `cbor:"16,keyasint,omitempty"` // every fault in Faults has just ended
 	SlowAbilities []wire.Ability     `cbor:"17,keyasint,omitempty"` // abilities that are slow, but may not be faults yet
 
-	// Settings lists the node's optional settings that matter on a leader.
+	// Settings lists the optional settings that this node has and that a leader needs.
 	Settings []string `cbor:"20,keyasint"`
 
 	// KeepFrom is the first Raft entry that must be kept for a receiver of this node's snapshots, or 0.
@@ -72,7 +72,6 @@ type Table struct {
 	forgotten map[string]time.Time // the time of each node's last Forget
 }
 
-// Put stores the latest report of a node.
 func (t *Table) Put(name string, r Received) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
