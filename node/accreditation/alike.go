@@ -31,8 +31,8 @@ func (a LookAlike) String() string {
 const (
 	maxAlike = 5 // look-alikes per entry; without a limit, n equal names would give n² results
 
-	// Names whose number of letters is in this range also match if they differ in one letter. Shorter names often do so by
-	// chance, and longer names would bloat the index.
+	// Two names also match if they differ in one letter, provided that their length in letters is in this range. Shorter names
+	// often differ that little by chance, and longer names would bloat the index.
 	minNear, maxNear = 6, 40
 )
 

@@ -78,7 +78,7 @@ func (p *Application) KeepsDomain() bool {
 	return p.accredited != nil && p.accredited.Domain == p.Head.Record.Domain
 }
 
-// statusesWait is the timeout for the registry to publish an organisation's newest statuses.
+// statusesWait is how long to wait for the registry to publish an organisation's newest statuses.
 const statusesWait = 10 * time.Second
 
 // lastAccredited returns the record that the last active status confirmed, or nil. It fetches a bundle, because no other response
@@ -274,7 +274,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// identityOf returns the details that make an organisation pending when they change.
+// identityOf returns the details of an organisation's identity. Changing any of them makes the organisation pending.
 func identityOf(r *registry.Record) []Detail {
 	return []Detail{{Name: "name", Value: fmt.Sprintf("%q", r.Name)}, {Name: "LEI", Value: cmp.Or(r.LEI, "none")},
 		{Name: "jurisdiction", Value: string(r.Jurisdiction)}, {Name: "roles", Value: joinRoles(r.Roles)},

@@ -25,14 +25,12 @@ import (
 // Verdict is what the operator has decided about an application.
 type Verdict string
 
-// The verdicts.
 const (
 	Approved           Verdict = "approved"
 	Declined           Verdict = "declined"
 	DocumentsRequested Verdict = "papers-asked"
 )
 
-// Valid reports whether v is one of the verdicts.
 func (v Verdict) Valid() bool { return v == Approved || v == Declined || v == DocumentsRequested }
 
 // Decision is a verdict, together with the state of the application that the operator reviewed.
@@ -121,8 +119,8 @@ type DecisionFile struct {
 
 const fileType = "dcann-decisions"
 
-// The format versions of a DecisionFile. Only a file with a handed-in update uses version 2, so that earlier releases reject it:
-// they would sign it with the wrong time.
+// The format versions of a DecisionFile. Version 2 is used only for a file with a handed-in update. Earlier releases must reject
+// such a file, because they would sign it with the wrong time.
 const (
 	fileVersion     = 1
 	handedInVersion = 2
@@ -302,8 +300,8 @@ func (d Decision) warnings() []string {
 	return all
 }
 
-// Sign signs a status for each approval and each public decline, dated at. The status for a handed-in update is dated with the
-// agreed time instead.
+// Sign signs a status for each approval and each public decline. Each status is dated with the given time, except that the status
+// for a handed-in update is dated with the agreed time.
 func (f *DecisionFile) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,

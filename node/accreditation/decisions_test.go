@@ -25,7 +25,7 @@ func applicationOf(t *testing.T, name string, epoch uint64) *Application {
 	return &Application{Head: op, Accreditation: wire.AccreditationStatus{Status: registry.OrgPending, Epoch: epoch}}
 }
 
-// signingPrompt returns what dcann sign prints for decisions.
+// signingPrompt returns what "dcann sign" prints for decisions.
 func signingPrompt(t *testing.T, decisions ...Decision) string {
 	f, err := ParseDecisionFile("file", (&DecisionFile{V: fileVersion, Type: fileType, Decisions: decisions}).Bytes())
 	if err != nil {
@@ -34,7 +34,7 @@ func signingPrompt(t *testing.T, decisions ...Decision) string {
 	return outbound.Redact(strings.Join(f.Describe(), "\n"))
 }
 
-// The prompt of dcann sign must show the signer what each approval means. The epoch is the version of a company's legal
+// The prompt of "dcann sign" must show the signer what each approval means. The epoch is the version of a company's legal
 // identity.
 func TestSigningPromptShowsDetailsAndWarnings(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)

@@ -180,10 +180,10 @@ func (x LookAlikeIndex) Queue(all []*Entry) (waiting []*Entry) {
 	return waiting
 }
 
-// The CSV columns that dcann org accredit reads, in addition to the identifier.
+// The CSV columns that "dcann org accredit" reads, in addition to the identifier.
 const (
 	HeadColumn     = "head"     // the operation that was reviewed
-	DecisionColumn = "decision" // a Verdict, or empty; only dcann org desk writes this column
+	DecisionColumn = "decision" // a Verdict, or empty; only "dcann org desk" writes this column
 )
 
 // WriteCSV writes entries as CSV for a spreadsheet. added names extra columns. more returns an entry's cells for those columns,

@@ -26,7 +26,8 @@ func answeredMetadata(t *testing.T, a answer) wire.DocumentMetadata {
 	return r.DocumentMetadata
 }
 
-// askBoth requests path three times each from the home node and the resolver, so that the responses include cached ones.
+// askBoth requests path three times from the home node and three times from the resolver, so that some responses come from a
+// cache.
 func (b *twoCountries) askBoth(t *testing.T, id registry.ID, path string) (answers []answer) {
 	t.Helper()
 	b.askResolver(t, wire.RecordPath(id)+"?consistency=linearizable") // renews the resolver's proof

@@ -104,8 +104,8 @@ func (c *wireClient) chunks() (total int, err error) {
 	}
 }
 
-// rate measures the throughput of the server at address, in requests per second and per CPU second of this process. The second
-// figure does not depend on other load on the machine. pick chooses the next request.
+// rate measures the throughput of the server at address in two ways: in requests per second, and in requests per second of this
+// process's CPU time. The latter does not depend on other load on the machine. pick chooses the next request.
 func rate(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) (perSecond, perCPU float64) {
 	var done sync.WaitGroup
 	counts := make([]int, connections)
@@ -150,8 +150,8 @@ func (s *series) round(b testing.TB, address string, connections int, pick func(
 	s.cpu = append(s.cpu, cpu)
 }
 
-// compare reports the throughput of ours and of baseline, and their ratios by wall-clock time and by CPU time. One request in
-// ours is weighted as n requests.
+// compare reports the throughput of both series, and the ratio between them by wall-clock time and by CPU time. Each request in
+// the series "ours" counts as n requests.
 func compare(b *testing.B, ours, baseline *series, n float64) {
 	b.ReportMetric(n*median(ours.second), "ours/s")
 	b.ReportMetric(median(baseline.second), "theirs/s")
@@ -372,7 +372,7 @@ func (d *discard) Header() http.Header         { return d.header }
 func (d *discard) WriteHeader(int)             {}
 func (d *discard) Write(p []byte) (int, error) { return len(p), nil }
 
-// BenchmarkHandler measures what the hot path costs in addition to echo, without HTTP.
+// BenchmarkHandler measures, without HTTP, the cost that the hot path adds to the echo framework.
 func BenchmarkHandler(b *testing.B) {
 	f := newFixture(b, fixtureOptions{})
 	holder, _, _ := f.passportWithProvider("https://vault.example/")

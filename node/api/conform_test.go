@@ -131,8 +131,8 @@ func (c *contract) check(a answer) error {
 	return errors.Join(r.checkHeaders(a.Header), op.checkCaching(a), r.checkBody(a))
 }
 
-// checkCaching checks two rules of openapi.yaml for all responses: only a response with an ETag may be cached, and an error has a
-// Vary header if the successful response does.
+// checkCaching checks two rules that openapi.yaml sets for all responses. Only a response with an ETag may be cached. If an
+// operation's successful response has a Vary header, its errors must have one too.
 func (op *operation) checkCaching(a answer) (err error) {
 	tag := a.Header.Get("Etag")
 	cacheControl := a.Header.Get("Cache-Control")

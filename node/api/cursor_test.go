@@ -28,8 +28,8 @@ var restoredTwice = state.Timelines{
 }
 
 // A cursor has the form TIMELINE.POSITION. Each restore begins a new timeline. A cursor from an earlier timeline stays valid only
-// if the restore kept its position. Otherwise the error suggests the last position that both timelines share. Cluster version 1
-// has no timelines yet.
+// if the restored log still includes the cursor's position. Otherwise the error suggests the last position that both timelines
+// share. Cluster version 1 has no timelines yet.
 func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	founded := state.Timelines{{Number: 500, Position: 0, Index: 2}, {Number: 600, Position: 0, Index: 2}}
@@ -201,8 +201,8 @@ func (d manualCluster) create(t *testing.T) {
 	d.apply(t, p)
 }
 
-// If a new timeline begins while a stream is open, the stream continues only if the log still has every entry that it has sent. A
-// recovered node may have to discard entries that it has already served.
+// If a new timeline begins while a stream is open, the stream continues only if the log still has every entry that the stream has
+// sent. A recovered node may have to discard entries that it has already served.
 func TestEventStreamEndsIfNewTimelineDropsItsEntries(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})

@@ -93,7 +93,7 @@ func TestDIDDocumentOmitsStolenKeys(t *testing.T) {
 	})
 }
 
-// A key that was added by an update which was later undone does not appear even in the document of that version.
+// If an update adds a key and is later undone, the key appears in no DID document, not even in that update's version.
 func TestDIDDocumentOmitsKeyAddedByUndoneUpdate(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

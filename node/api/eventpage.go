@@ -76,7 +76,7 @@ func (p *eventPages) get(now renderVersion, end uint64, want *eventQuery) *event
 	return nil
 }
 
-// put caches a page. from is the renderVersion from before the page was rendered.
+// put caches a page. from is the renderVersion that was read before rendering began.
 func (p *eventPages) put(from renderVersion, want *eventQuery, page *eventPage) {
 	if want.hasLimit() {
 		return

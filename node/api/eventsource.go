@@ -22,9 +22,9 @@ func appendRetry(dst []byte, after time.Duration) []byte {
 	return fmt.Appendf(dst, "retry: %d\n", after.Milliseconds())
 }
 
-// EventSourceRetryBody returns a text/event-stream body that makes an EventSource reconnect later. The caller sends it instead of
-// problem, whose detail appears as a comment in the body. It returns nil if r is not from an EventSource, or if problem is
-// permanent.
+// EventSourceRetryBody returns a text/event-stream body that makes an EventSource reconnect later. The caller sends this body in
+// place of the problem document. The problem's detail appears in the body as a comment. The result is nil if r is not from an
+// EventSource, or if the problem is permanent.
 func EventSourceRetryBody(r *http.Request, problem wire.Problem) []byte {
 	temporary := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
 	if !temporary || r.URL.Path != wire.PathEvents || !lookup.AcceptsEvents(r.Header["Accept"]) {

@@ -65,8 +65,8 @@ func (s *localState) linearizable(ctx context.Context) (lookup.AsOf, error) {
 	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessValue(0, true), Sealed: s.sealedValue()}, nil
 }
 
-// justStarted reports whether this node has not heard from a leader since it started. That usually lasts less than a
-// second. During that time a bounded read is served as a linearizable one, instead of being refused.
+// justStarted reports whether this node has yet to hear from a leader after starting. That usually takes less than a second.
+// Meanwhile, a bounded read is served as a linearizable read instead of being refused.
 func (s *localState) justStarted() bool {
 	_, heard := s.cluster.Staleness()
 	return !heard

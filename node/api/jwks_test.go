@@ -75,7 +75,7 @@ func TestJWKSetListsOnlyActiveSigningKeys(t *testing.T) {
 		alice.update(func(r *registry.Record) { r.Keys = r.Keys[:2] })
 		expect(alice) // only a retired key and an auth key are left
 
-		// A new provider has the one key sign-1.
+		// A new provider has a single key, sign-1.
 		vault := b.home.provider("https://a.example/")
 		next := newKey("sign-2", registry.UseSign)
 		vault.update(func(r *registry.Record) { r.Keys = append(r.Keys, next) })

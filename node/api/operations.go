@@ -132,8 +132,8 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
 }
 
-// parse parses a signed object and verifies its signature, with at most one goroutine per CPU. It only records a bad signature.
-// Cluster.Submit rejects the object later, because other errors take precedence.
+// parse parses a signed object and verifies its signature. At most one call per CPU runs at a time. A bad signature is recorded
+// but not returned, because other errors take precedence: Cluster.Submit rejects the object later.
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	if s.config.ExpectWrite != nil {
 		parsed := s.config.ExpectWrite()

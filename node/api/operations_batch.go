@@ -195,7 +195,7 @@ func batchLine(text []byte) ([]byte, error) {
 // parseLine parses a line's operation, and returns the preceding line for the same identifier, or nil.
 func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Operation, previous *batchItem, _ error) {
 	var id registry.ID
-	defer func() { previous = place(id) }() // even after a panic, because later lines wait for this call
+	defer func() { previous = place(id) }() // runs even after a panic, because later lines wait for this call
 
 	object, err := s.parse(state.OperationCommand, raw)
 	if err != nil {

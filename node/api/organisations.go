@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxExamined is the number of examined organisations after which a page of search results ends.
+// maxExamined is how many organisations a search may examine for one page of results.
 const maxExamined = 4096
 
 // organisations handles GET /v1/organisations.
@@ -54,7 +54,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 			return err
 		}
 		if len(views) < want.Limit {
-			examined += state.MaxOrganisationsScanned // too few matched, so assume that the store has examined its maximum for one call
+			examined += state.MaxOrganisationsScanned // the store found too few matches, so assume that it reached its scan limit
 		} else {
 			examined += len(views)
 		}

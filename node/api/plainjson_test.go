@@ -25,7 +25,7 @@ func linesOf(values ...jsontext.Value) []byte {
 	return lines
 }
 
-// The plain JSON route for a batch returns as an array what the NDJSON route returns as lines.
+// A batch lookup returns the same results on both routes: as a JSON array on one, and as NDJSON lines on the other.
 func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -146,8 +146,8 @@ func TestPreconditionFailedNamesHeader(t *testing.T) {
 	})
 }
 
-// A write with If-Match is rejected, because the write routes have no ETag. An operation is already conditional, through its prev
-// member.
+// A write with If-Match is rejected, because the write routes have no ETag. An operation's "prev" member already makes the write
+// conditional.
 func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -161,7 +161,7 @@ func TestWriteWithIfMatchIsRefused(t *testing.T) {
 			t.Errorf("the head is %v %v, want %s", v, err, holder.head)
 		}
 
-		// If-None-Match: * is met for the same reason.
+		// The write routes have no ETag, so "If-None-Match: *" is satisfied.
 		f.doUnchecked("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-None-Match", "*").want(t, http.StatusCreated)
 	})
 }

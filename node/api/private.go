@@ -67,7 +67,7 @@ func (s recordHandlers) private(c *echo.Context) error {
 	return c.Blob(http.StatusOK, wire.TypeJSON, lookup.AppendPrivateRecord(nil, v, s.Now()))
 }
 
-// readAsk reads the signed request and verifies its signature, with at most one goroutine per CPU.
+// readAsk reads the signed request and verifies its signature. At most one verification per CPU runs at a time.
 func (s recordHandlers) readAsk(c *echo.Context) (*registry.Ask, error) {
 	body, err := s.readSigned(c, wire.TypeStatement, wire.MaxStatement, nil)
 	if err != nil {

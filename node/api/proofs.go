@@ -28,7 +28,8 @@ import (
 // a client that wants just one record, it serves a bundle: the record's entries, with Merkle proofs up to a checkpoint.
 
 // The Cache-Control values for tiles. A full tile never changes within one log. A partial tile gets the short lifetime, because
-// it is soon superseded. So does any tile whose URL does not identify the log, because a restore changes that URL's content.
+// it is soon superseded. A tile whose URL does not identify the log also gets the short lifetime, because a restore changes that
+// URL's content.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
@@ -53,8 +54,8 @@ func logPrefix(c *echo.Context) string {
 
 var encodedSlashes = strings.NewReplacer("%2F", "/", "%2f", "/")
 
-// checkPrefix returns an error if prefix names a log other than the one of the published checkpoint p. p is nil if nothing has
-// been published yet.
+// checkPrefix returns an error unless prefix is empty or names the log that the published checkpoint p belongs to. p is nil if
+// nothing has been published yet.
 func checkPrefix(prefix string, p *state.Publication) error {
 	if prefix == "" {
 		return nil
@@ -68,7 +69,6 @@ func checkPrefix(prefix string, p *state.Publication) error {
 	return nil
 }
 
-// proofHandlers serve checkpoints, tiles and bundles.
 type proofHandlers struct{ *localState }
 
 // checkpoint handles GET /checkpoint (C2SP tlog-tiles).

@@ -101,7 +101,8 @@ func TestEachKindOfBundleVerifies(t *testing.T) {
 			t.Errorf("unknown record: got status %q, want none", s.Status())
 		}
 
-		// These are refused: another country, a start beyond the record's two entries, and a malformed subject.
+		// These requests are refused: one for another country, one that starts beyond the record's two entries, and one with a
+		// malformed subject.
 		f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
 		f.get(wire.BundlePath(holder.id, proof.Query{From: 3}, false)).problem(t, registry.Conflict)
 		f.get(wire.PathSubjects+"abc"+wire.SuffixBundle).problem(t, registry.Invalid)

@@ -126,9 +126,9 @@ func (r *request) checkStatus(c *contract, status int) error {
 	return nil
 }
 
-// mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such rules for
-// signed objects, for the length of a DID URL and its parts after the DID, for relative references, and for the "after" cursor of
-// a page or a batch.
+// mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. Such rules apply to signed
+// objects, to a DID URL (its length, and the parts that follow the DID), to relative references, and to the "after" cursor of a
+// page or a batch.
 func (r *request) mayBreakUnstatedRule() bool {
 	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
 		slices.Contains(compoundOperations, r.op.id)

@@ -38,8 +38,8 @@ const (
 	failedDereferencing = `"dereferencingMetadata":{"error":%s},"contentStream":null,"contentMetadata":{}}`
 )
 
-// wantResult checks that the response is a problem document of the given kind, followed by members, which is failedResolution or
-// failedDereferencing. The error in those members must repeat the problem's title and detail.
+// wantResult checks that the response is a problem document of the given kind, and that it ends with the given JSON members:
+// failedResolution or failedDereferencing. The error in those members must repeat the problem's title and detail.
 func (a answer) wantResult(t testing.TB, kind registry.Kind, members string) {
 	t.Helper()
 	p := a.problem(t, kind)

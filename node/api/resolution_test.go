@@ -267,7 +267,7 @@ func TestDeactivatedDIDReturns410(t *testing.T) {
 	})
 }
 
-// TestErasedDIDReturns410ForEveryVersion checks that no version of an erased record resolves, either by versionId or by versionTime.
+// No version of an erased record resolves, either by versionId or by versionTime.
 func TestErasedDIDReturns410ForEveryVersion(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -433,7 +433,7 @@ func TestDereferenceServiceAndFragment(t *testing.T) {
 		path := wire.PathIdentifiers + string(holder.id)
 		const base = "https://vault.example/base/s/a/" // the provider's first endpoint, and the strand's path
 
-		// The table gives the redirect's target, or "" if the reference leaves base and must be refused.
+		// The table maps a query to the redirect's target, or to "" if the reference points outside base and must be refused.
 		for q, want := range map[string]string{
 			"?service=strand-1":                         base,
 			"?service=strand-1&relativeRef=":            base,

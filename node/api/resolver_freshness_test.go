@@ -33,7 +33,7 @@ func (s pausableSigner) Sign(message []byte) ([]byte, error) {
 
 const linearizable = "?consistency=linearizable"
 
-// lookUp queries the resolver at once, while askResolver first waits until all writes are published.
+// lookUp queries the resolver at once. Unlike askResolver, it does not wait until all writes are published.
 func (b *twoCountries) lookUp(path string, header ...string) answer {
 	return rogue.Must(b.resolver.exchange(http.MethodGet, path, nil, headerOf(header)))
 }

@@ -570,7 +570,8 @@ func TestMoveOverHTTP(t *testing.T) {
 	})
 }
 
-// A company needs these endpoints to query the closed provider's gate for the successors of its grants.
+// A company needs a closed provider's last endpoints, so that it can ask that provider's gate for the grants that replace its old
+// ones.
 func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -587,8 +588,8 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	})
 }
 
-// A deactivation without finalAt tells a company to delete data. So the resolver may remove finalAt only on a newer proof, never
-// because its own clock has passed that time.
+// A deactivation without finalAt tells a company to delete data. The resolver may therefore remove finalAt only when it has a
+// newer proof, and never just because its own clock has passed that time.
 func TestResolverKeepsFinalAtOfStaleRecord(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

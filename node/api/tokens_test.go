@@ -149,7 +149,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 	})
 }
 
-// TestEventStreamSendsHeartbeatsWhileWaitingForToken also checks that the waiting stream ends when the server closes.
+// An event stream that waits for a token sends heartbeats, and ends when the server closes.
 func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -162,8 +162,7 @@ func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	})
 }
 
-// TestQueuedPageRequestsAreLimitedPerAddress checks that one address can queue at most wire.MaxPagesPerAddress page requests, and that
-// another address can still queue its own.
+// One address can queue at most wire.MaxPagesPerAddress page requests. Another address can still queue its own.
 func TestQueuedPageRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -35,5 +35,6 @@ func (s *localState) withheld() (all []wire.Withholding, _ error) {
 	return all, nil
 }
 
-// WithheldOrganisations returns the entries of Config.Withhold that are in effect, that is, the organisations that searches currently omit.
+// WithheldOrganisations returns the entries of Config.Withhold that are in effect, that is, the organisations that searches
+// currently omit.
 func (s *Server) WithheldOrganisations() ([]wire.Withholding, error) { return s.writes.withheld() }

@@ -264,8 +264,8 @@ func (c *faultyCluster) Submit(ctx context.Context, o registry.Signed) (state.Re
 	return c.Cluster.Submit(ctx, o)
 }
 
-// Each consistency level must call the matching Cluster method (CheckBoundedRead, ReadIndex or WaitIndex), and pass that method's error to
-// the client.
+// Each consistency level must call the matching Cluster method (CheckBoundedRead, ReadIndex or WaitIndex), and pass that method's
+// error to the client.
 func TestConsistencyLevels(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

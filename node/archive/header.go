@@ -66,8 +66,8 @@ type Header struct {
 	Files []File `json:"files"` // sorted by name; set by New
 }
 
-// unknownAge encodes a zero Header.AsOf in the JSON. The zero time itself would be omitted, as if the archive were current, and
-// earlier releases reject a header that contains it.
+// unknownAge represents a zero Header.AsOf in the JSON. The zero time cannot be used there: it would be omitted, which would make
+// the archive look current, and earlier releases reject a header that contains it.
 var unknownAge = time.Unix(0, 0).UTC()
 
 type File struct {
@@ -118,7 +118,6 @@ func (h *Header) check() error {
 // cannot overflow.
 const maxContent = math.MaxInt64 >> 1
 
-// validName reports whether s is allowed as File.Name.
 func validName(s string) bool {
 	if s == "." || s == ".." {
 		return false

@@ -353,7 +353,8 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 	}
 }
 
-// Archiving an accepted archive again must yield the same bytes. No input may make Receive panic, or write outside its directory.
+// If Receive accepts an archive, archiving the unpacked files must yield the same bytes. No input may make Receive panic, or
+// write outside its directory.
 func FuzzReceive(f *testing.F) {
 	whole := archiveOf(f, sampleFiles())
 	f.Add(whole)

@@ -230,7 +230,7 @@ func (r *Receiver) checkSpace() error {
 	return nil
 }
 
-// makeTempDir creates the temporary directory. It removes one that a crash has left.
+// makeTempDir creates the temporary directory, after removing any that a crash has left behind.
 func (r *Receiver) makeTempDir() error {
 	if _, err := r.fs.Stat(r.fs.PathDir(r.dir)); err != nil {
 		return err
@@ -298,7 +298,6 @@ func (r *Receiver) onFileSum(sum []byte) error {
 	return r.nextFile()
 }
 
-// onArchiveSum verifies the final checksum.
 func (r *Receiver) onArchiveSum(sum []byte) error {
 	if got := r.archiveHash.Sum(nil); !bytes.Equal(got, sum) {
 		return mismatch(r.start, "", got, sum)
@@ -376,7 +375,6 @@ func (r *Receiver) fail(err error) {
 	r.err = errors.Join(err, r.remove())
 }
 
-// remove deletes the temporary directory.
 func (r *Receiver) remove() (err error) {
 	if r.file != nil {
 		_ = r.file.Close() // the file is removed anyway

@@ -80,7 +80,7 @@ type reader struct {
 	next        int       // index of the current file in header.Files
 	file        vfs.File  // the current file, or nil if it is not open yet
 	left        int64     // bytes of the current file still to read
-	archiveHash hash.Hash // of the whole stream so far, pending included
+	archiveHash hash.Hash // of the whole stream so far, including the bytes in pending
 	fileHash    hash.Hash // of the current file
 	ended       bool      // the final checksum has been put into pending
 	err         error

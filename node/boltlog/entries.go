@@ -46,9 +46,9 @@ func (f *File) loadBounds() error {
 	return nil
 }
 
-// checkEnds checks that the first and the last entry are stored under their own indexes. checkPages detects any other corrupt
-// key, because it breaks the key order. But the first key can decrease, and the last key increase, without breaking the order.
-// Corrupt content of these two entries is left to GetLog, because the node may never need them.
+// checkEnds checks that the first and the last entry are stored under their own indexes. Corruption of any other key breaks the
+// key order, which checkPages detects. But the first key can decrease, and the last key can increase, without breaking the order.
+// The content of these two entries is not checked until GetLog reads it, because the node may never need them.
 func (f *File) checkEnds() error {
 	b := f.bounds.Load()
 	for _, index := range []uint64{b.first, b.last} {

@@ -264,7 +264,7 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 	t.Parallel()
 
-	// The log holds the entries first to last. One flipped bit changes the key "from" into "to".
+	// The log holds the indexes [first, last]. One flipped bit changes the key "from" into "to".
 	for _, tt := range []struct{ first, last, from, to uint64 }{{1, 1, 1, 0}, {5, 6, 5, 4}, {5, 6, 6, 7}} {
 		db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
 		must(t, err)

@@ -18,8 +18,8 @@ import (
 // case: this release always writes a freelist, and earlier releases never do. So a file without a freelist is migrated,
 // even if it has a record.
 
-// legacyRecord builds the metadata record for a file that an earlier release wrote last. If the file has an up-to-date
-// summary, legacyRecord verifies the log's bounds and the values against it.
+// legacyRecord builds the metadata record for a file that was last written by an earlier release. If the file has an up-to-date
+// summary, legacyRecord verifies the log's bounds and the values against that summary.
 func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	logs := tx.Bucket(bucketLogs).Cursor()
 	values := tx.Bucket(bucketValues).Cursor()
@@ -85,8 +85,8 @@ func indexOf(key []byte) uint64 {
 	return binary.BigEndian.Uint64(key)
 }
 
-// migrate writes the record r into a file that is new, or that an earlier release wrote last. It must write no
-// freelist: after a crash before the commit, a freelist would make a stale record look current.
+// migrate writes the record r into a file that is new, or was last written by an earlier release. It must write no freelist:
+// after a crash before the commit, a freelist would make a stale record look current.
 func migrate(path string, o bbolt.Options, r *record) error {
 	b, err := r.encode()
 	if err != nil {

@@ -151,7 +151,7 @@ func readMeta(f io.ReaderAt, at int64) (h metaPage, err error) {
 	}, nil
 }
 
-// tree checks a page and all pages below it. Every key must be at least from and, unless to is nil, less than to.
+// tree checks a page and all pages below it. Every key must be in the range [from, to). A nil "to" means no upper bound.
 func (p *pageChecker) tree(number uint64, from, to []byte) error {
 	p.depth++
 	defer func() { p.depth-- }()
@@ -206,7 +206,7 @@ var errElements = errors.New("a page of the Raft log's file has invalid key or v
 
 const elementSize = 16
 
-// page checks the page in b and the pages that it refers to. from and to bound its keys, as for tree.
+// page checks the page in b and the pages that it refers to. The keys must be in the range [from, to), as in tree.
 func (p *pageChecker) page(b, from, to []byte) error {
 	if len(b) < pageHeader {
 		return errElements

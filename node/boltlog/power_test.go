@@ -68,8 +68,8 @@ func contentOf(t *testing.T, path string) []byte {
 	return content
 }
 
-// randomTransaction makes a random change that Raft could make. The log holds the entries from first to next-1.
-// randomTransaction returns the new values of first and next.
+// randomTransaction makes a random change that Raft could make. The log holds the indexes [first, next). randomTransaction
+// returns the new bounds of that range.
 func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, uint64, error) {
 	switch what := rng.IntN(10); {
 	case what < 6: // append entries

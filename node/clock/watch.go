@@ -22,26 +22,26 @@ import (
 // MaxOffset is the largest tolerated error of a clock.
 const MaxOffset = 5 * time.Second
 
-// maxGap is how long after the registry's last entry a node may write the next one without evidence that its clock is
-// correct.
+// maxGap is the longest gap after the registry's last entry that a node accepts without question. To write after a longer gap,
+// the node needs evidence that its clock is correct.
 const maxGap = 30 * 24 * time.Hour
 
 // noteEvery is how often NoteAgreesWithMajority records that the clock is correct. A step (a jump of the wall clock, as when
-// someone sets it) is measured from the latest record. That is deliberate: NTP's small corrections must not add up over weeks to
-// more than MaxOffset and raise a warning.
+// someone sets it) is measured from the latest such reading. Otherwise NTP's small corrections could add up to more than
+// MaxOffset over weeks, and raise a warning.
 const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
 const watchFile = "clock.json"
 
 // Watch checks this machine's wall clock without contacting another node. A node with a suspect clock writes nothing, because the
-// timestamps of log entries come from that clock. The clock is suspect
-//   - if it was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it with the
-//     uptime, which cannot be set;
-//   - if it is more than MaxOffset behind the registry's last entry;
-//   - if this node is the leader, and cannot rule out that the clock jumped far ahead during a reboot. That is so if the clock
-//     has not been found correct since the reboot, and shows a time more than maxGap after both the last entry and the last time
-//     at which it was found correct.
+// timestamps of log entries come from that clock. The clock is suspect in three cases:
+//   - It was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it with the
+//     uptime, which cannot be set.
+//   - It is more than MaxOffset behind the registry's last entry.
+//   - It may have jumped far ahead during a reboot, and this node is the leader. This case applies if the clock has not been
+//     found correct since the reboot, and is more than maxGap past both the last entry and the time when it was last found
+//     correct.
 //
 // While the clock is suspect, Watch keeps a warning that says why (a "doubt" in the API). The warning is cleared once the clock
 // is corrected or an operator confirms it. Safe for concurrent use.
@@ -236,8 +236,8 @@ func (w *Watch) NoteAgreesWithMajority() {
 	w.recordCorrect(now, offset)
 }
 
-// NoteAgreesWithLeader records that the clock agrees with that of a leader whose clock is not suspect. That clears a
-// warning about a step or a long gap.
+// NoteAgreesWithLeader records that the clock agrees with the leader's clock, which is not suspect. That clears a warning about a
+// step or a long gap.
 func (w *Watch) NoteAgreesWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -173,8 +173,8 @@ func TestApprovalWaitsForWritesInFlight(t *testing.T) {
 	}
 }
 
-// Each message takes 4 ms, so the successive rounds crash the leader before the approval arrives, before and after the followers
-// have its entry, and after the commit.
+// Each message takes 4 ms, so successive rounds crash the leader at different stages: before the approval arrives, before the
+// followers have its entry, after they have it, and after the commit.
 func TestApprovalIsAtomicAcrossLeaderCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

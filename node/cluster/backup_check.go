@@ -53,8 +53,8 @@ const (
 )
 
 // laterBackups records the last Raft index of each backup file that was found to be ahead of this node's data. The indexes are
-// stored because a later start may not see these files, or the node may by then have reached those indexes with different
-// entries.
+// stored because the comparison may not be repeatable at a later start: the files may be gone, or the node may have reached those
+// indexes with different entries.
 type laterBackups struct {
 	Timeline  string   `json:"timeline"`
 	Found     []uint64 `json:"found"`
@@ -71,9 +71,9 @@ func readLaterBackups(dir string) (later laterBackups) {
 	return later
 }
 
-// WasBehindBackups reports whether the stopped node in dir found backups of this timeline that are newer than its data, and no
-// operator has overruled that finding. Comparing the node's last index would not work, because that index grows with each start
-// and each check.
+// WasBehindBackups reports whether the stopped node in dir found backups of this timeline that are newer than its data. It
+// returns false if an operator has overruled that finding. Comparing the backups with the node's last index would not work,
+// because that index grows with each start and each check.
 func WasBehindBackups(dir, timeline string) bool {
 	later := readLaterBackups(dir)
 	return later.Timeline == timeline && len(later.Found) > 0
@@ -102,7 +102,7 @@ type backupCheck struct {
 	later laterBackups
 }
 
-// err returns why the node may neither write nor sign, or nil.
+// err returns an error while the node may neither write nor sign.
 func (b *backupCheck) err() error {
 	if b.running != nil {
 		select {
@@ -199,7 +199,7 @@ func (c *Cluster) CompareWithBackups(names []string) {
 	}
 }
 
-// compare puts the node on hold, with the error why, if any of the files ends after the node's data.
+// compare puts the node on hold if any of the files ends after the node's data. why is the error to report for the hold.
 func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.IndexedFile, why error) {
 	b := &c.backupCheck
 	b.mu.Lock()

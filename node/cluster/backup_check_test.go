@@ -53,8 +53,8 @@ func (f *backedUpFleet) setListError(err error) {
 	f.listErr = err
 }
 
-// backUp adds a change file for the named node. The file ends ahead entries past the node's applied index, as a file from a test
-// restore may.
+// backUp adds a change file for the named node. ahead is the number of entries by which the file extends past the node's applied
+// index, as a file from a test restore may.
 func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	f.t.Helper()
 	time.Sleep(2 * time.Second) // file names have a resolution of one second

@@ -61,8 +61,8 @@ func inParallel(workers, n int, do func(i int)) {
 	wg.Wait()
 }
 
-// BenchmarkBareRaft measures Raft alone, with entries as large as real operations. An entry holds one operation when there are
-// 256 callers, and 64 operations when there are four callers or one. Each caller waits for its entry.
+// BenchmarkBareRaft measures Raft alone, with entries as large as real operations. With 256 callers, an entry holds one
+// operation. With one or four callers, it holds 64. Each caller waits for its entry.
 func BenchmarkBareRaft(b *testing.B) {
 	for _, tt := range []struct {
 		name             string

@@ -46,8 +46,8 @@ func bubbleWithin(t *testing.T, limit time.Duration, test func(t *testing.T)) {
 	})
 }
 
-// withAndWithoutGuard runs the test of a safety check twice. With guardOff set, test disables the check and
-// expects the failure that it prevents. That proves that the test can detect this failure.
+// withAndWithoutGuard runs the test of a safety check twice. When guardOff is true, the test disables the check, and expects the
+// failure that the check prevents. That proves that the test can detect this failure.
 func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 	t.Parallel()
 	runInBubble(t, "guarded", func(t *testing.T) { test(t, false) })

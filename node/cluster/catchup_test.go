@@ -42,7 +42,7 @@ func startWithSlowNode(t *testing.T, voters int, name string) (f *fleet, slow *a
 	return f, slow
 }
 
-// writeFor creates five passports a second for the duration d, and calls between after each one.
+// writeFor creates five passports a second for the duration d. It calls the function "between" after each passport.
 func (f *fleet) writeFor(d time.Duration, between func()) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
 		f.createPassports("n1", 1)

@@ -42,7 +42,7 @@ func TestCompareStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // the first write has the index of s's foreign entry
+		f.createPassports(leader.cfg.Name, 3) // the first write gets the same index as the foreign entry on s
 		s.start()
 		f.waitSettled()
 		report := f.checkUntilAllAnswer(false)

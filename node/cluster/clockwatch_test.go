@@ -29,8 +29,8 @@ func (n *node) knowsClock(t *testing.T) bool {
 	return strings.Contains(string(text), `"offset"`)
 }
 
-// canWrite reports whether n accepts an operation from a wallet whose clock is ahead of this process's clock by the given
-// duration.
+// canWrite reports whether n accepts an operation from a wallet. ahead is how far the wallet's clock is ahead of this process's
+// clock.
 func (n *node) canWrite(t *testing.T, ahead time.Duration) bool {
 	t.Helper()
 	_, op := newPassportAhead(ahead)
@@ -141,15 +141,15 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	})
 }
 
-// A starting node needs the operator's confirmation if its clock was stepped while it was stopped, or if after a reboot the clock
-// is behind the last entry or more than 30 days ahead of it. A confirmation survives restarts.
+// A starting node needs the operator's confirmation in two cases: its clock was stepped while the node was stopped, or, after a
+// reboot, the clock is behind the last entry or more than 30 days ahead of it. A confirmation survives restarts.
 func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
 		useClock := func(c *Config) { c.Clock = &machine }
 		n := start(t, t.TempDir(), useClock)
 
-		// restart stops the node for the duration later, and meanwhile steps its wall clock by ahead.
+		// restart stops the node, steps its wall clock by "ahead", and starts it again once the duration "later" has passed.
 		restart := func(reboot bool, later, ahead time.Duration) {
 			t.Helper()
 			if err := n.close(); err != nil {
@@ -340,8 +340,8 @@ func TestClockCorrectionAfterVMPauseIsAccepted(t *testing.T) {
 	})
 }
 
-// Registry time can be ahead of the clock if an operator confirmed a wrong clock, or an earlier release wrote with one. The node
-// keeps accepting writes, logs that registry time is ahead, and logs again when the clock has caught up.
+// Registry time can be ahead of the clock if an operator confirmed a wrong clock, or if an earlier release wrote entries with a
+// wrong clock. The node keeps accepting writes, logs that registry time is ahead, and logs again when the clock has caught up.
 func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock

@@ -82,10 +82,10 @@ type Cluster struct {
 // once: it must not serve further requests.
 func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
 
-// Err returns why Done is closed, and nil while it is open.
+// Err returns the reason why Done was closed, or nil while Done is open.
 func (c *Cluster) Err() error { return c.life.Err() }
 
-// Fail closes Done, and makes Err return why. It does not block.
+// Fail closes Done, and makes Err return the given error. It does not block.
 func (c *Cluster) Fail(why error) { c.life.Fail(why) }
 
 // AppliedIndex returns the Raft index up to which all entries are visible in the state. The Dcann-Index header carries it.
@@ -158,8 +158,8 @@ func (c *Cluster) Remove(ctx context.Context, name string) error {
 // RemovalMessage returns a message that tells an operator that the named node was removed, and what to do about it.
 func RemovalMessage(name string) string { return membership.RemovalMessage(name) }
 
-// TransferLeadership transfers leadership to the voter named to or, if to is empty, to the healthiest voter. The error's kind
-// is Unavailable if that voter does not answer, is behind, or is less healthy than the leader.
+// TransferLeadership transfers leadership to the named voter, or to the healthiest voter if the name is empty. The error's kind
+// is Unavailable if that voter does not respond, is behind, or is less healthy than the leader.
 func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 	return c.changer.TransferLeadership(ctx, to)
 }
@@ -212,9 +212,9 @@ func (c *Cluster) ClockReport() wire.ClockReport {
 	}
 }
 
-// TimeAhead is how far registry time, which is the time of the last applied entry, is ahead of this node's clock. Clocks may
-// differ by MaxClockOffset, so up to that much the result is 0. A positive result means that this clock is wrong, or that an
-// entry was written with a wrong clock.
+// TimeAhead returns how far the time of the last applied entry (registry time) is ahead of this node's clock. It returns 0 for a
+// difference of up to MaxClockOffset, which is tolerated. A positive result means that this clock is wrong, or that an entry was
+// written with a wrong clock.
 func (c *Cluster) TimeAhead() time.Duration { return c.clocks.RegistryTimeAhead() }
 
 // ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for

@@ -33,7 +33,7 @@ const (
 	// MaxContactAge is the maximum staleness at which a node still serves bounded reads.
 	MaxContactAge = registry.MaxStaleness
 
-	// MaxClockOffset is how far the clock of a node that proposes may be from the median of a majority's clocks.
+	// MaxClockOffset is how far a node's clock may differ from the median of a majority's clocks before the node stops proposing.
 	MaxClockOffset = clock.MaxOffset
 
 	// MaxLeaseTimeout is the longest LeaseTimeout with which a cluster of several voters can serve bounded reads.

@@ -106,7 +106,8 @@ type termQueries struct {
 	serving sync.WaitGroup
 }
 
-// add registers a caller for the next query to a voter. The voter's term is sent to reply, which must have room for it.
+// add registers a caller for the next query to a voter. The voter's term is sent on the channel reply, which must have buffer
+// space for it.
 func (q *termQueries) add(name string, reply chan<- uint64, query func(name string) uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

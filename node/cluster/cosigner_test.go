@@ -30,7 +30,7 @@ type witnessGroup struct {
 	messages operatorMessages
 }
 
-// newWitnessGroup starts n witnesses, named w0, w1 and so on, and a trust policy that requires quorum of them.
+// newWitnessGroup starts n witnesses, named w0, w1 and so on. Its trust policy requires the given quorum of cosignatures.
 func newWitnessGroup(t *testing.T, n, quorum int) *witnessGroup {
 	ws := &witnessGroup{keyModule: keyModule{Signer: testkit.Key()}}
 	text := "log " + rogue.Must(proof.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public())) + "\n"

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A long run is go test ./node/cluster -run 'CrashCluster$' -crashes 20000 -seed 1000.
+// For a long run, use "go test ./node/cluster -run 'CrashCluster$' -crashes 20000 -seed 1000".
 var (
 	wantedCrashes = flag.Uint64("crashes", 40, "how many power failures TestCrashCluster lets happen")
 	wantedSeed    = flag.Uint64("seed", 1, "which faults TestCrashCluster chooses")

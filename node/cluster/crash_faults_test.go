@@ -59,7 +59,7 @@ func (sim *simulation) injectFaults(d time.Duration) {
 }
 
 // pause waits for a random time of up to the given number of milliseconds. Meanwhile it restarts the servers whose downtime is
-// over, and crashes a server that hintCrash names in two of three cases.
+// over. If hintCrash names a server, pause crashes that server with a probability of 2/3.
 func (sim *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(sim.rng.IntN(1000*milliseconds)) * time.Microsecond)
 	for {

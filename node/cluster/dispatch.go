@@ -87,7 +87,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
 	leftBehind := c.others.DetectSplit(from, request)
 	if c.isUnlistedFormerMember(from) {
-		if !leftBehind || request.Term == 0 { // without its term, the caller may be a node that has rejoined
+		if !leftBehind || request.Term == 0 { // if the caller sends no term, it may be a node that has rejoined
 			return startup.HelloReply{}, peerrpc.ErrCallerNotMember
 		}
 		return startup.HelloReply{LeftBehind: true}, nil

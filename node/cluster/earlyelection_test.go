@@ -301,7 +301,7 @@ func TestUnhealthyNodeDoesNotCampaignInEarlyElection(t *testing.T) {
 }
 
 // A node of release 0.21.0 ignores refused connections, and grants no pre-vote before Raft's own timeout. With such a follower,
-// no leader can be elected before that timeout, but the election must end within one round after it.
+// no leader can be elected before that timeout. The election must then end within one round.
 func TestEarlyElectionWorksInMixedVersionCluster(t *testing.T) {
 	forSeeds(t, 24, 3, nil, func(t *testing.T, f *failover) {
 		older := f.others[0]

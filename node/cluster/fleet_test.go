@@ -31,7 +31,7 @@ type fleet struct {
 	servers  []*server
 	log      fleetLog
 
-	// reopens reports whether a server should open a new node after its node has exited with the error why.
+	// reopens reports whether a server should open a new node after its node has exited with the given error.
 	reopens func(s *server, why error) bool
 }
 

@@ -105,8 +105,8 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()
-		// The node under test is the member "a". Its Raft log ends before the recovery entry in notReached, and includes that
-		// entry in reached.
+		// The node under test is the member "a". With the record notReached, its Raft log ends before the recovery entry. With
+		// the record "reached", its Raft log includes that entry.
 		notReached := &startup.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
 		reached := &startup.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// recordForwards records the writes that nodes forward to the leader. Each call of since returns the writes recorded after its
-// previous call.
+// recordForwards records the writes that nodes forward to the leader. Each call of the returned function yields the writes
+// recorded since the previous call.
 func (n *memNet) recordForwards() (since func() []submitRequest) {
 	var mu sync.Mutex
 	var sent []submitRequest
@@ -44,7 +44,7 @@ func (n *memNet) recordForwards() (since func() []submitRequest) {
 	}
 }
 
-// startForwarding starts three nodes. Each call of forwarded returns the writes forwarded since its previous call.
+// startForwarding starts three nodes. Each call of the returned function yields the writes forwarded since the previous call.
 func startForwarding(t *testing.T) (f *fleet, leader *node, forwarded func() []submitRequest) {
 	t.Helper()
 	network := newNet()

@@ -114,8 +114,7 @@ func replacedFounders(t *testing.T, network *memNet, change func(name string, c 
 	}
 }
 
-// delayGreetings partitions the founders from the other nodes for one second, which is shorter than a founder waits for a
-// greeting.
+// delayGreetings partitions the founders from the other nodes for one second. A founder waits longer than that for a greeting.
 func (f *fleet) delayGreetings() {
 	founder := func(name string) bool {
 		return slices.ContainsFunc(f.founders, func(p peerrpc.Peer) bool { return p.Name == name })

@@ -27,8 +27,8 @@ type freshness struct {
 	// The state includes everything that the cluster acknowledged before asOf. It is nil until such a time is known.
 	asOf atomic.Pointer[health.Instant]
 
-	// mu guards target and latest: two commit points that this node has not applied yet, or nil. The older one is kept as target,
-	// because a busy node may never catch up with the latest.
+	// mu guards target and latest. Each is nil, or a commit point that this node has not applied yet. target is the older one. It
+	// is kept because a busy node may never catch up with the latest commit point.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
 	behind         atomic.Bool // mirrors target != nil; may be read without mu

@@ -12,9 +12,9 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// A leader is cut off with entries that no other node has. The new leader is slow to write its first entry, and meanwhile
-// prepares an AppendEntries request for the deposed leader that does not include that entry. The request is sent later, with a
-// commit index that does include it. The deposed leader must not conclude from that index that its own entries are committed.
+// A leader is cut off with entries that no other node has. The new leader is slow to write its first entry. Meanwhile it prepares
+// an AppendEntries request for the deposed leader, without that entry. The request is sent later, with a commit index that covers
+// the entry. The deposed leader must not conclude from that index that its own entries are committed.
 func TestDeposedLeaderDoesNotCommitUnreplicatedEntries(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		if overwriteUncommittedTail(t, guardOff) != guardOff {
@@ -23,8 +23,8 @@ func TestDeposedLeaderDoesNotCommitUnreplicatedEntries(t *testing.T) {
 	})
 }
 
-// overwriteUncommittedTail makes a new leader overwrite entries that only n1 has. It reports whether n1 treated those entries as committed,
-// which may happen only with the guard off.
+// overwriteUncommittedTail makes a new leader overwrite entries that only n1 has. It reports whether n1 treated those entries as
+// committed, which may happen only with the guard off.
 func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) {
 	t.Helper()
 	network := newNet()
@@ -78,8 +78,8 @@ func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) 
 
 	releaseOther()
 	first := next.raft.LastIndex()
-	// The leader retries n1 with a growing backoff. It prepares each request before the backoff, and sets the request's commit
-	// index after it. One backoff lasts from about 3.5 s to 5.5 s after the election.
+	// The leader retries n1 with a growing backoff. It prepares each request before the backoff, but sets the request's commit
+	// index afterwards. One such backoff begins about 3.5 s after the election, and ends at about 5.5 s.
 	time.Sleep(4500 * time.Millisecond)
 	releaseNext()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })

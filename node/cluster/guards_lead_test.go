@@ -13,7 +13,7 @@ import (
 // A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
 // disabled (guardOff). That run expects the failure which the guard prevents.
 
-// applyIf returns change if on is true, and a no-op otherwise.
+// applyIf returns the function "change" if "on" is true, and a no-op otherwise.
 func applyIf(on bool, change func(*Config)) func(*Config) {
 	if on {
 		return change
@@ -109,8 +109,8 @@ func (f *fleet) mustExitAndBeReplaced(leader *node) {
 }
 
 // If two AppendEntries requests to a follower may be in flight and the first is rejected, Raft's replication goroutine can block
-// forever. This happens if it sends a third request before it notices the rejection. When both events are ready, it selects one
-// at random.
+// forever. This happens if the goroutine sends a third request before it notices the rejection. If both the send and the
+// rejection are ready, its select statement picks one at random.
 func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()

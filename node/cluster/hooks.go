@@ -14,7 +14,7 @@ import (
 const snapshotReplyDelay = 100 * time.Millisecond
 
 // storageHooks implements raftlog.Node and fsm.Node, the callbacks from the Raft log and the state machine into the Cluster. Raft
-// uses both during its startup, so the hooks must work before c.raft has started.
+// uses the log and the state machine during its startup, so the hooks must work before c.raft has started.
 type storageHooks struct{ c *Cluster }
 
 // DurableIndex implements raftlog.Node.

@@ -33,7 +33,7 @@ func (s *server) moveTo(dir string) {
 	s.dir = dir
 }
 
-// mustRefuseToStart starts the node, and requires it to fail with an Invalid error that contains every string in why.
+// mustRefuseToStart starts the node, and requires it to fail with an Invalid error that contains all the given strings.
 func (s *server) mustRefuseToStart(why ...string) {
 	s.f.t.Helper()
 	s.start()

@@ -68,7 +68,8 @@ func (r bitFlipReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A node that was down for longer than the Raft log reaches back receives a snapshot, even if the first attempt to send it fails.
+// A node whose missing entries have been truncated from the Raft log receives a snapshot, even if the first attempt to send it
+// fails.
 func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

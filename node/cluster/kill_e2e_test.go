@@ -178,8 +178,8 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Logf("%d rounds: %d records, %d erased", rounds, len(have), len(gone))
 }
 
-// runAndKill runs a child process on dir for a while, and kills it. It records the acknowledged writes in have and the
-// acknowledged erasures in gone, and returns the highest Raft index among them.
+// runAndKill runs a child process on dir for a while, and kills it. It records the acknowledged writes in the map "have" and the
+// acknowledged erasures in the map "gone". It returns the highest Raft index among them.
 func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, gone map[registry.ID]bool) (index uint64) {
 	t.Helper()
 	exe, err := os.Executable()

@@ -151,8 +151,8 @@ func (l *leadership) stopProposing() {
 	l.retryNow()
 }
 
-// Explain replaces a generic error with a more specific one if this node knows the cause, which Raft's own errors do not name. If
-// err reports an unknown outcome, so does the result.
+// Explain replaces a generic error with a more specific one if this node knows the cause. Raft's own errors do not name the
+// cause. If err reports an unknown outcome, so does the result.
 func (l *leadership) Explain(err error) error {
 	fault := l.ownFault()
 	switch {

@@ -38,7 +38,7 @@ func newNode(c *Cluster, st *state.Store, dir string, disk *logDisk) *node {
 	return &node{Cluster: c, st: st, dir: dir, disk: disk, users: semaphore.NewWeighted(maxUsers)}
 }
 
-// use calls do while keeping the state open. If the state is already closed, it skips do and returns false.
+// use runs the given function while keeping the state open. If the state is already closed, use returns false without running it.
 func (n *node) use(do func()) bool {
 	_ = n.users.Acquire(context.Background(), 1)
 	defer n.users.Release(1)

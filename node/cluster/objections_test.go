@@ -299,8 +299,8 @@ func (f *fleet) waitForVote(name string) {
 	})
 }
 
-// The witness cosigns a checkpoint, but its response is lost, so n1, which signed it, is the only node that knows of it. Later
-// leaders must not mistake that checkpoint for evidence of a rollback, whatever happens to n1.
+// The witness cosigns a checkpoint that n1 has signed, but the response is lost, so no other node knows of the checkpoint. Later
+// leaders must not mistake it for evidence of a rollback, whatever happens to n1.
 func TestUnpublishedCheckpointIsNotMistakenForRollback(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {

@@ -53,8 +53,8 @@ func (c *Cluster) networkCause() string {
 	return c.describeOutages(startup.VoterNames(c.raft.Members()), 0)
 }
 
-// PeerWarning names the members that have been unreachable for Config.ReportWait, and why. The text contains no host names or
-// paths. It is "" if all members are reachable, or if the fault is local.
+// PeerWarning names the members that have been unreachable for Config.ReportWait, and gives the reasons. The text contains no
+// host names or paths. It is "" if all members are reachable, or if the fault is local.
 func (c *Cluster) PeerWarning() string {
 	if c.cfg.NetFault() != nil {
 		return ""
@@ -84,7 +84,8 @@ func (c *Cluster) LostVoters() (total int, lost []string) {
 	return len(voters), lost
 }
 
-// Leaderless reports whether this node has known no leader for longer than an election normally takes, or since its start.
+// Leaderless reports whether this node has been without a leader for longer than an election normally takes, or ever since it
+// started.
 func (c *Cluster) Leaderless() bool {
 	return c.raft.LeaderName() == "" && c.freshness.checkBounded() != nil
 }
@@ -93,8 +94,8 @@ func (c *Cluster) Leaderless() bool {
 // can reach each other. Otherwise it returns "". Both sides report the warning. The text contains no host names or paths.
 func (c *Cluster) SplitWarning() string { return c.others.SplitWarning() }
 
-// LeftBehind reports whether a recovered node has told this node that the recovery dropped it, so that it is on the old side of a
-// split brain. Normally only a leader queries other nodes for that.
+// LeftBehind reports whether this node is on the old side of a split brain: a recovered node has told it that the recovery
+// dropped it. Normally only a leader queries other nodes about this.
 func (c *Cluster) LeftBehind() bool { return c.others.LeftBehind() }
 
 // describeOutages lists the named nodes whose outage has lasted for at least minimum, or returns "".

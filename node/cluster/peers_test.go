@@ -39,8 +39,8 @@ func TestIsolatedNodeReportsCauseWithoutLeakingHostNames(t *testing.T) {
 		f.makeLeader("n1")
 		n3 := f.server("n3").node()
 
-		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks that the errors of Ready, Bounded
-		// and ReadIndex contain want but not unwanted.
+		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks that the errors of Ready,
+		// CheckBoundedRead and ReadIndex contain the text "want", and not the text "unwanted".
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)

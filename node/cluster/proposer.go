@@ -53,7 +53,7 @@ type proposer struct {
 // proposal is a validated command that waits to be proposed.
 type proposal struct {
 	command state.Command
-	term    *lifecycle.LeaderTerm // the term of its validation; it must not be proposed in another
+	term    *lifecycle.LeaderTerm // the term in which it was validated; it must not be proposed in another
 	outcome chan<- outcome        // buffered, so that the proposer never waits for the submitter
 }
 

@@ -18,7 +18,7 @@ func (p *proposer) sendApproval(pr proposal) {
 		return
 	}
 
-	// Increment approvals before checking the term. While it is positive, this node cannot win a later term.
+	// Increment p.approvals before checking the term. While that counter is positive, this node cannot win a later term.
 	p.approvals.Add(1)
 	entry, refusal := p.approvalEntry(pr)
 	if entry == nil {
@@ -62,7 +62,7 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 
 	commands, known, err := p.state.ApprovalCommands(pr.command.Approval(), now)
 	if known != nil || err != nil {
-		// The state has changed since the submitter validated the approval. Moved makes the submitter validate it again, and
+		// The state has changed since the submitter validated the approval. PinChanged makes the submitter validate it again, and
 		// confirm this node's leadership before it reports a rejection.
 		return nil, outcome{result: state.Result{PinChanged: true}}
 	}

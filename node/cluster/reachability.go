@@ -34,8 +34,8 @@ func (c *Cluster) logReachability() {
 	})
 }
 
-// logMember logs a change in a member's reachability. logged is the previous message about the member's outage, and the result is
-// the current one. Each is "" for a reachable member.
+// logMember logs a change in a member's reachability. logged is the previous message about the member's outage. logMember returns
+// the current message. For a reachable member, the message is "".
 func (c *Cluster) logMember(member raft.Server, logged string) string {
 	name := string(member.ID)
 	lasted, err := c.others.Outage(name)

@@ -81,7 +81,7 @@ func TestWaitIndex(t *testing.T) {
 	})
 }
 
-// watchedContext calls waits whenever Done is called, so that a test can tell that a caller is about to block.
+// watchedContext calls its hook "waits" whenever Done is called, so that a test can detect that a caller is about to block.
 type watchedContext struct {
 	context.Context
 	waits func()

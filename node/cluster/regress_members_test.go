@@ -298,7 +298,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 	})
 }
 
-// waitingContext calls tell whenever Done is called, so that a test can detect that a caller is about to block.
+// waitingContext calls its hook "tell" whenever Done is called, so that a test can detect that a caller is about to block.
 type waitingContext struct {
 	context.Context
 	tell func()

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// replaceByStub stops a node, and connects a stub with the same name and address that handles RPCs with answer.
+// replaceByStub stops a node, and connects a stub with the same name and address. The stub serves RPCs with the given handler.
 func (f *fleet) replaceByStub(name string, answer peerrpc.Handler) peerrpc.Links {
 	f.t.Helper()
 	f.server(name).halt()

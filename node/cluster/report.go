@@ -1,7 +1,7 @@
 package cluster
 
-// This file has both sides of peerrpc.MethodFollowerReport. Every follower regularly sends a status report to the leader. The reply has
-// the leader's commit index, from which the follower learns how fresh its own state is.
+// This file has both sides of peerrpc.MethodFollowerReport. Every follower regularly sends a status report to the leader. The
+// reply has the leader's commit index, from which the follower learns how fresh its own state is.
 //
 // The call also distributes each member's high-water mark, the last entry that the member has applied. All members store these
 // marks, so that they can detect a member that restarts with an older copy of its data.
@@ -78,8 +78,8 @@ func (f *follower) ownReport() report.Report {
 	durable, _ := f.data.State.DurableIndex()
 	last, lastTerm := f.data.LastEntry()
 
-	// Read the applied index before assessing health. Some checks depend on the state, and the leader promotes a nonvoter on the
-	// assumption that the reported faults were found in a state with at least the reported index (membership.Eligibility).
+	// Read the applied index before assessing health, because some checks depend on the state. When the leader promotes a
+	// nonvoter, it assumes that the checks ran at or after the reported index (membership.Eligibility).
 	applied := f.machine.Applied()
 	assessment := f.health.Assess()
 	faults := assessment.AllFaults()

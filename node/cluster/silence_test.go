@@ -37,8 +37,7 @@ func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	}
 }
 
-// Check compares the states of all nodes. It waits for a node that scans slowly, but gives up on a node that has not responded
-// for 20 s.
+// CompareStates waits for a node that scans slowly, but gives up on a node that has not responded for 20 s.
 func TestStateCheckWaitsForSlowNodeButNotUnresponsiveNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

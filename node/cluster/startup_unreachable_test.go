@@ -137,7 +137,7 @@ func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 }
 
 // admits reports whether node "at" accepts a connection from node "from". As in package node, Cluster.IsKnown decides. A starting
-// node has no Cluster yet, and accepts only the founders, so that no other node can connect before Knows is able to reject it.
+// node has no Cluster yet, and accepts only the founders, so that no other node can connect before IsKnown is able to reject it.
 func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
 		return n.IsKnown(from)

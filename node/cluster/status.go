@@ -40,7 +40,7 @@ type Status struct {
 	Durable uint64 // index up to which the state is flushed to disk
 
 	LastLogIndex   uint64
-	LogBytes       int64         // size of the Raft log's entries; estimated for those from before the start
+	LogBytes       int64         // size of the Raft log's entries; estimated for entries written before this start
 	LogStalled     time.Duration // duration of the Raft log write in progress
 	ErasurePending time.Duration // age of the oldest erasure that is still in a file; 0 if there is none
 	FreeDiskBytes  uint64        // free bytes of the file system, at most a second old
@@ -72,7 +72,7 @@ type Status struct {
 	// Forwarded counts the writes sent to the leader. ForwardErrors counts the ones whose outcome is unknown, or that the leader
 	// could not accept.
 	Forwarded, ForwardErrors uint64
-	// Pauses counts how often this process was paused while it led, for so long that another node might have been elected.
+	// Pauses counts the times that this process, as the leader, was paused long enough for another node to be elected.
 	Pauses uint64
 	// SnapshotsSent counts the snapshots made for nodes that need entries which the Raft log has already dropped.
 	SnapshotsSent uint64
@@ -182,7 +182,8 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{errtext.Private(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLog(err)), err.Error())}
 	}
 
-	// named is the ability whose fault would only repeat err. The loop below skips that fault.
+	// The variable "named" holds the ability that err already covers. The loop below skips that ability's fault, which would only
+	// repeat err.
 	named, err := wire.AbilityClock, c.clocks.Warning(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()

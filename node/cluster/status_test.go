@@ -103,7 +103,7 @@ func TestLeaderChangeIsDetectedOncePerTerm(t *testing.T) {
 	}
 }
 
-// Status and Known fill in the fields from which the metrics are computed.
+// Status and LocalOverview fill in the fields from which the metrics are computed.
 func TestStatusPopulatesMetricFields(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

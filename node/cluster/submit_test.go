@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Resubmitting an operation returns its original result with Known set, and adds nothing to the Raft log.
+// Resubmitting an operation returns its original result, marked as a duplicate, and adds nothing to the Raft log.
 func TestSubmitIsIdempotent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

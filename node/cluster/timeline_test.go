@@ -78,7 +78,7 @@ func TestRecoveryBeginsNewTimeline(t *testing.T) {
 		deposed := f.makeLeader("n1")
 		f.mustSeal() // so that n1 appends no seal before it is isolated
 
-		// All nodes' logs agree up to the position in shared. Then n1 is isolated, and appends an entry that only it has.
+		// All nodes' logs agree up to the position "shared". Then n1 is isolated, and appends an entry that only it has.
 		f.waitSettled()
 		shared := deposed.st.NextPosition()
 		before := deposed.st.Timelines()

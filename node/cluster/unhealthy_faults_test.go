@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// persistentFault is a persistent fault that a test injects into a host. Restarting the node does not clear it.
+// persistentFault is a fault that a test injects into a host. Restarting the node does not clear it.
 type persistentFault struct {
 	name    string
 	ability wire.Ability

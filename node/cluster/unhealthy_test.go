@@ -312,9 +312,9 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 	return p, r.Position
 }
 
-// mustWork requires a write to succeed within limit and, if proved is set, its proof to follow. It returns how long each took. It
-// first waits a second, because a leader may need that long to detect its fault. That second is included in the results unless
-// the first attempt succeeds at once.
+// mustWork requires a write to succeed within limit. If proved is set, the write must also become provable. mustWork returns how
+// long each took. It first waits a second, because a leader may need that long to detect its fault. That second is included in
+// the results unless the first attempt succeeds at once.
 func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	run.t.Helper()
 	const grace = health.ProbeInterval + 100*time.Millisecond

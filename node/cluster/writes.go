@@ -53,8 +53,10 @@ type submission struct {
 	alwaysInvalid bool // invalid in any state, so a follower may reject it locally
 }
 
-// validateFunc validates a write against the current state. It returns one of three things: p, the command to propose; known, the
-// original result if the same write was applied before; or err, the reason for refusing the write.
+// validateFunc validates a write against the current state. It returns one of three results:
+//   - p is the command to propose.
+//   - known is the original result, if the same write was applied before.
+//   - err is the reason for rejecting the write.
 type validateFunc func(now registry.Millis) (p state.Proposal, known *state.Result, err error)
 
 // signedSubmission returns the submission that writes a signed object.
@@ -113,9 +115,11 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 	}
 	defer release()
 
-	// If the write can never be valid, reject it here, to spare the leader. The result differs from the leader's in one harmless
-	// case: the write is a badly signed copy of a valid one that this node has not applied yet. The leader would return the valid
-	// write's result, and this node returns an error. Without a policy, this node cannot validate anything yet.
+	// If the write can never be valid, reject it here, to spare the leader. A node without a policy skips this step, because it
+	// cannot validate anything yet.
+	//
+	// The result differs from the leader's in one harmless case: the write is a badly signed copy of a valid one that this node
+	// has not applied yet. The leader would return the valid write's result, whereas this node returns an error.
 	if s.alwaysInvalid && w.state.Policy() != nil {
 		_, known, err := s.validate(w.clocks.Now())
 		if known != nil {

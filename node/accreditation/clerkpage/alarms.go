@@ -65,8 +65,9 @@ func (r *row) hasInForce(n note) bool {
 
 func (r *row) isDeclined() bool { return decline.Is(r.Accreditation.Status, r.Accreditation.Reason) }
 
-// setNotes attaches notes to the row. If the application was declined against the clerks' last decision, setNotes puts it back
-// into the queue. It stays there until the clerks decline it too, and no downloaded file has another decision on it.
+// setNotes attaches notes to the row. If the registry shows a decline that contradicts the clerks' last decision, setNotes puts
+// the application back into the queue. The application leaves the queue once the clerks have declined it too and no downloaded
+// file has a different decision on it.
 func (r *row) setNotes(all []note) {
 	r.Notes = all
 	if r.Waits != "" || !r.isDeclined() || len(all) == 0 {

@@ -40,7 +40,8 @@ const (
 // changes.
 func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes)) }
 
-// staleness returns a message about what has changed since the form with the fingerprint read was shown, or "" if nothing has.
+// staleness describes what has changed since the form was shown, or returns "" if nothing has. read is the form's fingerprint,
+// from view.Read.
 func (v view) staleness(read string) string {
 	switch {
 	case !strings.HasPrefix(read, digest(v.Head, v.Accreditation)):
@@ -69,7 +70,7 @@ func (v view) Mail() string {
 		escape("Your application for accreditation: "+v.Name))
 }
 
-// read fetches the current application of the organisation whose ID is typed, and runs its checks.
+// read fetches an organisation's current application, and runs its checks. typed is the organisation's ID, not yet parsed.
 func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
 	id, err := input.ID(typed)
 	if err != nil {

@@ -38,7 +38,8 @@ type scan struct {
 	done chan struct{}
 	err  error // set before done is closed
 
-	// opened holds the applications that clerks opened during the scan, whose own copies may be older. listCache.mu guards it.
+	// opened holds the applications that clerks opened during the scan, because the scan may have read older versions. It is
+	// guarded by listCache.mu.
 	opened map[registry.ID]*accreditation.Entry
 }
 

@@ -1,4 +1,4 @@
-// Package clerkpage serves the web page of dcann org desk, on which a clerk decides applications for accreditation. It holds no
+// Package clerkpage serves the web page of "dcann org desk", on which a clerk decides applications for accreditation. It holds no
 // key and writes nothing to the registry. Its pages use no JavaScript.
 //
 // It searches for look-alikes in a cached list of all organisations, plus the applications that were opened since that list was
@@ -72,10 +72,9 @@ func Open(dir string, c *client.Client, domains *accreditation.DomainChecker, no
 	return d, nil
 }
 
-// Close closes the notes database.
 func (d *Server) Close() error { return d.notes.db.Close() }
 
-// WriteLink writes the page's link for the listening address at to LinkFile, and returns the link.
+// WriteLink builds the page's link from the listening address, writes it to LinkFile, and returns it.
 func (d *Server) WriteLink(at net.Addr) (string, error) {
 	link := fmt.Sprintf("http://%s/%s/", at, d.token)
 	return link, durable.WriteFile(filepath.Join(d.dir, LinkFile), []byte(link+"\n"), 0o600)
@@ -101,7 +100,7 @@ func (d *Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) er
 // IsLoopback reports whether host is localhost or a loopback address. It does not query DNS.
 func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
-// handler returns the page's routes. It rejects any request that another site open in the clerk's browser could have made.
+// handler returns the page's routes. It rejects any request that could have come from another site in the clerk's browser.
 func (d *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /{$}", handle(d.list))

@@ -240,7 +240,7 @@ func (d *Server) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 // reportedFor is how long the decision file still includes a decision that needs no signature.
 const reportedFor = 7 * 24 * time.Hour
 
-// decisions serves the decision file for dcann sign. A decision that needs a signature stays in the file until it is in force.
+// decisions serves the decision file for "dcann sign". A decision that needs a signature stays in the file until it is in force.
 func (d *Server) decisions(w http.ResponseWriter, r *http.Request) error {
 	l, err := d.cache.fresh(r.Context())
 	if err != nil {

@@ -30,8 +30,8 @@ const (
 )
 
 // decideStepDown returns the next action for a leader with the given faults, and the time at which its step-down is due. That
-// time is zero while there is no reason to step down, and the caller passes it back as dueAt in the next call. hasMuted is true
-// if the leader has already muted itself during the current network fault; it does so only once.
+// time is zero while there is no reason to step down. The caller passes it back as dueAt in the next call. hasMuted is true if
+// the leader has already muted itself during the current network fault; it mutes itself only once per fault.
 func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt, now time.Time) (action, time.Time) {
 	healthier := healthierFilter(faults.Rank())
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })

@@ -91,7 +91,8 @@ func (e *EarlyElection) beginCampaign() {
 	e.campaign.Store(c)
 }
 
-// campaignAgainst returns the current campaign, and reports whether it is still running, is for term, and has member as a rival.
+// campaignAgainst returns the current campaign. It also reports whether that campaign is still running, is for the given term,
+// and has the given member as a rival.
 func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*campaign, bool) {
 	c := e.campaign.Load()
 	return c, c != nil && c.term == term && c.ctx.Err() == nil && c.rivals[member] != nil
@@ -100,8 +101,8 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 // RequestPreVote requests a voter's pre-vote for term by calling ask, and returns the result that Raft should count.
 //
 // A voter rejects pre-votes until it too has timed out on the leader, and Raft would retry only after an election timeout. So
-// during a campaign, RequestPreVote retries as soon as the voter requests a pre-vote itself. An unhealthy voter never does that,
-// so it also retries once after a pause that is longer than the heartbeat interval.
+// during a campaign, RequestPreVote retries as soon as the voter requests a pre-vote itself. An unhealthy voter never requests
+// one, so RequestPreVote also retries once after a pause that is longer than the heartbeat interval.
 func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, ask func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {

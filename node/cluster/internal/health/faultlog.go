@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// How long a follower may lag behind the commit index before this is logged. Lag is normal after a join, restart or write burst.
+// How long a follower may lag behind the commit index before the lag is logged. Lag is normal after a join, restart or write
+// burst.
 const (
 	quietPeriod   = 5 * time.Second // after this, log a warning
 	catchUpPeriod = time.Minute     // after this, log an error

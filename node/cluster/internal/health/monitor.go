@@ -115,16 +115,16 @@ func (m *Monitor) Run() {
 		m.Storage.sample()
 		m.Replication.Sample()
 
-		// The local clock check (clock.Watch) logs its own warnings, so omit the clock fault here to avoid logging it twice. Keep
-		// it, however, if this loop has already logged a clock fault, such as an offset from the other nodes. Dropping it then
-		// would be logged as a recovery.
+		// The local clock check (clock.Watch) logs its own warnings, so omit the clock fault here to avoid logging it twice. But
+		// keep the fault if this loop has already logged a clock fault, such as an offset from the other nodes. Otherwise its
+		// disappearance would be logged as a recovery.
 		behind := m.Backlog.Fault() != nil // also checked before Assess, because the backlog can clear meanwhile
 		faults := m.Assess().AllFaults()
 		if m.Clocks.Warning(CheckAsAnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 
-		if m.IsRemoved() { // its calls are rightly rejected, and its removal has been logged
+		if m.IsRemoved() { // the peers rightly reject this node's calls, and its removal has been logged
 			return
 		}
 		onlyBehind := (behind || m.Backlog.Fault() != nil) && m.Storage.checkWritable() == nil

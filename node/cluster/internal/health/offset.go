@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/report"
 )
 
-// maxClockStep is the largest step of this node's clock after which earlier reports are still used. A report holds the sender's
+// maxClockStep is how far this node's clock may be stepped before earlier reports become unusable. A report holds the sender's
 // offset from this node's clock, and a larger step makes that offset invalid.
 const maxClockStep = clock.MaxOffset / 10
 

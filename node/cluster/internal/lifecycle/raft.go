@@ -76,15 +76,14 @@ func IsNotAppended(err error) bool {
 // Compare LeaderTerms by pointer. A leader that stops proposing and resumes in the same Raft term gets a new LeaderTerm.
 type LeaderTerm struct{ Term uint64 }
 
-// Participation tracks whether this node takes part in Raft yet. A starting node first checks with its peers that its data is not
-// an old copy, with which it must not vote. Until then, Raft runs and the node serves stale reads, but it receives no Raft
-// messages and does not campaign. Participation is safe for concurrent use.
+// Participation tracks whether this node takes part in Raft yet. A node must not vote with an old copy of its data, so a starting
+// node first checks its data with its peers. Until that check passes, Raft runs and the node serves stale reads, but it receives
+// no Raft messages and does not campaign. Participation is safe for concurrent use.
 type Participation struct {
 	once    sync.Once
 	started chan struct{}
 }
 
-// NewParticipation returns a Participation that has not started.
 func NewParticipation() *Participation { return &Participation{started: make(chan struct{})} }
 
 // Start lets the node take part in Raft. Further calls do nothing.

@@ -144,7 +144,7 @@ func (c *Comparer) HasStateMismatch(name string) bool {
 	return c.differs[name]
 }
 
-// swapDiffers stores the result for a member, and returns the previous one.
+// swapDiffers records whether a member's state differs, and returns the previous value.
 func (c *Comparer) swapDiffers(name string, differs bool) (previous bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

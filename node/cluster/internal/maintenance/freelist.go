@@ -18,8 +18,8 @@ type freelistCost struct {
 	wasted  int64  // freelist bytes written since the list became long
 }
 
-// isRewriteDue reports whether writing the freelist has cost as many bytes as rewriting the file would. Bulk writes use up the
-// free pages before that point, but single writes do not. appends is the total number of appends so far.
+// isRewriteDue reports whether writing the freelist has cost as many bytes as rewriting the file would. Bulk writes reuse the
+// free pages before the cost gets that high, but single writes do not. appends is the total number of appends so far.
 func (f *freelistCost) isRewriteDue(appends uint64, freeBytes, logBytes int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

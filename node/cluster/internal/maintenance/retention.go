@@ -26,7 +26,7 @@ type Retention struct {
 type receiver struct {
 	index      uint64    // the snapshot's index; a leader that missed a reply resends entries from here
 	reached    uint64    // the receiver's applied index
-	progressAt time.Time // when reached last rose, or the transfer ended; zero during the transfer
+	progressAt time.Time // when the receiver last advanced, or the transfer ended; zero during the transfer
 }
 
 // peerIndex is the retain index that another node last reported.
@@ -94,7 +94,7 @@ func (r *Retention) LocalRetainIndex() (index uint64) {
 	return index
 }
 
-// RecordPeerIndex records the lowest Raft index that must be kept according to the node named from.
+// RecordPeerIndex records the lowest Raft index that must be kept, as reported by the named node.
 func (r *Retention) RecordPeerIndex(from string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

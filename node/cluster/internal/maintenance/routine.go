@@ -19,8 +19,8 @@ const probeInterval = 10 * time.Second
 // Routine runs the once-a-second maintenance tasks, such as flushing the state and trimming the Raft log.
 type Routine struct {
 	Name          string        // this node's name
-	FlushInterval time.Duration // time after the last flush at which the next is due
-	FlushBytes    int64         // bytes applied since the last flush at which the next is due
+	FlushInterval time.Duration // the longest time between two flushes
+	FlushBytes    int64         // a flush is due once this many bytes have been applied since the last one
 
 	Life           *lifecycle.Lifetime
 	Log            *raftlog.Log

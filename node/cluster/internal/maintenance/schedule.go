@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// Schedule divides the erasure deadline among the stages of an erasure scrub.
+// Schedule divides the erasure deadline among the stages of an erasure scrub. Each stage may take a share of Deadline:
+//   - In the state's tables, an erasure waits for the next pass to start (1/3), for that pass to end (1/6), and for older
+//     snapshots to be released (1/3).
+//   - In the Raft log, it waits for snapshot receivers to catch up (2/3), and for the next rewrite (1/6).
 //
-// In the state's tables, an erasure waits for the next pass to start (at most a third of Deadline), for that pass to end (a
-// sixth), and for older snapshots to be released (a third). In the Raft log, it waits for snapshot receivers to catch up (two
-// thirds), and for the next rewrite (a sixth). The last sixth is slack.
+// In both cases, the remaining 1/6 is slack.
 type Schedule struct {
 	Period        time.Duration // minimum time between passes, and minimum age at which Raft entries are removed
 	Deadline      time.Duration // time within which erased data must be gone; at least three periods
@@ -33,8 +34,7 @@ func (s Schedule) passPeriod(stateBytes uint64) time.Duration {
 	return periods * s.Period
 }
 
-// stepDelay returns when a pass may take its next step, measured from its start. progress is the fraction of the pass that is
-// done.
+// stepDelay returns how long after the start of a pass its next step may run. progress is the fraction of the pass that is done.
 func (s Schedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
 	if stateBytes < bytesPerPeriod {
 		return 0
@@ -45,8 +45,8 @@ func (s Schedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
 // logRetention is the age at which a Raft entry may be scrubbed. The 10% margin covers a node's startup after a period offline.
 func (s Schedule) logRetention() time.Duration { return s.Period + s.Period/10 }
 
-// maxHold is the longest that an erasure waits for a snapshot's reader, or for a receiver that needs the entries after a
-// snapshot.
+// maxHold is the longest time that a snapshot may delay an erasure, either because it is still being read, or because its
+// receiver needs the Raft entries that follow it.
 func (s Schedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 
 func (s Schedule) logRewriteInterval() time.Duration { return s.Period / 2 }

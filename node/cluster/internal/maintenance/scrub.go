@@ -160,7 +160,8 @@ func (s *Scrubber) expireSnapshots() error {
 	return nil
 }
 
-// recordProgress dequeues the erasures whose data is gone from all files, and persists the index up to which that holds.
+// recordProgress dequeues the erasures whose data is gone from all files. It then persists the index up to which all files are
+// clean.
 func (s *Scrubber) recordProgress(ctx context.Context) error {
 	if s.ProgressLock.Acquire(ctx, 1) != nil {
 		return ctx.Err()
@@ -190,7 +191,8 @@ func (s *Scrubber) recorded() uint64 {
 	return index
 }
 
-// isClean reports whether no erasure is pending. It checks the queue too, as an installed snapshot has another node's tables.
+// isClean reports whether no erasure is pending. It also checks the state's erasure queue, because an installed snapshot brings
+// in another node's tables, which may not be clean.
 func (s *Scrubber) isClean() bool {
 	return s.recorded() == s.State.ErasureIndex() && !s.isQueued(math.MaxUint64)
 }

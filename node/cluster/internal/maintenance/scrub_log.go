@@ -25,8 +25,9 @@ type logScrub struct {
 	backups map[fsm.SnapshotInfo]time.Time // when the snapshot of each recent backup was last seen
 }
 
-// minAge returns the age at which Raft entries may be removed. It is extended by the duration of any recent backup, because the
-// first change file after a backup starts at the backup's snapshot, but is written only once the backup is complete.
+// minAge returns the age at which Raft entries may be removed. That age is extended by the duration of any recent backup. The
+// first change file after a backup needs all entries since the backup's snapshot, but is written only once the backup is
+// complete.
 func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	for _, snapshot := range s.StateDir.Snapshots() {
 		if snapshot.IsBackup() {

@@ -51,7 +51,7 @@ type stallDetector struct {
 	observed lifecycle.Stopwatch // how long the checks have seen the current write as slow
 }
 
-// interval is how often hangs must be called.
+// interval returns how often the method "hangs" must be called.
 func (d *stallDetector) interval() time.Duration { return max(d.timeout/4, 10*time.Millisecond) }
 
 // hangs reports whether the current write hangs. stalled is how long it has taken so far, or 0 if there is no write.

@@ -6,8 +6,8 @@ import (
 )
 
 // A pause of the whole process during a write must not be mistaken for a hung disk, which would make the node exit. A write is
-// hung only if it has exceeded the timeout (8 s here), and at least three checks have seen it stalled. In the cases, a jump to 60
-// s is a process pause.
+// hung only if it has exceeded the timeout (8 s here), and at least three checks have seen it stalled. In the table, a jump to
+// one minute simulates a process pause.
 func TestProcessPauseIsNotMistakenForHungDisk(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
