@@ -65,7 +65,7 @@ func keyOf(account string) []byte {
 }
 
 // link durably links the account to want. If the account has an unexpired link to another passport, link changes nothing and
-// returns that link. A link to the passport gone, which has been deactivated, is overwritten even if it has not expired.
+// returns that link. The exception is gone, the ID of a deactivated passport: a link to it is overwritten even before it expires.
 func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)

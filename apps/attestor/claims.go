@@ -50,8 +50,8 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	return nil
 }
 
-// unverify deletes the NAME_verified flags that vouch for the identity provider's claim their. NAME can be the provider's name
-// for the claim, or the attestor's.
+// unverify deletes the NAME_verified flags of one claim, which the identity provider calls "their". NAME can be either the
+// provider's or the attestor's name for that claim.
 func (l *login) unverify(claims map[string]any, their string) {
 	for flag, value := range claims {
 		name, ok := strings.CutSuffix(flag, "_verified")

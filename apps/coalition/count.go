@@ -34,7 +34,6 @@ const (
 	Unreadable     Outcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
 )
 
-// Outcomes lists every Outcome.
 var Outcomes = []Outcome{Counted, DuplicateGrant, BadAnswer, WrongTerms, ReadRefused, GrantEnded, Unreadable}
 
 const (
@@ -50,7 +49,7 @@ const (
 
 // reading is the result of reading one member's answer.
 type reading struct {
-	from, at member // from is the stored grant; at is its last successor, or equals from if it was not replaced
+	from, at member // from is the stored grant; at is its newest replacement, or from if there is none
 	outcome  Outcome
 	passport registry.ID
 	iat      int64

@@ -121,7 +121,8 @@ func answer(age, value int) string {
 	return string(rogue.Must(compare.ParseQuestions(served)).EncodeAnswer(compare.Answer{"age": age, "value": value}))
 }
 
-// storeAnswer stores an answer in a new strand, and returns an unsigned grant of that strand that accepts the coalition's offer.
+// storeAnswer stores an answer in a new strand. It returns an unsigned grant that covers the strand and accepts the coalition's
+// offer.
 func (s *fixture) storeAnswer(p gatetest.Passport, v *gatetest.Vault, strand, text string) grant.Content {
 	path := p.AddStrand(v, strand, registry.Granted, gatetest.Purchases).Strand.Path
 	if text != "" {

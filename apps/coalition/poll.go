@@ -134,8 +134,8 @@ func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor s
 	return revoked, context.DeadlineExceeded
 }
 
-// pollDropped rereads a gate's receipts from the first grant that was dropped because of MaxMembers. It does so only if
-// the gate now has room for more members.
+// pollDropped rereads a gate's receipts, starting at the first grant that was dropped because of MaxMembers. It does nothing
+// unless the gate has room for more members again.
 func (c *Coalition) pollDropped(ctx context.Context, provider registry.ID) error {
 	cursor, err := c.store.rewind(ctx, provider, c.MaxMembers)
 	if err != nil {

@@ -57,7 +57,7 @@ type change struct {
 	member
 	live  bool
 	after string // if the change comes from a receipt: the cursor before that receipt
-	swap  bool   // replaces a member at the same gate, which is removed next, so MaxMembers does not apply
+	swap  bool   // the added member replaces one at the same gate, so MaxMembers does not apply
 }
 
 type store struct{ rows storage.Rows }

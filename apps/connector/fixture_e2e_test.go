@@ -258,7 +258,7 @@ type process struct {
 
 	mu   sync.Mutex
 	runs []*proc.Process
-	up   bool // the last run has not been stopped
+	up   bool // the process was started and has not been stopped
 }
 
 // start starts the connector, and waits until it serves requests. It does nothing if the connector is already running.

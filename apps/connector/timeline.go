@@ -21,8 +21,8 @@ type timelineRow struct {
 	// BackedUp is the time of the last backup. If a newer backup of this timeline exists, the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
 
-	// Credible is the time of the last backup that was not dated in the far future. It is used while BackedUp is in the far
-	// future. BackedUp is not overwritten, because the current clock may be the one that is wrong.
+	// Credible is the last backup time that was not in the far future. It stands in for BackedUp while BackedUp is in the far
+	// future. BackedUp itself is kept, because it may be correct and the current clock wrong.
 	Credible time.Time `json:"credible,omitzero"`
 }
 
@@ -36,7 +36,7 @@ func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, erro
 			if err := t.Lock(keyFormat); err != nil {
 				return err
 			}
-			if _, err := t.Get(keyFormat); err != nil { // a store that has lost its data must stay empty, so that it can be restored
+			if _, err := t.Get(keyFormat); err != nil { // do not write to a store that has lost its data: a restore needs it empty
 				return err
 			}
 			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector created it first

@@ -1,5 +1,5 @@
-// Package demo implements dcann demo. It starts real servers on this machine, and runs a scripted walkthrough on them, called a
-// story, which checks the result of each step.
+// Package demo implements "dcann demo". It starts real servers on this machine, and runs a story on them: a scripted walkthrough
+// that checks the result of each step.
 //
 // The stories are in story.go. The short story shows a passport and a grant, with two registries, two gates and a shop. The long
 // story adds faults and further applications. Both run the commands that they print, and manage their servers as an operator
@@ -37,7 +37,7 @@ type Env struct {
 	Variables []string
 }
 
-// Options are the flags of dcann demo.
+// Options are the flags of "dcann demo".
 type Options struct {
 	Data, HTTP, App     string
 	Once, Full, NoStory bool

@@ -25,7 +25,7 @@ func (s *useScenes) aliceShowsHerNumber(ctx context.Context) (err error) {
 	return s.browser.visit(ctx, s.browser.await, "$back", http.StatusOK, attestorName+": "+madeUpNumber)
 }
 
-// getLink runs dcann link get, and logs Alice in at the address that it prints.
+// getLink runs "dcann link get", and logs Alice in at the address that the command prints.
 func (s *useScenes) getLink(ctx context.Context, line string) error {
 	s.sh.print("$ dcann " + line)
 	args := strings.Fields(line + " --yes" + asAlice)

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// withoutSocket is a flag for dcann cluster init. By default, the admin socket is a Unix socket in the node's data directory, but
-// the demo's path may be too long for that. setAdminAddresses gives each node a TCP port instead.
+// withoutSocket is a flag for "dcann cluster init". By default, the admin socket is a Unix socket in the node's data directory,
+// but the demo's path may be too long for that. setAdminAddresses gives each node a TCP port instead.
 const withoutSocket = "--set=admin=off"
 
 var adminSetting = regexp.MustCompile(`(?m)^admin: .*$`)
@@ -38,9 +38,9 @@ func setAdminAddresses(dir string, addresses []string) error {
 	return nil
 }
 
-// confirmClock runs dcann cluster confirm-clock whenever node n suspects its clock, until ctx ends. Where uptime excludes sleep,
-// as on macOS or in a virtual machine, a node sees its clock jump after the machine has slept. It then rejects writes until the
-// clock is confirmed.
+// confirmClock runs "dcann cluster confirm-clock" whenever node n suspects its clock, until ctx ends. Where uptime excludes
+// sleep, as on macOS or in a virtual machine, a node sees its clock jump after the machine has slept. It then rejects writes
+// until the clock is confirmed.
 func (c *fleet) confirmClock(ctx context.Context, n *process) {
 	for timeutil.Sleep(ctx, time.Second) {
 		if n.suspectsClock(ctx) {

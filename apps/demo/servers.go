@@ -31,7 +31,7 @@ type servers struct {
 	fleet   *fleet   // the running registry nodes and other servers
 	env     []string // environment variables for those processes
 
-	policyAbroad string // extra dcann cluster init flags for the foreign country
+	policyAbroad string // extra flags for the foreign country's "dcann cluster init"
 }
 
 // The codes of the two countries. Alice and the shop are at home, and the vaults are abroad.
@@ -47,8 +47,8 @@ func (s *servers) nodesOf(country string) []*process {
 	})
 }
 
-// open starts both countries and the shop. nodes is the number of nodes in the home registry. stop stops all of the story's
-// servers.
+// open starts both countries and the shop, and returns a function that stops all of the story's servers. nodes is the number of
+// nodes in the home registry.
 func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
 	defer func() {
 		if err != nil {
@@ -119,7 +119,7 @@ func (s *servers) awaitZone(ctx context.Context) error {
 const addressesOfNode = 3
 
 // initCountry writes the config files of a country's nodes, and the country's root zone entry. The first node serves clients at
-// listen. It sets the shell variable named after the country code to the URLs of all nodes.
+// listen. initCountry stores the URLs of all nodes in a shell variable that is named after the country code.
 func (s *servers) initCountry(ctx context.Context, code, listen string, free []string) error {
 	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost %s", code, withoutSocket)
 	if code == abroad {
@@ -208,8 +208,8 @@ func (s *servers) register(ctx context.Context, id, name, country, flags string)
 	return s.accredit(ctx, "org accredit --yes", s.sh.vars[id], country)
 }
 
-// withoutDomainCheck is the command that accredits an organisation whose website is not running yet. org accredit would fail
-// there, because it checks the domain.
+// withoutDomainCheck is the command that accredits an organisation whose website is not running yet. The usual "org accredit"
+// would fail, because it checks the domain.
 const withoutDomainCheck = "org status --status active"
 
 // accredit runs the given accreditation command as the operator, and waits until the registry can prove the accreditation.

@@ -41,9 +41,10 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 	return g.folders.Each(ctx, filter, fn)
 }
 
-// AddFolder assigns a folder of the provider's choice, such as an account's directory at the upstream, to a passport under the
-// given id. If folder is not a valid strand path, such as anna@example.org, the strand gets a random path that is mapped to it.
-// AddFolder is idempotent. A new assignment fails unless the registry proves that the passport is active.
+// AddFolder assigns a folder to a passport, under the given id. The provider chooses the folder, for example an account's
+// directory at the upstream. A name such as anna@example.org is not a valid strand path, so the strand then gets a random path
+// that is mapped to the folder. AddFolder is idempotent. A new assignment fails unless the registry proves that the passport is
+// active.
 func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder string) (MappedFolder, error) {
 	if err := rows.ReadOnly(g.config.ReadOnly).Check(); err != nil {
 		return MappedFolder{}, err

@@ -95,8 +95,8 @@ func TestRestoreReplaysRevocations(t *testing.T) {
 		s.equal("receipts", s.events(s.holder()), "granted granted restored revoked")
 		s.noError(s.read(s.shopSession(s.live)))
 
-		// The receipts written since the restore (all but the first two) must chain with those that the holder received before
-		// it.
+		// All receipts but the first two were written since the restore. They must continue the chain of receipts that the holder
+		// received earlier.
 		chains := grant.Chains{}
 		for _, r := range append(s.receipts, s.listReceipts()[2:]...) {
 			s.noError(chains.Add(r))

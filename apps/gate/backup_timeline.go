@@ -8,9 +8,9 @@ import (
 )
 
 // Timeline returns the ID of the store's timeline, so that retention never deletes one timeline's backups in favour of another's.
-// Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins a new one. So does a
-// gate that may be running on a copy of the database, and it keeps that timeline when it is promoted. The first call at such a
-// gate takes up to three seconds.
+// Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins a new timeline. A
+// gate that may be running on a copy of the database also begins a new timeline, and keeps it after Promote. At such a gate, the
+// first call takes up to three seconds.
 func (g *Gate) Timeline(ctx context.Context) (string, error) {
 	branch, err := g.ownership.Branch(ctx)
 	if err != nil {

@@ -60,12 +60,12 @@ type Config struct {
 	// writes two small files at the same path, with the suffixes ".seen" and ".lock".
 	Revocations string
 
-	// TempDir holds the temporary file that is used to replay a long journal, and is about as large as the journal. A backup
-	// writes its file list there too, unless the environment variable TMPDIR is set. Default: os.TempDir.
+	// TempDir is the directory for the temporary file that the replay of a long journal needs. That file is about as large as the
+	// journal. A backup writes its file list to TempDir too, unless the environment variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
-	// AcceptLoss lets the gate start once even though data written before this time is missing: see ErrWrongStore. It deletes
-	// nothing. The time must not be in the future, and has no effect once it is a day old.
+	// AcceptLoss lets the gate start once even though data written before this time is missing: see ErrWrongStore. Setting it
+	// deletes nothing. The time must not be in the future, and has no effect once it is a day old.
 	AcceptLoss time.Time
 
 	// LostParts lists the losses that AcceptLoss covers: PartStore, PartFiles or PartJournal. If it is nil, AcceptLoss applies

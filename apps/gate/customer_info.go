@@ -69,8 +69,8 @@ func (c Customer) StatusIn(month string) string {
 	return "active"
 }
 
-// Absence is a period during which a customer had left the vault: they had no folder here, their passport listed none of their
-// folders here, or the passport was closed.
+// Absence is a period during which a customer had left the vault. A customer has left if they have no folder here, if their
+// passport lists none of their folders here, or if their passport is closed.
 type Absence struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to,omitzero"` // zero while the customer is away

@@ -67,9 +67,9 @@ func (cs *Customers) CancelInvitation(ctx context.Context, id string) error {
 	return cs.invitations.Cancel(ctx, id)
 }
 
-// Each calls fn for each customer in passport order, and stops at the first error. It starts after the passport after, or at the
-// beginning if after is empty. Along the way it queries the registries, for at most 100 customers a second, to find those who
-// have closed their passports or moved away. Traffic counts from other gates are up to a minute old.
+// Each calls fn for each customer in passport order, and stops at the first error. It starts after the given passport, or at the
+// beginning if that is empty. Along the way it queries the registries, for at most 100 customers a second, to find those who have
+// closed their passports or moved away. Traffic counts from other gates are up to a minute old.
 func (cs *Customers) Each(ctx context.Context, after registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
 		return err

@@ -14,7 +14,6 @@ import (
 // list folders or has failed the gate's test. The wrapping error names the folders.
 var ErrFilesMayRemain error = files.ErrMayRemain
 
-// EraseResult is the result of BeginErase.
 type EraseResult struct {
 	Known           bool  // the gate had data about the customer
 	Searching       bool  // a background search for leftover data is pending: see Backlog.Erasures

@@ -173,7 +173,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.equal("damaged", s.item("changed").Damaged, false)
 		s.noError(s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
 		s.noError(s.vault.Gate.CheckIntegrity(ctx))
-		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // the last is the deleted version
+		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // "changed" is the deleted version
 		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
 		s.equal("damaged files", int(s.vault.Gate.DamagedCount()), 3)
 

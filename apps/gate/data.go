@@ -68,9 +68,9 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return err
 	}
 
-	// A name such as "é" has two Unicode spellings. A read finds the file under either. A write does so only if the request opts
-	// in, because older wallets copy both spellings as separate files when they move a strand, and one must not overwrite the
-	// other.
+	// A name such as "é" has two Unicode spellings. A read matches the file under either spelling. A write matches the other
+	// spelling only if the request opts in. The reason is that older wallets copy both spellings as separate files when they move
+	// a strand, and neither copy may overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err

@@ -99,8 +99,8 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 	})
 }
 
-// CopyGrants fills the store with n grants for a benchmark. Copy i duplicates, under a new name, all rows of the grant behind the
-// token tokenOf(i). It returns tokens for the first sample copies.
+// CopyGrants fills the store with n grants for a benchmark. Copy i duplicates, under a new name, all rows of the grant that the
+// token tokenOf(i) belongs to. CopyGrants returns tokens for the first few copies; sample is their number.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)

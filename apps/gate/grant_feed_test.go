@@ -331,7 +331,7 @@ func TestGrantFeedRewindsOnlyToBackupAfterRestore(t *testing.T) {
 			_, _, resets = s.readGrantFeed(next)
 			s.equal("later resets for a cursor "+name, resets, 0)
 
-			// A client that does not send rewind=short gets the whole feed again. Session.News always sends it.
+			// A client that does not send rewind=short gets the whole feed again. Session.News always sends that parameter.
 			_, body := s.send(s.grantee(), http.MethodGet, vault.PathNews+"?after="+c.after, "")
 			var page vault.News
 			s.noError(json.Unmarshal([]byte(body), &page))

@@ -180,8 +180,8 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 	})
 }
 
-// A 0.21.0 wallet sends any invitation code with its request to create a folder. The gate must reject a code that carries folders
-// there, even though this gate does not require invitations.
+// A 0.21.0 wallet sends any invitation code with its request to create a folder. In such a request, the gate must reject a code
+// that carries folders, even though this gate does not require invitations.
 func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A restore loses the grants that are newer than its backup. For those that have ended, the journal records only their names. A
-// grant's company must still be able to learn that it has ended, but no one else may.
+// A restore loses the grants that are newer than its backup. If such a grant has ended, the journal records only its name. The
+// grant's company must still be able to learn that the grant has ended, but no one else may.
 func TestCompanyLearnsThatGrantLostInRestoreHasEnded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -40,7 +40,7 @@ func TestCompanyLearnsThatGrantLostInRestoreHasEnded(t *testing.T) {
 		last := renew(replaced)
 		must(s.holder().Revoke(ctx, last.Name))
 
-		// A gate cannot verify a successor at another provider, so a holder can claim any grant's name for it.
+		// A gate cannot verify a successor at another provider, so a holder can claim that the successor has any grant's name.
 		elsewhere := *revoked
 		elsewhere.Aud = s.shop.ID
 		must(s.holder().Replace(ctx, movedAway.Name, &elsewhere))

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// An orphan is stored content that no row refers to, for example after the rows are restored from an older backup. TestWrongStoreDetectionAndErasureOnEachBackend
-// runs this file's check functions on each kind of store.
+// An orphan is stored content that no row refers to, for example after the rows are restored from an older backup.
+// TestWrongStoreDetectionAndErasureOnEachBackend runs this file's check functions on each kind of store.
 
 // storedFiles lists what is really stored, regardless of the rows: the contents of blobs, or the file names at an upstream. It
 // omits a.txt, which the scene puts in every folder.

@@ -69,8 +69,8 @@ func TestGateOnDatabaseDumpDeletesNoFilesUntilPromoted(t *testing.T) {
 	}
 }
 
-// checkDumpLosesNoFile runs two gates on a dump of the database. The dump has a file due for purging that is live at the original
-// gate, so they must not delete it.
+// checkDumpLosesNoFile runs two gates on a dump of the database. In the dump, one file is due for purging, but the original gate
+// still uses that file. The two gates must not delete it.
 func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	ctx := s.Context()
 	s.noError(s.put("undeleted", "undeleted"))

@@ -20,8 +20,8 @@ import (
 // deletes and undeletes, but not the writes.
 func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		// Version 1 must exist at the end if it was the current version, or if the current version was a lost one that had
-		// overwritten it. If the holder deleted version 1 itself, or the last step was a deletion, the file must be absent.
+		// The file must end up as version 1 if the last current version was version 1, or a lost version that had overwritten it.
+		// If the holder deleted version 1 itself, or the last step was a deletion, the file must be absent.
 		cases := []struct {
 			kept string // the steps before the snapshot
 			lost string // the steps after the snapshot, which the rollback loses

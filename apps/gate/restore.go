@@ -25,9 +25,9 @@ const (
 )
 
 // Restore fills an empty store from a backup. No gate may use the store meanwhile. blobs may be nil if the backup has no files.
-// o.Journals are the journals of all gates that ran since the backup. If the backup names a journal that is not among them, or
-// that is shorter than it was at the backup, all grants are paused until their holders confirm them. Accesses since the backup
-// are lost, so they do not count against a grant's frequency limit.
+// o.Journals are the journals of all gates that ran since the backup. If a journal that the backup names is missing, or is
+// shorter than it was at the backup, all grants are paused until their holders confirm them. Accesses since the backup are lost,
+// so they do not count against a grant's frequency limit.
 //
 // If a gate has used the bucket, Restore first watches the bucket for half a minute, and fails if that gate is still running.
 // Call Gate.Promote once the restored gate replaces the original.

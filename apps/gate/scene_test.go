@@ -147,8 +147,8 @@ func (s *scene) put(name, content string) error {
 	return s.holder().Put(s.Context(), s.path, name, textUpload(content))
 }
 
-// send makes a plain HTTP request, with the token of the session as unless that is nil. header holds alternating names and
-// values.
+// send makes a plain HTTP request. If a session is given, the request carries that session's token. header holds alternating
+// names and values.
 func (s *scene) send(as *vault.Session, method, route, body string, header ...string) (*http.Response, string) {
 	s.Helper()
 	r := must(http.NewRequestWithContext(s.Context(), method, s.vault.URL+route, strings.NewReader(body)))

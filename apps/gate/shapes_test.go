@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A shape is a type of record. Its files are named SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson.
+// A shape is a type of record. The files of a shape are named SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson.
 
 // limitToShapes limits a grant to three shapes, and to the months since January 2026.
 func limitToShapes(c *grant.Content) {

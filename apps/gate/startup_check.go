@@ -28,8 +28,8 @@ import (
 // lossCheck checks whether one part of the gate's data is lost, and returns nil if it is not. It writes nothing.
 type lossCheck func(context.Context, rows.Store, Config) (*rollback.Loss, error)
 
-// checkLoss returns an error if find reports a loss that the provider has not accepted. If find reports a loss, checkLoss also
-// checks the files, so that the provider learns of all losses at once.
+// checkLoss runs the given check, and returns an error if it finds a loss that the provider has not accepted. After finding any
+// loss, checkLoss also checks the files, so that the provider learns of all losses at once.
 func (g *Gate) checkLoss(ctx context.Context, find lossCheck) error {
 	loss, err := find(ctx, g.store, g.config)
 	if loss == nil || err != nil {
@@ -80,8 +80,8 @@ type filesLocation struct {
 	Directory string // storage.LocalBlobs.ID; empty for a bucket or an upstream
 }
 
-// claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because each would find
-// the other's uploads missing. lostFiles detects that mistake only once files exist.
+// claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because neither gate would
+// find the other's uploads. lostFiles detects that mistake only once files exist.
 func (g *Gate) claimFiles(ctx context.Context) (err error) {
 	if _, exclusive := g.config.Rows.(storage.Exclusive); exclusive {
 		return nil

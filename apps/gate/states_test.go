@@ -44,7 +44,7 @@ type outcomes struct {
 // grantRefused returns the outcomes in which every action that needs a grant fails with r.
 func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
 
-// and returns o, overridden by the refusals in more.
+// The method "and" returns a copy of o in which the rejections in more override those of o.
 func (o outcomes) and(more outcomes) outcomes {
 	return outcomes{cmp.Or(more.token, o.token), cmp.Or(more.read, o.read), cmp.Or(more.add, o.add), cmp.Or(more.deposit, o.deposit),
 		cmp.Or(more.folder, o.folder), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
@@ -68,13 +68,14 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	s.strand = d
 }
 
-// retire marks r.Keys[key] as retired since the duration ago. Alice's key 0 signs grants, and her key 1 authenticates.
+// retire marks r.Keys[key] as having been retired the given duration ago. Alice's key 0 signs grants, and her key 1
+// authenticates.
 func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
 	r.Update()
 }
 
-// down returns a step that takes the registry of the given ID offline, and advances the clock by lasting.
+// down returns a step that takes the registry of the given ID offline, and advances the clock by the given duration.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
 		s.World.SetFault(id(s), gatetest.RegistryDown)

@@ -191,7 +191,7 @@ func checkFileFolderConflicts(s *scene) {
 	s.equal("content of folder/file", must(s.get(s.holder(), "folder/file")), "kept")
 }
 
-// revision returns a file's revision, which numbers it within an unbroken series of writes through the gate.
+// revision returns a file's revision: its number in an unbroken series of writes through the gate.
 func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	answer := must(as.Get(s.Context(), s.path, name))
 	defer answer.Body.Close()

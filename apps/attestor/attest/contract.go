@@ -58,7 +58,8 @@ type TokenResponse struct {
 	Reason      grant.Reason `json:"reason,omitzero"`
 }
 
-// IsLoopbackURL reports whether address is an http URL without a fragment that a browser resolves to its own machine.
+// IsLoopbackURL reports whether address is an http URL that has no fragment, and whose host a browser resolves to the local
+// machine.
 func IsLoopbackURL(address string) bool {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" || u.User != nil {

@@ -110,8 +110,8 @@ func (l *Login) owns(answer url.Values) bool {
 	return subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(l.state)) == 1
 }
 
-// Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. by must be one
-// of the passport's auth keys. The error is AccountLinked, or of kind Forbidden or Unavailable.
+// Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. The signer
+// must be one of the passport's auth keys. The error has the reason AccountLinked, or the kind Forbidden or Unavailable.
 func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) (*grant.Attestation, error) {
 	a := l.attestor
 	switch {

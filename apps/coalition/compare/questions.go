@@ -175,7 +175,6 @@ func (q *Questions) EdgesOf(name string) Edges {
 	return q.By[name]
 }
 
-// NumCells returns the number of cells in a table.
 func (q *Questions) NumCells() int {
 	n := len(q.Edges)
 	for _, e := range q.By {

@@ -43,7 +43,7 @@ type tableClaims struct {
 	Counts    jsontext.Value   `json:"counts"`
 }
 
-// Sign returns the table as a signed JWT. by must be one of the coalition's signing keys.
+// Sign returns the table as a signed JWT. The signer must be one of the coalition's signing keys.
 func (t *Table) Sign(by grant.Signer) (string, error) {
 	counts, err := json.Marshal(t.nest(t.Counts, t.Names()))
 	if err != nil {
@@ -89,8 +89,8 @@ func (t *Table) flatten(text jsontext.Value, names []string) bool {
 
 var periodPattern = regexp.MustCompile(`^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$`)
 
-// VerifyTable parses a signed table, and checks that it is for these questions. The signature must be from a signing key in
-// record, the coalition's verified record, that was not yet retired when the table was issued. The error's kind is TooLarge,
+// VerifyTable parses a signed table, and checks that it is for these questions. record is the coalition's verified record. The
+// table must be signed by one of the record's signing keys, and issued before that key was retired. The error's kind is TooLarge,
 // Invalid or BadSignature.
 func (q *Questions) VerifyTable(text string, coalition registry.ID, record *registry.Record) (*Table, error) {
 	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(text))), MaxTableSize)

@@ -23,7 +23,6 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// DefaultStallTimeout is the default of Config.StallTimeout.
 const DefaultStallTimeout = time.Minute
 
 // Config holds the API's dependencies and settings.
@@ -31,8 +30,8 @@ type Config struct {
 	Store *customers.Store
 	Rows  storage.Rows // the same rows as Store's; used for idempotency keys
 
-	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike the Company that Store uses,
-	// neither accepts a stale proof.
+	// Company verifies identity links, and Resolver verifies the provider before an append. Neither accepts a stale proof,
+	// whereas the Company inside Store does.
 	Company  *company.Company
 	Resolver *resolver.Resolver
 

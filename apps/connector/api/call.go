@@ -55,14 +55,12 @@ func (c *call) writeHeader(status int) {
 	c.w.WriteHeader(status)
 }
 
-// Write writes part of the response body.
 func (c *call) Write(p []byte) (int, error) {
 	c.progress()
 	c.begun = true
 	return c.w.Write(p)
 }
 
-// Read reads a part of the request's body.
 func (c *call) Read(p []byte) (int, error) {
 	c.progress()
 	return c.r.Body.Read(p)

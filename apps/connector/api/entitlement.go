@@ -17,7 +17,7 @@ import (
 // grant that covers a login, even one given for another application.
 type entitlement struct {
 	*customers.Permission
-	scopes []grant.Ask // each narrowed to the grant; kept separate, so one scope's action never applies to another's shape
+	scopes []grant.Ask // each limited to what the grant allows; not merged, or one scope's action would apply to another's shape
 }
 
 func (c *call) entitlementOf(p *customers.Permission) entitlement {
@@ -77,9 +77,9 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// entitlements returns the customer's grants that have a scope satisfying met, each reduced to its matching scopes. It returns an
-// error if there is none. The result is sorted active first, then by most months covered, then newest first. Ended grants are
-// omitted, but if all have ended, the newest is returned.
+// entitlements returns the customer's grants that have a scope for which met returns true, each reduced to those scopes. It
+// returns an error if there is no such grant. Active grants sort first, then those that cover the most months, then the newest.
+// Ended grants are omitted, but if all have ended, the newest is returned.
 func (c *call) entitlements(customer *customers.Customer, what string, met need) (found []entitlement, _ error) {
 	only := c.query.Get("permission")
 	for i, p := range slices.Backward(customer.Permissions) {
@@ -112,8 +112,9 @@ type usableEntitlement struct {
 	access *company.Access
 }
 
-// access opens vault sessions for the entitlements that satisfy met, and returns between 1 and limit of them. It skips a grant
-// that the vault rejects permanently. It fails on an outage, because the response would otherwise be silently incomplete.
+// access opens vault sessions for the entitlements that satisfy met. It returns at least one entitlement, and at most limit. It
+// skips a grant that the vault rejects permanently. It fails on an outage, because the response would otherwise be silently
+// incomplete.
 func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []usableEntitlement, _ error) {
 	found, err := c.entitlements(customer, what, met)
 	if err != nil {

@@ -41,7 +41,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 
 	only := c.query.Get("strand")
 	for _, a := range usable {
-		var whole grant.Permission // scopes without shapes can cover a strand's classes together
+		var whole grant.Permission // the union of the scopes without shapes, which together may cover all of a strand's classes
 		for _, scope := range a.scopes {
 			if len(scope.Shapes) == 0 {
 				whole.Class = union(whole.Class, scope.Class...)

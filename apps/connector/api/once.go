@@ -31,7 +31,6 @@ const (
 	leaseTime  = appendTime + 30*time.Second // how long a key stays locked if its connector dies
 )
 
-// appendResponse is the response to an append.
 type appendResponse struct {
 	Permission string   `json:"permission"`
 	Strand     string   `json:"strand,omitzero"`

@@ -153,9 +153,8 @@ func (s *Store) GiveUp(ctx context.Context, application string, passport registr
 	})
 }
 
-// Forget removes a customer from an application, with all events about that customer, delivered or
-// not. It gives up the customer's permissions as GiveUp does, but raises no event. The error may be
-// ErrNotFound.
+// Forget removes a customer from an application, with all events about that customer, delivered or not. It gives up the
+// customer's permissions as GiveUp does, but raises no event. The error may be ErrNotFound.
 func (s *Store) Forget(ctx context.Context, application string, passport registry.ID) error {
 	return s.release(ctx, application, passport, func(p *person, c *account) {
 		for _, r := range scan[bool](p.t, aboutKey(application, passport), "", all) {

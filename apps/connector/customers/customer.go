@@ -100,7 +100,7 @@ const ReasonGivenUp grant.Reason = "given-up"
 type Permission struct {
 	ID     string       `json:"id"` // stays the same across successors
 	State  State        `json:"state"`
-	Reason grant.Reason `json:"reason,omitzero"` // why it was suspended, or revoked other than by the holder
+	Reason grant.Reason `json:"reason,omitzero"` // why it was suspended or revoked; empty if the holder revoked it
 
 	Scopes []string `json:"scopes,omitempty"` // the scopes of the logins that used it
 	Offer  string   `json:"offer,omitzero"`   // the ID of the offer that the grant accepts, if any
@@ -130,8 +130,8 @@ type Permission struct {
 // Expires returns the expiry time of the current grant.
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
-// DeleteBy returns the deadline for deleting the data read under a permission. That is when the permission or the
-// passport ends, whichever is first, plus any promised retention. DeleteBy is zero while neither has ended.
+// DeleteBy returns the deadline for deleting the data read under a permission. The deadline is the end of the permission or of
+// the passport, whichever is earlier, plus any promised retention period. DeleteBy is zero while neither has ended.
 func (p *Permission) DeleteBy() time.Time {
 	end := p.Closed
 	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {

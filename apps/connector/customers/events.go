@@ -13,7 +13,6 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// EventType is the type of an Event.
 type EventType string
 
 // The event types (docs/apps/connector.md).

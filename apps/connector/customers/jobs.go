@@ -15,7 +15,6 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// JobKind is the type of a Job.
 type JobKind string
 
 // The job kinds. Every job is idempotent.
@@ -34,7 +33,7 @@ const (
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can outlive Forget.
 type Job struct {
 	Kind     JobKind     `json:"kind"`
-	Lane     string      `json:"lane"`              // its queue: the provider or country that it queries; see IsRoutine
+	Lane     string      `json:"lane"`              // its queue, named after the provider or country that it queries; see IsRoutine
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
 	Subject  string      `json:"subject,omitzero"`  // a grant ID, a passport's subject hash, or a scan's position
@@ -387,8 +386,8 @@ type PassportStatus struct {
 }
 
 // SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
-// holder must come from a proof that was requested at or after asked. A sign-in since then may use a key that is newer than the
-// proof, so it is kept and checked by another job.
+// The status in holder must come from a proof that was requested no earlier than the time "asked". A later sign-in may use a key
+// that is newer than the proof, so it is kept and checked by another job.
 func (q Jobs) SignOut(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {

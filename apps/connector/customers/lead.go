@@ -63,9 +63,9 @@ type lease struct {
 	Until  time.Time `json:"until"`
 }
 
-// RunAsLeader runs work, until ctx ends, in only one of the connectors that share the store: the one that holds the lease called
-// name. work must return once its context is done. It is called again if this connector regains the lease. The connectors' clocks
-// must agree within a few seconds.
+// RunAsLeader runs work while this connector holds the named lease, until ctx ends. Only one of the connectors that share the
+// store holds the lease at a time. work must return once its context is done, and is called again if this connector regains the
+// lease. The connectors' clocks must agree within a few seconds.
 func (s *Store) RunAsLeader(ctx context.Context, name string, work func(context.Context)) {
 	if !s.db.shared {
 		work(ctx)

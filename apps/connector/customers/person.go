@@ -304,9 +304,9 @@ func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 	}
 }
 
-// applyPassport applies the passport's status from a proof that was requested at or after asked. If the passport is not active,
-// each live permission is suspended. A permission gets a deletion deadline only once the passport has ended permanently. If the
-// passport is active again, the grant is checked at the vault.
+// applyPassport applies the passport's status, from a proof that was requested no earlier than the time "asked". If the passport
+// is not active, each live permission is suspended. A permission gets a deletion deadline only once the passport has ended
+// permanently. If the passport is active again, the grant is checked at the vault.
 func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	active := holder.Record != nil
 	for i := range c.Permissions {

@@ -41,8 +41,8 @@ type formatRow struct {
 	Format  int         `json:"format"`
 	Company registry.ID `json:"company"`
 
-	// Webhooks lists every application that any connector on this store was ever configured with, and whether it has a webhook.
-	// During a rolling restart, a connector with different settings can thus still update every application's customers.
+	// Webhooks lists every application that any connector on this store was ever configured with, and whether the application has
+	// a webhook. It lets a connector with different settings update every application's customers during a rolling restart.
 	Webhooks map[string]bool `json:"webhooks"`
 }
 

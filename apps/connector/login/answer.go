@@ -18,7 +18,7 @@ import (
 )
 
 // Anyone can start a login and then have it invalidated (see burn), which writes a row. These rate limits (per second, and burst
-// size) cap the rows written without a passport's signature at about 16,000 per connector.
+// size) allow each connector about 16,000 such rows for requests that no passport has signed.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400

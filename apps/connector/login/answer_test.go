@@ -170,7 +170,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		}
 	}
 
-	// All addresses share a budget of 400 rows. The ten logins above use it twice but add no new row, so there are 390 rows.
+	// All addresses share a budget of 400 rows. The ten logins above are charged again but add no new row, so there are 390 rows.
 	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390)
 
 	// A genuine wallet response in the wrong browser still invalidates its login when the rate limits are exhausted.

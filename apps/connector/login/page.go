@@ -181,7 +181,7 @@ func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login,
 	return p.show(w, http.StatusOK, v)
 }
 
-// isAddressOf reports whether a wallet's name only repeats its address, as "dcann connector init" writes it by default.
+// isAddressOf reports whether a wallet's name only repeats its address, like the default name that "dcann connector init" writes.
 func isAddressOf(name, address string) bool {
 	u, err := url.Parse(address)
 	return strings.Contains(name, "://") || err == nil && strings.EqualFold(name, u.Host)

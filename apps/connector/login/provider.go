@@ -99,7 +99,6 @@ func (p *Provider) Mount(mux *http.ServeMux) {
 	mux.Handle("GET "+base+pathAnswer, p.page(p.answer))
 }
 
-// Stats returns the login counters.
 func (p *Provider) Stats() Stats {
 	return Stats{p.begun.Load(), p.signedIn.Load(), p.denied.Load(), p.refused.Load(), p.failed.Load()}
 }

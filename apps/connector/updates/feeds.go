@@ -141,15 +141,15 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		if _, ok := followed[home]; ok {
 			return nil
 		}
-		// Another job may add the feed first, at a position later than this proof, so loop and fetch the record again.
+		// Another job may add the event stream first, at a position later than this proof, so loop and fetch the record again.
 		if err := c.Store.Sources().AddEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}
 	}
 }
 
-// holderOf converts the result of a passport lookup into a Holder. It does not set Ended for a passport that is not found,
-// because the passport may reappear after a registry restore.
+// holderOf converts the result of a passport lookup into a PassportStatus. It does not set Ended for a passport that is not
+// found, because the passport may reappear after a registry restore.
 func holderOf(result *resolver.Result, err error) customers.PassportStatus {
 	holder := customers.PassportStatus{Party: resolver.Party(result, err)}
 	gone, ok := errors.AsType[*resolver.Error](err)

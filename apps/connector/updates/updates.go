@@ -28,10 +28,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// DefaultPoll is the default of Config.Poll.
 const DefaultPoll = 5 * time.Minute
 
-// Config configures an Updater.
 type Config struct {
 	Store    *customers.Store
 	Company  *company.Company
@@ -47,7 +45,7 @@ type Config struct {
 	// Transport is used for requests to registry nodes, like resolver.Options.Transport. It may be nil.
 	Transport http.RoundTripper
 
-	Poll    time.Duration  // how often each vault is read without a notice; default DefaultPoll
+	Poll    time.Duration  // how often each vault is polled if no notice arrives; default DefaultPoll
 	Clients *limit.Clients // identifies the sender of a notice; default: no proxy is trusted
 
 	Offers []Offer

@@ -14,7 +14,7 @@ import (
 // First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
 	workers    = 32 // the number of workers for first attempts, and also for retries
-	minRetries = 4  // the minimum concurrency of retries; each successful retry doubles the concurrency, and each failure halves it
+	minRetries = 4  // the minimum concurrency of retries, which doubles after a success and halves after a failure
 
 	maxWait    = 5 * time.Minute        // the maximum backoff between an event's retries, which starts at one second
 	retryPause = 250 * time.Millisecond // a worker's pause after a failed retry, so that an application that is down is not flooded

@@ -38,7 +38,6 @@ const (
 	minSecret     = 24              // in bytes; the minimum set by Standard Webhooks
 )
 
-// Config configures a Sender.
 type Config struct {
 	// Transport is used for requests to the applications. The default allows private addresses, because the operator configures
 	// the webhook URLs.

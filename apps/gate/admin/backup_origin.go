@@ -44,6 +44,6 @@ func (f originFile) write(origin backups.JournalOrigin) error {
 	return nil
 }
 
-// remove deletes the file. A gate that cannot update the file must remove it, because it may have been copied from another gate
-// along with the journal.
+// remove deletes the file. A gate that cannot update the file must remove it, because the file may have been copied from another
+// gate along with the journal.
 func (f originFile) remove() { _ = os.Remove(string(f)) }

@@ -1,7 +1,7 @@
 // Package admin is the provider's interface to a running gate: the calls on its admin socket, the gate's side of a backup, and
 // its readiness and metrics. It also serves the OpenAPI file on the public address.
 //
-// calls.go defines the paths and bodies, which the dcann gate commands share, and [Handler] serves them.
+// calls.go defines the paths and bodies, which the "dcann gate" commands also use. [Handler] serves those paths.
 package admin
 
 import (

@@ -103,7 +103,6 @@ func UsageIn(c gate.Customer, month string) gate.Usage {
 	return gate.Usage{Month: month}
 }
 
-// erase handles PathErase.
 func erase(ctx context.Context, cs *gate.Customers, c Call) (_ EraseResponse, err error) {
 	var confirmed []string
 	if c.FilesDeleted {

@@ -85,7 +85,7 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 	return mux
 }
 
-// writeArray streams a JSON array to w. It calls the function each, which passes every element to write.
+// writeArray streams a JSON array to w. The callback must call write once for every element.
 func writeArray[V any](w io.Writer, each func(write func(V) error) error) error {
 	out := jsontext.NewEncoder(w)
 	if err := out.WriteToken(jsontext.BeginArray); err != nil {

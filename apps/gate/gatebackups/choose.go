@@ -32,8 +32,8 @@ func (js *journals) isLive(p changeFile) bool {
 	})
 }
 
-// lacking is given the change files of one timeline. It returns one change file for each journal that is not yet in js and has
-// entries that js.Live lacks.
+// lacking selects from the change files of one timeline. It returns one file for each journal that is not yet in js, and whose
+// entries are not all in js.Live.
 func (js *journals) lacking(changeFiles []changeFile) (lacked []changeFile) {
 	for _, ofJournal := range byJournal(changeFiles) {
 		added := slices.ContainsFunc(js.changeFiles, func(p changeFile) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
@@ -83,10 +83,10 @@ func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 
 const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s"
 
-// addOwnJournals replaces addJournals when the backup's name has no timeline. It adds the journals of the timeline given by
-// --timeline. Without that flag, it adds the journals of the timelines in served, and fails if another timeline has entries that
-// js lacks: only the operator knows whether those come from a test restore or from a gate whose machine is lost. If served is empty, a
-// plan or a test restore only warns, because it changes nothing.
+// addOwnJournals is used instead of addJournals when the backup's name has no timeline. It adds the journals of the timeline
+// given by --timeline. Without that flag, it adds the journals of the timelines listed in served. It then fails if another
+// timeline has entries that js lacks: only the operator knows whether those come from a test restore or from a gate whose machine
+// is lost. If served is empty, a plan or a test restore only warns, because neither changes anything.
 func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, changesNothing bool, js *journals) error {
 	own := served
 	if ch.Timeline != "" {

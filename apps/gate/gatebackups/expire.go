@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-// ExpiredChangeFiles returns the change files that predate the oldest backup in newest's series, and that no restore needs.
-// Change files of another timeline expire only when that timeline has no backup left, and they all predate the provider's oldest
-// backup.
+// ExpiredChangeFiles returns the change files that no restore needs, and that predate the oldest backup in the same series as
+// newest. The change files of another timeline expire only when that timeline has no backup left, and all of its files predate
+// the provider's oldest backup.
 func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, newest backups.Backup) []changeFile {
 	owner := backups.SeriesOwner(newest.Series)
 	oldestOfSeries := newest.Time

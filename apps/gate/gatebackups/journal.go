@@ -98,7 +98,7 @@ func linkChangeFiles(all []changeFile) changeFileTree {
 }
 
 // displaces reports whether p is preferred to an older change file that ends at the same position. In a bucket, an encrypted file
-// wins, because no backup job writes an unencrypted one there.
+// is preferred, because no backup job writes unencrypted files to a bucket.
 func displaces(p, older changeFile) bool {
 	if p.IsInBucket() && p.IsEncrypted() != older.IsEncrypted() {
 		return p.IsEncrypted()

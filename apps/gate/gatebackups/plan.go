@@ -197,8 +197,8 @@ func (p *Plan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) ba
 	return withChangeFiles(c, more)
 }
 
-// withChangeFiles returns c plus the change files in more that c lacks. It also adds more's backups, which date those files'
-// timelines.
+// withChangeFiles merges two catalogs: it returns c plus the other catalog's change files that c lacks. It also adds the other
+// catalog's backups, which are needed to date the timelines of those files.
 func withChangeFiles(c, more backups.Catalog) backups.Catalog {
 	known := map[string]bool{}
 	for _, p := range c.JournalChanges {
@@ -356,9 +356,9 @@ func (p *Plan) accepts(copied time.Time) bool {
 	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }
 
-// distrusts reports whether a journal file must be treated as incomplete: it is a plain copy or lacks entries that a stored copy
-// has, and the operator has not accepted that copy. A journal that was rolled back is incomplete even if it has since grown
-// longer than the stored copy.
+// distrusts reports whether a journal file must be treated as incomplete. That is the case if the file is a plain copy or lacks
+// entries that a stored copy has, unless the operator has accepted that copy. A journal that was rolled back is incomplete even
+// if it has since grown longer than the stored copy.
 func (p *Plan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // the replay reports a file that is not a journal
 	return slices.ContainsFunc(p.AllCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })

@@ -84,9 +84,9 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 
 // Verify reads the change files that Copies needs, and marks damaged ones so that Copies then skips them.
 //
-// An unreadable file is an error, with two exceptions: its bytes are also in other change files, or it cannot be decrypted with
-// the given key and belongs to a branch that ended long before the backup. Such a branch never expires, so it can outlive its
-// key.
+// An unreadable file is an error, with two exceptions. The first is a file whose bytes are also in other change files. The second
+// is a file that the given key cannot decrypt, on a branch that ended long before the backup. Such a branch never expires, so it
+// can outlive its key.
 func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 	checked := map[string]bool{}
 	var bypassed []unreadableChangeFile

@@ -134,7 +134,7 @@ func (p Passport) AddStrand(v *Vault, id string, visibility registry.Visibility,
 	return d
 }
 
-// SwapStrand replaces the strand digest out with in, and publishes the record. Either digest may be empty.
+// SwapStrand replaces one strand digest (out) with another (in), and publishes the record. Either digest may be empty.
 func (p Passport) SwapStrand(out, in registry.Digest) {
 	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), in), func(d registry.Digest) bool { return d == out || d == "" })
 	slices.Sort(p.Strands)

@@ -283,7 +283,8 @@ func (w *World) organisation(content registry.Record) Organisation {
 	return o
 }
 
-// Company registers a company with the domain shop.example. most sets the bounds of its accredited use, and may be nil.
+// Company registers a company with the domain shop.example. The argument sets the bounds of the company's accredited use, and may
+// be nil.
 func (w *World) Company(most *registry.Bounds) Organisation { return w.CompanyAt("shop.example", most) }
 
 // CompanyAt is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.

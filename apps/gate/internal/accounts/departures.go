@@ -63,9 +63,9 @@ type DepartureChecker struct {
 	unreachable sync.Map // maps a country to the time.Time at which its registry last failed to respond
 }
 
-// Each updates the absences of the customers whose passports sort after the given one, and calls fn for each in order. It stops
-// at the first error, and holds one page of customers in memory at a time. unchecked means that the passport could not be
-// verified, so that customer's absences are unchanged.
+// Each visits the customers whose passports sort after the given one, in order. It updates each customer's absences, and calls
+// fn. It stops at the first error, and holds one page of customers in memory at a time. unchecked means that the passport could
+// not be verified, so that customer's absences are unchanged.
 func (d *DepartureChecker) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
 		page, err := rows.Page[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)

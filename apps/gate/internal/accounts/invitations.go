@@ -133,7 +133,7 @@ func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row 
 	}
 }
 
-// invitationsAfter returns the page of invitations that follows the hash after, keyed by hash. It skips damaged rows. last is the
+// invitationsAfter returns the page of invitations that follows the given hash, keyed by hash. It skips damaged rows. last is the
 // hash at which the page ends, or "" if no page follows.
 func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow, last string) {
 	// An invitation may have only one of its two rows, so scan both prefixes, and end the page at the lower of their last keys.
@@ -298,8 +298,8 @@ func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, 
 	return nil
 }
 
-// Redeem consumes the code of an invitation that carries folders, and returns those folders. The caller must assign them in the
-// same transaction, unless again is true, which means that this passport has already redeemed the code.
+// Redeem consumes the code of an invitation that carries folders, and returns those folders. The result "again" is true if this
+// passport has already redeemed the code. Otherwise the caller must assign the folders in the same transaction.
 func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []Folder, again bool, _ error) {
 	hash := hashOfCode(code)
 	t.Lock(rows.PrefixInvitation + hash)

@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file stores new invitations, and maintains two indexes of them. The folder index keeps a folder out of more than one open
-// invitation. The account index, keyed by the label in a bulk invitation list, keeps a second run of the list from issuing
-// duplicates. The lock rows.PrefixStrandFolder guards both. An index entry is valid only while its invitation exists, because a 0.21.0
-// gate deletes an invitation without its index entries.
+// This file stores new invitations, and maintains two indexes of them. The folder index ensures that a folder is in at most one
+// open invitation. The account index is keyed by the label in a bulk invitation list, and prevents duplicates if the list is
+// submitted again. The lock rows.PrefixStrandFolder guards both indexes. An index entry is valid only while its invitation
+// exists, because a 0.21.0 gate deletes an invitation but leaves its index entries.
 
 // Folder is an existing upstream folder that an invitation assigns to the customer who redeems it.
 type Folder struct {
@@ -59,7 +59,8 @@ type listedAccount struct{ Hash, Run string }
 
 func accountKey(label string) string { return rows.PrefixInvitedAccount + rows.Alias("account", label) }
 
-// Issue stores a new invitation. run identifies the run of a bulk invitation list, and is empty for a single invitation.
+// Issue stores a new invitation. For a bulk invitation list, run is a random ID that all invitations from one submission of the
+// list share. For a single invitation, it is empty.
 func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, valid time.Duration, run string) Invitation {
 	now := is.Now()
 	hash := hashOfCode(code)
@@ -94,8 +95,8 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest)
 }
 
 // FindByAccount returns the open or redeemed invitation that an earlier bulk run issued for r's account, which is identified by
-// r.Profile.Label. It records that this run has seen the account, and fails if the run repeats it or the invitation differs from
-// r.
+// r.Profile.Label. It records that the current run has seen the account. It fails if the account appears twice in this run, or if
+// the invitation differs from r.
 func (is *Invitations) FindByAccount(t *rows.Txn, r InvitationRequest, run string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {
@@ -154,7 +155,7 @@ func (is *Invitations) CheckUninvited(t *rows.Txn, folder string) error {
 	}
 }
 
-// checkEntry returns an error for folder if an open invitation carries other, a path that overlaps with folder.
+// checkEntry checks one path, other, that overlaps with folder. It returns an error if an open invitation carries that path.
 func (is *Invitations) checkEntry(t *rows.Txn, folder, other string) error {
 	var hash string
 	if !t.Get(rows.PrefixInvitedFolder+other, &hash) {

@@ -129,8 +129,8 @@ func (q Quota) CheckGrowth(t *rows.Txn, a rows.Account, growth rows.Usage) error
 	return refusal
 }
 
-// freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
-// over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
+// freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the given amount.
+// Items are purged oldest first, so freedAt adds up the oldest items until they reach that amount.
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
 	// An item is purged TrashRetention after its deletion. After the store has lost writes, that wait restarts for all items.
 	waitStart := rollback.ReadHistory(t).PurgeHoldStart()

@@ -56,7 +56,6 @@ type Result struct {
 	journals *[]JournalReport // a pointer keeps Result comparable
 }
 
-// Options configures Restore.
 type Options struct {
 	Journals []io.Reader // see gate.Restore
 	TempDir  string      // as in gate.Config

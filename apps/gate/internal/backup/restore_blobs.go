@@ -109,7 +109,7 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// reader returns the blob's content. To keep a copy that the store already has, the reader fails instead of returning io.EOF,
+// reader returns the blob's content. If the store's existing copy must be kept, the reader fails instead of returning io.EOF,
 // which makes the store discard the upload.
 func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {

@@ -79,8 +79,8 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	})
 }
 
-// recordReplay stores how far each journal was replayed, that all other writes since the backup are lost, and that the store is a
-// restored copy.
+// recordReplay stores three facts: how far each journal was replayed, that all other writes since the backup are lost, and that
+// the store is a restored copy.
 func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	past := rollback.ReadHistory(t)
 	if !r.migrating {

@@ -210,7 +210,7 @@ func (s *IntegrityCheck) addDigest(ctx context.Context, v FileVersion, sum []byt
 	})
 }
 
-// pause sleeps for d, the pause at the slowest pace, scaled by the current pace. It returns ctx's error.
+// pause sleeps for d, scaled by the current pace. d is the length of the pause at the slowest pace. It returns ctx's error.
 func (s *IntegrityCheck) pause(ctx context.Context, d time.Duration) error {
 	if s.pace.pauses > 0 {
 		timeutil.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))

@@ -55,8 +55,8 @@ func (c *Cleanup) Passes() []storewalk.Pass {
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
-// pass returns the cleanup pass for the queue with this key prefix. Each run has a random goal, and first tags the queued
-// erasures with that goal to fix its batch.
+// pass returns the cleanup pass for the queue with this key prefix. Each run uses a random string as its goal, and begins by
+// tagging the queued erasures with that string. The tagged erasures form the run's batch.
 func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.Row) (string, error) {

@@ -126,9 +126,9 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	return er.Lookups.Forget(passport)
 }
 
-// EraseUnknown erases a passport that is not a customer in the store, as after a rollback. It deletes the passport's reserved
-// folders, and queues the deletion of its orphans. If search is set, it first scans for orphans, and queues nothing if there are
-// none.
+// EraseUnknown erases a passport that is not a customer in the store, for example after a rollback. It deletes the passport's
+// reserved folders, and queues the deletion of the passport's orphans. If search is set, it first scans for orphans, and queues
+// nothing if there are none.
 func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search bool) (found bool, _ error) {
 	found, err := er.deleteReservedFolders(ctx, er.Deleter.ForOperatorRequest(), passport)
 	if err != nil {

@@ -213,7 +213,7 @@ func preconditions(h http.Header, old *rows.File) error {
 	return nil
 }
 
-// changedSinceRead reports whether If-Match fails or, without that header, If-Unmodified-Since.
+// changedSinceRead reports whether the If-Match condition fails. If that header is absent, it checks If-Unmodified-Since instead.
 func changedSinceRead(h http.Header, old *rows.File) bool {
 	if h.Get("If-Match") != "" {
 		return old == nil || !listsTag(h, "If-Match", "*", etagOf(*old))

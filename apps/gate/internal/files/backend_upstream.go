@@ -25,7 +25,7 @@ import (
 // the upstream has, and verify fails if all of them are gone.
 type UpstreamBackend struct{ UpstreamFolders }
 
-// Values for RecordFolder's argument expected: whether the caller expects the folder to exist at the upstream.
+// Values for the last argument of RecordFolder. They say whether the caller expects the folder to exist at the upstream.
 const (
 	ExpectFolder   = true
 	expectNoFolder = false

@@ -122,7 +122,7 @@ func (o *Orphans) Find(ctx context.Context, include func(name string) bool) ([]O
 	return o.Among(ctx, names)
 }
 
-// Among returns those of names that are orphans, sorted. The names must come from a listing made before the call. A row is
+// Among returns the given names that are orphans, sorted. The names must come from a listing made before the call. A row is
 // written before its blob or folder, so a new upload is then never mistaken for an orphan.
 func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ error) {
 	if len(names) == 0 {

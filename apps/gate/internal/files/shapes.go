@@ -14,9 +14,9 @@ import (
 )
 
 // This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". In a strand's
-// folder, each shape has a subfolder. Its files are named by month and source, as in purchase/2026-03.shop.ndjson, or are
-// purchase/current.ndjson. So the gate filters by name, and never reads content. Permission.Shows reports whether a grant covers
-// a name.
+// folder, each shape has a subfolder, with file names such as purchase/2026-03.shop.ndjson (month and source) or
+// purchase/current.ndjson. The gate therefore filters by name, and never reads content. Permission.Shows reports whether a grant
+// covers a name.
 
 // ReadFiltered serves a GET or HEAD under a grant that is limited to certain shapes (record types). A file that p does not cover
 // appears not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.

@@ -37,8 +37,8 @@ func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.Target) (r
 	return at, err
 }
 
-// resolveBelow resolves the path rest inside an existing folder, one segment at a time. It returns the full name, and
-// whether that file or folder exists.
+// resolveBelow resolves a relative path inside an existing folder, one segment at a time. It returns the full name, and whether
+// that file or folder exists.
 func resolveBelow(ctx context.Context, backend Backend, folder rows.Target, rest string) (name string, found bool, _ error) {
 	if rest == "" {
 		return folder.Name, true, nil

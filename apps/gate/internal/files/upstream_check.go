@@ -93,8 +93,9 @@ const lostFolders = "the upstream lacks the customers' folders. Mount its disk, 
 // RecordFolder updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored, because
 // the next call tries again.
 //
-// It is called after ordinary requests, so it queries the upstream only if the record differs from expected, the caller's guess:
-// true after an upload, for example, and false after a deletion. It always records the upstream's response, never the guess.
+// The argument "expected" is the caller's guess: true after an upload, for example, and false after a deletion. RecordFolder is
+// called after ordinary requests, so it queries the upstream only if the record differs from that guess. It always records the
+// upstream's response, never the guess.
 func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expected bool) {
 	var known bool
 	var folder string

@@ -34,8 +34,8 @@ func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Folder, names 
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
 }
 
-// CheckLeftovers checks whether a folder still has files at the end of its move. It returns an error if it does, the wallet
-// reports that it copied everything, and the folder is not yet deleted. Otherwise it only logs any remaining files.
+// CheckLeftovers checks whether a folder still has files at the end of its move. Remaining files are an error if the wallet
+// reports that it copied everything and the folder is not yet deleted. Otherwise they are only logged.
 func (u UpstreamFolders) CheckLeftovers(ctx context.Context, p rows.Folder, copied vault.Copied) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
 	if err != nil {

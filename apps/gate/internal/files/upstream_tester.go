@@ -118,8 +118,8 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 	return keepFailedTest, fmt.Errorf("%w: %w", errFailedTest, err)
 }
 
-// testResult waits for the upstream test's result for the folder at path, which may be empty. Use isVerdict to interpret the
-// error.
+// testResult waits for the result of the upstream test. path names the folder to test for, and may be empty. Use isVerdict to
+// interpret the error.
 func (u UpstreamFolders) testResult(ctx context.Context, path string) error {
 	r := testRequest{result: make(chan error, 1)}
 	if path != "" {

@@ -104,8 +104,9 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 	return err
 }
 
-// RequirePassport returns an error unless the registry proves that id is an active passport. It needs no proof if id already
-// has the folder: after a restore, the provider must confirm the owner before an erasure, even if that passport is closed.
+// RequirePassport returns an error unless the registry proves that id is an active passport. No proof is needed if the passport
+// already has the folder. That exception lets the provider confirm the folder's owner after a restore, as an erasure requires,
+// even if the passport is closed.
 func (ps *Set) RequirePassport(ctx context.Context, id registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)

@@ -246,8 +246,8 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, 
 		"have the files: ask its provider to delete them. Then repeat this step to finish")
 }
 
-// remove ends a folder's grants, and moves the folder to the trash. by is journal.ByProvider, journal.ByMove, or empty for the
-// holder's own request.
+// remove ends a folder's grants, and moves the folder to the trash. The argument "by" is journal.ByProvider, journal.ByMove, or
+// empty for the holder's own request.
 func (ps *Set) remove(ctx context.Context, p rows.Folder, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)

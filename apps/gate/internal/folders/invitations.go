@@ -35,7 +35,7 @@ type InvitationBatch struct {
 	Requests []accounts.InvitationRequest
 	Valid    time.Duration
 
-	// Run is a random ID that all batches from one run of a bulk invitation list share. If it is set, each request's label
+	// Run is a random ID that all batches from one submission of a bulk invitation list share. If it is set, each request's label
 	// identifies an account, and an account with an open or redeemed invitation gets no new one.
 	Run string
 
@@ -87,8 +87,8 @@ type checkedRequest struct {
 	wasInvited bool // an earlier bulk run invited this account, so its folders are not checked
 }
 
-// checkFolders sets the field missing of each request that names a folder which the upstream lacks. It skips the accounts that
-// will get no new invitation.
+// checkFolders looks up each request's folders at the upstream, and records an absent one in checkedRequest.missing. It skips the
+// accounts that will get no new invitation.
 func (ps *Set) checkFolders(ctx context.Context, b InvitationBatch, requests []checkedRequest) error {
 	if b.Run != "" {
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
@@ -277,8 +277,8 @@ func (ps *Set) Redeem(ctx context.Context, holder *lookups.Resolved, r vault.Red
 	return redeemed, nil
 }
 
-// assignInvited assigns an invitation's folders to the holder. Each gets an ID that is neither in taken nor used by another of
-// the holder's folders.
+// assignInvited assigns an invitation's folders to the holder. Each folder gets a new ID, which avoids both the IDs listed in
+// taken and those of the holder's other folders.
 func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []accounts.Folder, taken []string) error {
 	a := t.Account(holder.ID)
 	holder.CopyKeysTo(&a)

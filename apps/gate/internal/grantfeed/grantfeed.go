@@ -93,8 +93,8 @@ func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n 
 	t.Notify(company)
 }
 
-// Cursor holds a company's positions in its receipts and in its changes, and the store's last restore time as of when the cursor
-// was issued. A cursor from GET dcann/receipts is valid too, and has only the receipt position.
+// Cursor holds a company's positions in its list of receipts and in its list of changes. It also holds the time of the last
+// restore that preceded the cursor. A cursor from GET dcann/receipts is valid too, and has only the receipt position.
 type Cursor struct{ receipt, change, restored string }
 
 var cursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)

@@ -44,7 +44,6 @@ type Notifier struct {
 	skipUntil     bounded.Map[string, time.Time] // by address: no notices until this time, after a 404
 }
 
-// NotifierOptions configures a Notifier.
 type NotifierOptions struct {
 	Provider  registry.ID
 	Transport http.RoundTripper // gate.Config.NoticeTransport

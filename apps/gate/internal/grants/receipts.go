@@ -148,10 +148,11 @@ func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) ([
 // MaxTimeKey is the greatest possible result of rows.TimeKey.
 const MaxTimeKey = "ffffffffffffff"
 
-// ReceiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
+// ReceiptsBefore returns at most n of a party's receipts that are older than end, newest first. end is a time in microseconds.
 //
-// Stores can only scan forwards. So it scans one time window after another, going back in time, and adapts the window's size
-// to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
+// Stores can only scan forwards. ReceiptsBefore therefore scans one time window after another, going back in time, and adapts the
+// window's size to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the
+// list.
 func ReceiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
 	prefix := rows.PrefixReceipt + string(id) + "/"
 	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps

@@ -148,8 +148,8 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 	return p.Record, nil
 }
 
-// stopIfLeft reports whether the holder has moved away the strands that a grant covers in the removed folder. If the holder has
-// moved all of the grant's strands, it stops the grant permanently. record is nil if the passport is gone.
+// stopIfLeft reports whether the holder has moved the grant's strands in the removed folder to another vault. If the holder has
+// moved all of the grant's strands, stopIfLeft also stops the grant permanently. record is nil if the passport is gone.
 func (gs *Set) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {
 	if record == nil {

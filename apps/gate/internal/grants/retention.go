@@ -65,7 +65,8 @@ func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (
 	return row, row.Content.Iss != "" && !row.IsLive() && expiredFor >= rt.Keep, nil
 }
 
-// dropOld returns a stage that walks the rows with a prefix, and removes, in batches, the grants that examine reports as old.
+// dropOld returns a stage that walks the rows with a prefix, and removes old grants in batches. The function examine decides
+// whether a grant is old.
 func (rt *Retention) dropOld(prefix string,
 	examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) storewalk.Stage {
 	return func(ctx context.Context, done string, step storewalk.StepFunc) error {

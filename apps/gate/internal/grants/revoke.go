@@ -211,8 +211,8 @@ func endingReceipt(d grant.Deposit) grant.ReceiptContent {
 	return grant.ReceiptContent{Event: grant.Event(d.Stopped), Provider: d.Provider, Successor: d.Successor}
 }
 
-// needsResigning reports whether a receipt should be signed again, as after the provider has replaced its key. That is so if
-// the receipt no longer verifies against the provider's registry record. It reports false if that record is unavailable or
+// needsResigning reports whether a receipt should be signed again, because it no longer verifies against the provider's registry
+// record. That happens after the provider has replaced its key, for example. The result is false if the record is unavailable or
 // lacks the gate's current key, since a new signature would not help then.
 func (gs *Set) needsResigning(ctx context.Context, receipt string) bool {
 	p, recordErr := gs.Provider.Record(ctx)

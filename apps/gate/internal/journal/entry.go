@@ -39,7 +39,6 @@ type Entry struct {
 	Version string // the affected file version's blob; for a deleted folder, ByProvider or ByMove
 }
 
-// EntryKind says which operation an entry records.
 type EntryKind string
 
 const (

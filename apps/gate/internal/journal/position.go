@@ -24,7 +24,6 @@ type PositionReader struct {
 	tail    []byte
 }
 
-// NewPositionReader returns a reader of a journal, which must be at its first byte.
 func NewPositionReader(journal io.Reader) *PositionReader { return &PositionReader{journal: journal} }
 
 // Offset returns the number of bytes read.

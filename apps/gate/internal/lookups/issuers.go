@@ -70,8 +70,8 @@ func (s *Issuers) ForRequest(r *http.Request) Issuer {
 	return chooseIssuer(s.served(), host, path)
 }
 
-// chooseIssuer picks an issuer by these criteria, in order: it covers the path, it matches the host, it has the longer base path,
-// it is the current issuer.
+// chooseIssuer picks the best issuer for a request. In order of priority, it prefers an issuer that covers the path, one that
+// matches the host, one with a longer base path, and the current issuer.
 func chooseIssuer(served []Issuer, host, path string) Issuer {
 	present := served[0]
 	if len(served) == 1 || !served[1].Covers(path) {

@@ -142,7 +142,7 @@ const lookupBurstSeconds = 20
 // At twice this rate, listing the customers saturates two cores if the store is PostgreSQL.
 const passLookupsPerSecond = 100
 
-// The values for the argument fresh of Resolver.Find.
+// The values for the last argument of Resolver.Find, which says whether to bypass the cache.
 const (
 	useCache    = false
 	bypassCache = true
@@ -224,8 +224,8 @@ func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *Resolved {
 	return ps.Get(ctx, id)
 }
 
-// GetAtLeast is like Get, but never returns a record older than the version in the account a, which is the newest that any of the
-// provider's gates has seen. An older record could still list a key that the owner has since removed.
+// GetAtLeast is like Get, but never returns a record older than the version stored in the given account. That version is the
+// newest that any of the provider's gates has seen. An older record could still list a key that the owner has since removed.
 func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Account) *Resolved {
 	p := ps.Get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.OlderThan(a) }
@@ -394,12 +394,10 @@ func (ps *Resolver) Forget(id registry.ID) error {
 	return ps.resolver.Forget(id)
 }
 
-// FollowLag forwards to resolver.Resolver.FollowLag.
 func (ps *Resolver) FollowLag() map[registry.Country]time.Duration {
 	return ps.resolver.FollowLag()
 }
 
-// Stats forwards to resolver.Resolver.Stats.
 func (ps *Resolver) Stats() map[registry.Country]resolver.CountryStats { return ps.resolver.Stats() }
 
 // FindWithProviders resolves a passport together with the providers of its strands.

@@ -116,9 +116,9 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 	return p, nil
 }
 
-// Watch refreshes the provider's record once. It bypasses the cache while the provider's accreditation is pending, so that a new
-// gate starts serving within seconds of the accreditation, and while the record does not yet list a reloaded key. It logs the
-// provider's first status, and each change. Only one goroutine may call it.
+// Watch refreshes the provider's record once. It bypasses the cache in two cases: while the record does not yet list a reloaded
+// key, and while the provider's accreditation is pending. A new gate therefore starts serving within seconds of the
+// accreditation. Watch logs the provider's first status, and each change. Only one goroutine may call it.
 func (pv *Provider) Watch(ctx context.Context) {
 	if pv.Lookups.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
 		pv.Lookups.GetFresh(ctx, pv.ID)

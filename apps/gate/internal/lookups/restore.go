@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file compares a record with the version in its account across a restore of the registry. Sequence numbers are meaningless
-// then: a thief can reach a lost number again, and the owner's repair may have a lower one. So the account stores the resolver's
-// summary of the record (resolver.Resolver.Mark), and every gate of the provider rejects a record that lacks a change which any
-// of those gates has verified.
+// This file compares a record with the version stored in its account, when the registry has been restored in between. Sequence
+// numbers are meaningless then: a thief can reach a lost number again, and the owner's repair may have a lower number. So the
+// account stores the resolver's summary of the record (resolver.Resolver.Mark). Once any of the provider's gates has verified a
+// change, all of them reject a record that lacks it.
 
 // lostChange returns the error for clients when a registry restore has lost a change to a record, and its owner has yet to repeat
 // it.
@@ -70,15 +70,15 @@ func provedResult(r *resolver.Result, err error) *resolver.Result {
 	return r
 }
 
-// replaces reports whether the log origin later has the same country as earlier, and a higher timeline number. Either may be
-// empty.
+// replaces compares two log origins. It reports whether the first has the same country as the second, and a higher timeline
+// number. Either may be empty.
 func replaces(later, earlier string) bool {
 	country, timeline := proof.SplitOrigin(later)
 	earlierCountry, earlierTimeline := proof.SplitOrigin(earlier)
 	return country == earlierCountry && timeline > earlierTimeline
 }
 
-// OlderThan reports whether the record may lack a change that the gate has already stored in the account a.
+// OlderThan reports whether the record may lack a change that the gate has already stored in the given account.
 func (p *Resolved) OlderThan(a rows.Account) bool {
 	switch {
 	case replaces(p.log, a.Log):
