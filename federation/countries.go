@@ -37,8 +37,8 @@ type Countries struct {
 
 // Quorum says how many cosignatures a client requires on a checkpoint by default.
 type Quorum struct {
-	// Witnesses is how many other countries must cosign, or all of a country's witnesses if it has fewer. It must be
-	// more than half of them. Otherwise two halves could each cosign a different fork of the log.
+	// Witnesses is how many other countries must cosign. If a country has fewer witnesses, all of them must cosign. The number
+	// must be more than half of a country's witnesses. Otherwise two halves could each cosign a different fork of the log.
 	Witnesses int `json:"witnesses"`
 	Auditors  int `json:"auditors"`
 }
@@ -60,7 +60,7 @@ type Country struct {
 	WitnessedBy []registry.Country `json:"witnessedBy,omitempty"`
 }
 
-// Period is a country's status from a start time on. It follows the service history of ETSI TS 119 602.
+// Period is a country's status and the time at which that status began. It is modelled on the service history of ETSI TS 119 602.
 type Period struct {
 	Status   Status    `json:"status"`
 	Since    time.Time `json:"since"`
@@ -79,8 +79,7 @@ const (
 	Left      Status = "left"
 )
 
-// Serves reports whether the country is active or leaving. Clients resolve records from, and accept cosignatures by, only such
-// countries.
+// Serves reports whether the country is active or leaving. Only then do clients resolve its records and accept its cosignatures.
 func (c Country) Serves() bool { return c.Status.Status == Active || c.Status.Status == Leaving }
 
 // LogLines returns the trust file's lines for the country's current logs, without URLs.

@@ -138,7 +138,7 @@ func (f *Follower) Close() {
 // DefaultTimeout is the default of Config.Timeout.
 const DefaultTimeout = 10 * time.Second
 
-// maxFallbackSources is how many nodes of registries are tried if the configured sources have no fresh zone.
+// maxFallbackSources is how many registry nodes are tried if the configured sources have no fresh zone.
 const maxFallbackSources = 3
 
 // Refresh fetches the zone from all configured sources. If none serves a zone with a fresh timestamp, it also tries a few of the
@@ -308,7 +308,6 @@ func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
 // isGood reports whether a result of RefreshFrom means that the source had a valid zone.
 func isGood(err error) bool { return err == nil || errors.Is(err, ErrNotStored) }
 
-// memorySource is a Source in memory.
 type memorySource []File
 
 func (all memorySource) Open(_ context.Context, name string) (io.ReadCloser, error) {

@@ -78,7 +78,7 @@ func (f *Follower) load() error {
 	ctx := context.Background()
 	d := f.config.Dir
 
-	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // no limit: the copy has grown over many refreshes
+	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // no limit: many refreshes have added roots to the copy
 	if err != nil {
 		return err
 	}

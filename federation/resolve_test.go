@@ -137,7 +137,7 @@ func TestLookupWithKeyFromNewerZoneFailsAsStaleUntilRefresh(t *testing.T) {
 		fx.publishCountryChange(func(c *federation.Country) { c.Accreditation = keys })
 	}
 
-	// The zone lists another key than the one that the registry uses.
+	// The registry uses an accreditation key that the zone does not list.
 	own := fx.published().Find(rogue.Country).Accreditation
 	publishKeys(newCountry(rogue.Country).Accreditation)
 	fx.must(fx.follower.Refresh(t.Context()))

@@ -173,7 +173,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	}))
 }
 
-// overview gathers everything that dcann cluster status shows.
+// overview gathers everything that "dcann cluster status" shows.
 func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) {
 	// Query the witnesses concurrently, so that their timeout does not add to the other timeouts.
 	loss := make(chan *wire.RestoreLoss, 1)
@@ -259,8 +259,8 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) error 
 	return nil
 }
 
-// backupStallLimit is how long a client may stall while it downloads a backup. Until then, the backup's snapshot pins erased data
-// and disk space.
+// backupStallLimit is how long a client may stall while it downloads a backup. During the download, the backup's snapshot pins
+// erased data and disk space.
 const backupStallLimit = 10 * time.Minute
 
 // maxClusterVersionBody is the maximum size of the body of POST /level, in bytes.

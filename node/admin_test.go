@@ -177,7 +177,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	}
 }
 
-// dcann cluster found --retry repeats its call until all founding members are running, so a failed call is logged at INFO.
+// "dcann cluster found --retry" repeats its call until all founding members are running, so a failed call is logged at INFO.
 func TestBootstrapCallWaitingForPeersIsLoggedAtInfo(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder

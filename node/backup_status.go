@@ -1,7 +1,7 @@
 package node
 
-// This file adds the time of the registry's last backup to dcann cluster status. All members have the same data, so a backup of
-// any member suffices.
+// This file adds the time of the registry's last backup to the output of "dcann cluster status". All members have the same data,
+// so a backup of any member suffices.
 
 import (
 	"fmt"
@@ -16,8 +16,8 @@ import (
 // maxBackupHours is the age at which the last full backup is overdue. It matches the alert DcannBackupOld.
 const maxBackupHours = 30
 
-// addBackups adds the newest backups that the members' profiles report to o, with a warning or note if a backup is overdue or
-// missing.
+// addBackups adds to o the newest backups that the members' profiles report. It also adds a warning or note if a backup is
+// overdue or missing.
 func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now time.Time) {
 	var silent []string
 	for _, member := range o.Nodes {
@@ -52,8 +52,8 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now t
 	}
 }
 
-// newerBackup returns the later of two backups: known, which may be nil, and member's backup at the Unix time seconds (0 if
-// none).
+// newerBackup returns the later of two backups. The first is known, which may be nil. The second was made on member at the Unix
+// time seconds, which is 0 if that member has no backup.
 func newerBackup(known *wire.RecordedBackup, member string, seconds int64) *wire.RecordedBackup {
 	at := wire.Time(registry.MillisOf(time.Unix(seconds, 0)))
 	if seconds == 0 || known != nil && known.Time >= at {

@@ -98,8 +98,8 @@ func createKey(path string) (jws.PrivateKey, error) {
 	return key, vfsutil.Replace(path, text, 0o600)
 }
 
-// nextCheckpointKey returns the verifier key of a new timeline's log that has not yet published a checkpoint. Otherwise it
-// returns "".
+// nextCheckpointKey returns the log's verifier key if the log belongs to a new timeline and has not yet published a checkpoint.
+// Otherwise it returns "".
 func (n *Node) nextCheckpointKey(log state.Log) string {
 	if n.logSigner == nil || log.Published() != nil || len(log.FormerCheckpoints()) == 0 {
 		return ""

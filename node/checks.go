@@ -1,7 +1,7 @@
 package node
 
-// This file defines all of a node's readiness checks. They feed /readyz, the home page, the metric dcann_check and dcann cluster
-// status. To add a check, add an entry, usually to memberChecks. docs/guides/monitoring.md lists their names.
+// This file defines all of a node's readiness checks. They feed /readyz, the home page, the metric dcann_check and "dcann cluster
+// status". To add a check, add an entry, usually to memberChecks. docs/guides/monitoring.md lists the names of the checks.
 
 import (
 	"cmp"
@@ -28,8 +28,8 @@ func (n *Node) checks(s *session) readiness.List {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
 
-// probeChecks returns the checks for /readyz. If one of the conditions fails, it skips the other checks, which may read a hung
-// disk.
+// probeChecks returns the checks for /readyz. If a check from n.conditions fails, it skips the other checks, which may read a
+// hung disk.
 func (n *Node) probeChecks(s *session) readiness.List {
 	if list := n.conditions(s); list.Err() != nil {
 		return list
@@ -51,7 +51,8 @@ func (n *Node) conditions(s *session) readiness.List {
 	}
 }
 
-// memberChecks returns the checks that concern only this node. dcann cluster status shows them for each member, from its profile.
+// memberChecks returns the checks that concern only this node. "dcann cluster status" reads them from each member's profile, and
+// shows them per member.
 func (n *Node) memberChecks(s *session) readiness.List {
 	var peerPort []string
 	if n.mesh != nil {
@@ -72,8 +73,8 @@ func (n *Node) memberChecks(s *session) readiness.List {
 	}
 }
 
-// registryChecks returns the checks of the registry's log, its witnesses and the root zone. dcann cluster status shows them once,
-// as the queried node sees them.
+// registryChecks returns the checks of the registry's log, its witnesses and the root zone. "dcann cluster status" shows these
+// checks once, as the queried node sees them.
 func (n *Node) registryChecks(s *session) readiness.List {
 	var objections []error // a witness's objection stops checkpoint signing
 	for _, o := range s.cluster.Objections() {
@@ -96,8 +97,8 @@ func (n *Node) registryChecks(s *session) readiness.List {
 		readiness.Warn.Texts("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
 }
 
-// liveChecks returns the checks that dcann cluster status omits from its warnings, because it has dedicated lines for members and
-// the cluster version.
+// liveChecks returns the checks that "dcann cluster status" omits from its warnings, because its output has dedicated lines for
+// members and the cluster version.
 func (n *Node) liveChecks(s *session) readiness.List {
 	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
 	var timeAhead, late string

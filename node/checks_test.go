@@ -40,8 +40,8 @@ func brokenWitness(t *testing.T, status int) (witnesses, host string) {
 	return witnesses, strings.TrimPrefix(down.URL, "http://")
 }
 
-// A failing member check appears on the home page, in /readyz and in the metrics, and exactly once in cluster status. Only
-// cluster status reveals a witness's address.
+// A failing member check appears on the home page, in /readyz and in the metrics, and exactly once in "cluster status". Only that
+// command reveals a witness's address.
 func TestMemberWarningAppearsInReadyzMetricsAndStatus(t *testing.T) {
 	t.Parallel()
 	witnesses, host := brokenWitness(t, http.StatusNotFound)
@@ -108,7 +108,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 	}
 }
 
-// dcann cluster status --check tolerates the "no witness" warning, so the overview must identify that warning.
+// "dcann cluster status --check" tolerates the "no witness" warning, so the overview must identify that warning.
 func TestClusterStatusIdentifiesNoWitnessWarning(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(*Config) {})

@@ -8,7 +8,7 @@
 //   - policy.go proposes the first policy, and checks the settings against the current policy;
 //   - admin.go serves the admin API;
 //   - zone.go and witnesses.go connect the node to the root zone and to witnesses;
-//   - checks.go has the checks behind /readyz and dcann cluster status, with selfcheck.go and fault_tolerance.go;
+//   - checks.go, selfcheck.go and fault_tolerance.go have the checks behind /readyz and "dcann cluster status";
 //   - offline.go restores and recovers a stopped node.
 //
 // The subpackages return their errors to this package. Three of them also log, with a logger passed from here: api logs the

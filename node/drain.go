@@ -42,10 +42,11 @@ func (n *Node) mayGetRequests() (ready bool) {
 	return ready
 }
 
-// avoidLeading transfers leadership away if this node is or becomes the leader before ctx is done. Closing the cluster does that
-// too, but meanwhile rejects the writes that other nodes forward, which no load balancer can redirect.
+// avoidLeading transfers leadership away if this node is or becomes the leader before ctx is done. Closing the cluster also
+// transfers leadership, but a closing cluster rejects the writes that other nodes forward, and no load balancer can redirect
+// those.
 //
-// It transfers only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.
+// avoidLeading transfers only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.
 func (n *Node) avoidLeading(ctx context.Context) {
 	for !n.handOver(ctx) {
 		if !timeutil.Sleep(ctx, handOverEvery) {

@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file determines, for dcann cluster status, whether the registry would survive the loss of any one machine. Three groups of
-// servers matter: the Raft voters; the registry's public endpoints, as listed in the root zone; and the witnesses, whose
-// cosignatures make the registry's proofs valid.
+// This file determines whether the registry would survive the loss of any one machine. "dcann cluster status" shows the result.
+// Three groups of servers matter: the Raft voters; the registry's public endpoints, as listed in the root zone; and the
+// witnesses, whose cosignatures make the registry's proofs valid.
 
 // probeTimeout limits the DNS lookups and requests for one group of servers.
 const probeTimeout = 2 * time.Second

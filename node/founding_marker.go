@@ -48,7 +48,8 @@ func (n *Node) foundingMarkers() (markers durable.MarkerFile) {
 	return markers
 }
 
-// resetMarkerFile is an additional marker file, which Reset leaves in the data directory. In a container, it is the only one.
+// resetMarkerFile is an additional marker file, which Reset leaves in the data directory. In a container, there is no other
+// marker file.
 const resetMarkerFile = "founded"
 
 // existingMarkerFiles returns the paths of the founding marker files that exist, including Reset's. Any of them forbids

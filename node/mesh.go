@@ -32,8 +32,8 @@ import (
 // causes a whole level of tables to be rewritten. The memtable size bounds how much must be replayed after a crash.
 const flushInterval = 2 * time.Minute
 
-// cluster returns the configuration for package cluster. links is nil if the node calls no other node: it runs
-// alone, or the configuration is only validated, or it is used for Restore or a forced Recover.
+// cluster returns the configuration for package cluster. links is nil if the node calls no other node. That is the case if the
+// node runs alone, or if the configuration is used only for validation, for Restore or for a forced Recover.
 func (c Config) cluster(links peerrpc.Network) cluster.Config {
 	k := cluster.Config{
 		Settings: c.ClusterSettings, Dir: filepath.Join(c.Data, raftDir), Name: c.Name,

@@ -30,11 +30,11 @@ const (
 // Only Read and Close are safe for concurrent use.
 type progressConn struct {
 	net.Conn
-	timeout time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
+	timeout time.Duration // time from the last SetDeadline call to its deadline; 0: Write renews no deadline
 	written int64         // bytes written since the last SetDeadline
 }
 
-// SetDeadline sets the deadline, and remembers the time until then as the timeout of each chunk.
+// SetDeadline sets the deadline, and stores the time remaining until it as the timeout for each chunk.
 func (c *progressConn) SetDeadline(t time.Time) error {
 	c.timeout = max(time.Until(t), 0)
 	c.written = 0

@@ -55,7 +55,7 @@ type Node struct {
 
 	badSignatures atomic.Uint64 // committed commands whose signature did not verify
 
-	foundingRequests atomic.Int32 // dcann cluster found calls in progress
+	foundingRequests atomic.Int32 // number of "dcann cluster found" calls in progress
 	markerMissing    atomic.Bool  // the founding marker file could not be written
 	hasOldData       atomic.Bool  // data set aside by a reset has not been deleted yet
 

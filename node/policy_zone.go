@@ -73,8 +73,9 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	return check()
 }
 
-// checkWithdrawn returns an error if p keeps an accreditation key from inForce that is missing from c, the country's entry in the
-// root zone. The board has usually removed such a key, perhaps after a theft, so the error must not advise adding it again.
+// checkWithdrawn returns an error if p keeps an accreditation key of the current policy, inForce, although c does not list that
+// key. c is the country's entry in the root zone. Usually the board has removed such a key, perhaps after a theft, so the error
+// must not advise adding it again.
 func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 	var withdrawn []string
 	for _, key := range p.Accreditation {

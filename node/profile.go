@@ -1,6 +1,6 @@
 package node
 
-// This file compares the members' settings for dcann cluster status. Each member describes itself in a peerrpc.NodeProfile.
+// This file compares the members' settings for "dcann cluster status". Each member describes itself in a peerrpc.NodeProfile.
 
 import (
 	"cmp"

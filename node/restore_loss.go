@@ -1,7 +1,8 @@
 package node
 
-// This file reports, for dcann cluster status, how many log entries a restore or a recovery has lost. The registry cannot know
-// that itself, but its witnesses still serve the last checkpoint that they cosigned for the previous timeline's log.
+// This file determines how many log entries were lost in a restore or a recovery. "dcann cluster status" shows the result. The
+// registry cannot know that number itself, but its witnesses still serve the last checkpoint that they cosigned for the previous
+// timeline's log.
 
 import (
 	"cmp"

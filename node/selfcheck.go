@@ -21,8 +21,7 @@ import (
 // checkpoint that a quorum of witnesses has cosigned. The keys to trust (a proof.Trust) come from the root zone, or else from the
 // operator's witnesses file.
 
-// selfCheck caches the results of the self-check. A failure becomes a warning in /readyz and dcann cluster
-// status.
+// selfCheck caches the results of the self-check. A failure becomes a warning in /readyz and in "dcann cluster status".
 type selfCheck struct {
 	proof   atomic.Pointer[checkedProof]
 	outside atomic.Pointer[error] // result of the last run of probeFromOutside; nil before the first
@@ -171,7 +170,8 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 		o.Notes = append(o.Notes, "the registry serves no proofs at this cluster version: run dcann cluster upgrade")
 	}
 
-	// This is only a note, because cluster status --check must pass after an upgrade's last restart and before cluster upgrade.
+	// This is only a note, because "cluster status --check" must pass between an upgrade's last restart and the call to "cluster
+	// upgrade".
 	if note := lowClusterVersion(*o); note != "" && s.store.Policy() != nil {
 		o.Notes = append(o.Notes, note)
 	}

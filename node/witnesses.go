@@ -50,9 +50,9 @@ func (n *Node) openSigners(ctx context.Context) error {
 	return err
 }
 
-// witnessesOf implements cluster.Config.Witnesses. Clients that use the Config.Witnesses file require its quorum, and clients
-// that use the root zone require the zone's. So a registry with both collects both, but depends only on the file's quorum (see
-// logsigner.Round.Wait).
+// witnessesOf implements cluster.Config.Witnesses. Clients that use the Config.Witnesses file require the file's quorum, and
+// clients that use the root zone require the zone's quorum. So a registry with both collects cosignatures for both quorums, but
+// depends only on the file's (see logsigner.Round.Wait).
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	inZone, toZone := n.zone.witnesses(country)
 	switch {
@@ -64,7 +64,8 @@ func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTr
 	return n.witnesses.WithWitnessesOf(inZone), witnessTransport{own: n.witnesses, toOwn: n.transport, toZone: toZone}
 }
 
-// witnessTransport lets only the operator's own witnesses bypass the root zone's transport, which refuses private addresses.
+// witnessTransport sends requests through the root zone's transport, which refuses private addresses. Only requests to the
+// operator's own witnesses bypass it.
 type witnessTransport struct {
 	own           *proof.Trust
 	toOwn, toZone http.RoundTripper

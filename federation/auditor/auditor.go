@@ -76,7 +76,7 @@ type Auditor struct {
 type status struct {
 	progress       atomic.Pointer[Progress]
 	timelineNumber atomic.Uint64 // timeline number of the registry's newest published log
-	settled        atomic.Bool   // no stored suspicion of a rule violation is left to check
+	settled        atomic.Bool   // true if no stored suspicion of a rule violation remains to be checked
 }
 
 // registryConfig is the part of Config that SetRegistry can replace.
@@ -219,7 +219,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
-	if c.Epoch < a.status.timelineNumber.Load() { // else a replayed checkpoint would load an ended log
+	if c.Epoch < a.status.timelineNumber.Load() { // otherwise an old checkpoint, sent again, would load an ended log
 		return errEnded(c.Origin)
 	}
 

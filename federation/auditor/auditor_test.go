@@ -34,8 +34,8 @@ type fixture struct {
 	node *rogue.Node
 }
 
-// newFixture returns a registry with a policy, a provider, a passport and its strand: four subjects in six leaves. Its
-// Seal method adds a leaf, and returns a handler that serves the log as it is then.
+// newFixture returns a registry with a policy, a provider, a passport and its strand: four subjects in six leaves. The registry's
+// Seal method adds a leaf, and returns a handler that serves the log as of that leaf.
 func newFixture(t testing.TB) *fixture {
 	f := &fixture{TB: t, Registry: rogue.New(), node: rogue.NewNode()}
 	f.Auditor = New(Config{

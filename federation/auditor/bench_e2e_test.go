@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// BenchmarkAudit runs dcann audit on a synthetic country-sized log (see ledger.addPassports), which this process serves over
+// BenchmarkAudit runs "dcann audit" on a synthetic country-sized log (see ledger.addPassports), which this process serves over
 // HTTP. It prints the wall time, CPU time and peak resident memory of each run.
 func BenchmarkAudit(b *testing.B) {
 	programs := []*program{{name: "this", path: proc.Binary(b), data: b.TempDir()}}

@@ -44,7 +44,6 @@ func logDirs(data string) (dirs []witness.Dir, _ error) {
 	return dirs, err
 }
 
-// parseAudited parses the content of auditedFile.
 func parseAudited(text string) (audited proof.Prefix, signed string, err error) {
 	var root string
 	if _, err := fmt.Sscanf(text, auditedFormat, &audited.Size, &root); err != nil {
@@ -68,8 +67,8 @@ func section(file io.ReaderAt, from, to int64) io.Reader {
 	return io.NewSectionReader(file, from*merkle.LeafSize, (to-from)*merkle.LeafSize)
 }
 
-// readLeaves reads the leaves from..to-1, and passes them to the callback each in batches of a few thousand. It returns I/O
-// errors and the callback's errors unchanged. Any other error wraps errBadLeaves.
+// readLeaves reads the leaves from..to-1, and passes them to the callback in batches of a few thousand. It returns I/O errors and
+// the callback's errors unchanged. Any other error wraps errBadLeaves.
 func readLeaves(file io.ReaderAt, from, to int64, each func([]merkle.Leaf) error) error {
 	var eachErr error
 	err := audit.ReadLeaves(section(file, from, to), to-from, func(leaves []merkle.Leaf) error {

@@ -46,8 +46,8 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 		return nil, err
 	}
 
-	// Look for the log from before a restore. If none is usable, all leaves are downloaded. Apart from OS errors, which are
-	// handled below, errors are left for Loss to report.
+	// Look for the log from before a restore. If none is usable, all leaves are downloaded. OS errors are handled below. Loss
+	// reports any other error.
 	m.former, err = formerLog(a.config.Data, origin)
 	_, timeline := proof.SplitOrigin(origin)
 	needsRewind := timeline > 1 && m.audited.Size == 0
@@ -160,7 +160,7 @@ func (m *mirror) load(ctx context.Context) error {
 	}
 
 	if errors.Is(err, errBadLeaves) {
-		_ = m.state.Discard() // may be built from the bad leaves; on failure, the next load finds it damaged
+		_ = m.state.Discard() // it may derive from the bad leaves; if Discard fails, the next load detects the damage
 		m.setActivity(0)
 		return m.errOwnFiles(cause.FileDamaged.Errorf("the auditor's file %s is damaged or was replaced: %v",
 			m.dir.File(leavesFile), err))

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// stepLeaves is how many leaves are replayed and committed at a time. The state buckets that they touch need about 10 MB of
-// memory.
+// stepLeaves is how many leaves are replayed and committed at a time. The buckets of the state that one step touches need about
+// 10 MB of memory.
 const stepLeaves = 4096
 
 // mirror is the auditor's local copy of one transparency log. It holds the leaves that have been validated, that is,

@@ -40,7 +40,7 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	err := a.copyFormerState(m)
 	if err == nil {
 		err = s.rewind(ctx, m)
-		m.rewindFailed = isUnusable(err) // a rewind, unlike the copy, is too costly to retry
+		m.rewindFailed = isUnusable(err) // the copy is retried, but a rewind costs too much
 	}
 
 	if isUnusable(err) {
@@ -95,7 +95,7 @@ func (a *Auditor) copyFormerState(m *mirror) error {
 		return errFormerFile(err)
 	}
 	former := auditstore.New(a.fs, dir, a.config.Budget)
-	defer former.Close() // only read, so the error does not matter
+	defer former.Close() // it is only read, so the error does not matter
 	switch err := former.Open(); {
 	case errors.Is(err, auditstore.ErrDamaged): // the only error that abandons the rewind
 		return err

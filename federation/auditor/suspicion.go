@@ -53,8 +53,8 @@ func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) e
 	return errSuspected
 }
 
-// saveSuspicion writes suspicionFile. Otherwise a restart would lose the suspect checkpoint, which the registry may never serve
-// again.
+// saveSuspicion writes suspicionFile. Without that file, a restart would lose the suspect checkpoint, which the registry may
+// never serve again.
 func (m *mirror) saveSuspicion() error {
 	if m.suspicion.saved {
 		return nil

@@ -156,9 +156,9 @@ func (e Entry) mergeLogs(versions []PublishedVersion) []federation.Log {
 }
 
 // supersedes reports whether the published log key old should be retired in favour of PolicyLogKeys. That is so if the policy
-// does not list old, and the zone listed old before any of the policy's keys for the same log. DropKeys can miss such a key,
-// because an earlier policy without checkpoint keys allowed all keys. A key that the zone gained later is kept, because it is the
-// next key of a rotation.
+// does not list old, and the zone listed old before it listed any of the policy's keys for the same log. DropKeys can miss such a
+// key, because an earlier policy without checkpoint keys allowed all keys. A key that was added to the zone after the policy's
+// keys is kept, because it is the next key of a rotation.
 func (e Entry) supersedes(old federation.Log, versions []PublishedVersion) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
 	if slices.Contains(e.PolicyLogKeys, old.Key) || !slices.ContainsFunc(e.PolicyLogKeys, ofSameLog) {
@@ -230,8 +230,8 @@ func fieldsOf(c *federation.Country) (members [len(fieldNames)]string) {
 	return [...]string{c.Operator, c.Contact, strings.Join(c.Endpoints, " "), fmt.Sprint(c.Cosigner), fmt.Sprint(c.WitnessedBy)}
 }
 
-// unlistedKeys returns the log and accreditation keys that merged keeps but the entry omits. It ignores a kind of key that the
-// entry does not list at all, and accreditation keys if the policy is unverified.
+// unlistedKeys returns the log and accreditation keys that merged keeps but the entry omits. It skips either kind of key if the
+// entry lists none of that kind. It also skips accreditation keys if the policy is unverified.
 func (e Entry) unlistedKeys(merged federation.Country) (keys []string) {
 	for _, l := range merged.Logs {
 		if len(e.Logs) > 0 && !slices.Contains(e.Logs, l) {

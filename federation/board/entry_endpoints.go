@@ -59,7 +59,6 @@ func readCertificate(path string) *x509.Certificate {
 	return nil
 }
 
-// endpointTimeout is the timeout for a request to an endpoint.
 const endpointTimeout = 3 * time.Second
 
 // retryPause is the time between two rounds of requests to the endpoints.
@@ -182,8 +181,8 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 	return err
 }
 
-// acceptUnconfirmed downgrades the error unconfirmed to a warning, if confirmation failed only because the registry is
-// unavailable, and some node reports that no restore is pending.
+// acceptUnconfirmed downgrades the error in unconfirmed to a warning if two conditions hold: confirmation failed only because the
+// registry is unavailable, and some node reports that no restore is pending.
 func acceptUnconfirmed(env EntryEnv, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {

@@ -60,8 +60,8 @@ func (a endpointAnswer) listsAny(country registry.Country, keys []jws.Multikey) 
 	return slices.ContainsFunc(keys, func(key jws.Multikey) bool { return slices.Contains(a.who.Policy.Accreditation, key) })
 }
 
-// addFounderKeys adds the country code and the accreditation keys for the original operator, who has the registry's first policy
-// on file. It returns the log's timeline number.
+// addFounderKeys adds the country code and the accreditation keys for the original operator, whose files include the registry's
+// first policy. It returns the log's timeline number.
 func addFounderKeys(ctx context.Context, env EntryEnv, entry *Entry, voter NodeConfig, own []jws.Multikey,
 	answers []endpointAnswer) (timeline uint64, _ error) {
 	first, err := readFirstPolicy(voter.Policy)
@@ -83,8 +83,8 @@ func readFirstPolicy(path string) (*registry.Policy, error) {
 	return registry.ParsePolicy(text, nil)
 }
 
-// addSuccessorKeys adds the country code and the accreditation keys for an operator who is taking the country over, or already
-// has. It returns the log's timeline number.
+// addSuccessorKeys adds the country code and the accreditation keys for an operator who is taking over the country, or has
+// already done so. It returns the log's timeline number.
 func addSuccessorKeys(ctx context.Context, env EntryEnv, entry *Entry, voter NodeConfig, successor string,
 	own []jws.Multikey, answers []endpointAnswer) (timeline uint64, _ error) {
 	key, _, err := env.Keys.PublicKey(successor)
@@ -109,7 +109,7 @@ func addSuccessorKeys(ctx context.Context, env EntryEnv, entry *Entry, voter Nod
 		return timeline, nil
 	}
 
-	// Naming this key as a successor would let it replace the policy even after it has been withdrawn.
+	// If the entry named this key as a successor, the key could replace the policy even after being withdrawn.
 	env.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
 		"name the previous operator's keys with --drop-key", key)
 	err = addPolicyKeys(ctx, env, entry, root, timeline, answers)

@@ -173,7 +173,7 @@ func warnOfUnknownKeys(env EntryEnv, root policyRoot, chain []acceptedPolicy) {
 // keysInFiles returns the public keys of the key files in dir, without prompting for a passphrase. It skips the nodes'
 // subdirectories, which a server can write to.
 func keysInFiles(dir string) (keys []jws.Multikey) {
-	entries, _ := os.ReadDir(dir) // on an error, a known key merely gets a warning
+	entries, _ := os.ReadDir(dir) // after an error, known keys merely cause warnings
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {

@@ -97,9 +97,9 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	return d.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
-// keepPublished handles files that an interrupted Publish has written to d already. Clients may have fetched them, so they
-// must not change. If the file in d has the same signed content, perhaps with the signatures of other members,
-// keepPublished puts its text into files, so that it is not rewritten. Otherwise the error's kind is Conflict.
+// keepPublished handles files that an interrupted Publish has already written to d. Clients may have fetched them, so they must
+// not change. If the file in d has the same signed content, perhaps with the signatures of other members, keepPublished copies
+// the published text into files, so that the file is not rewritten. Otherwise the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {
 	for i, f := range files {
 		old, err := federation.Read(context.Background(), d, f.Name)

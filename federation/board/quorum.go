@@ -54,7 +54,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		}
 	}
 
-	// The quorum can come to require every witness when a country leaves.
+	// After a country leaves, the quorum may require all remaining witnesses.
 	if majority := mostWitnesses/2 + 1; cs.Quorum.Witnesses == mostWitnesses && majority < mostWitnesses {
 		s.add("WARNING: the quorum needs all %d witnesses of a country, so nothing new is proved while one is down: "+
 			"propose --need-witnesses %d", mostWitnesses, majority)
@@ -68,8 +68,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			"propose --need-auditors %d once all of them cosign", cs.Quorum.Auditors, len(cs.Auditors), majority)
 	}
 
-	// The quorum can come to require every auditor when one is replaced: the board raises it for a fourth auditor, and then
-	// removes the old one.
+	// After an auditor is replaced, the quorum may require all auditors: the board raises the quorum when it adds a fourth
+	// auditor, and then removes the old auditor.
 	if majority > 0 && cs.Quorum.Auditors == len(cs.Auditors) {
 		s.add("WARNING: the quorum needs all %d auditors, so nothing new is proved while one is down: propose --need-auditors %d",
 			len(cs.Auditors), majority)

@@ -85,7 +85,7 @@ type Audit struct {
 
 	// The fields below are used only by the goroutine that runs follow.
 	compared string       // origin of the last log that reportLoss has checked
-	loss     auditor.Loss // entries that the restore which began that log has lost
+	loss     auditor.Loss // entries lost in the restore that began that log
 }
 
 const (
@@ -183,7 +183,6 @@ func (a *Audit) reportRegularly(ctx context.Context) {
 	}
 }
 
-// Progress returns the current progress of the audit.
 func (a *Audit) Progress() auditor.Progress { return a.auditor.Progress() }
 
 // Summary returns a one-line description of the audit's progress, with any current warning.

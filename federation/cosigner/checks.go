@@ -180,7 +180,7 @@ func awaitsFirstAudit(logs []proof.Log, audits map[registry.Country]lastAudit) b
 	})
 }
 
-// isRebuilding reports whether an auditor rebuilds a damaged state, or rewinds one after a restore.
+// isRebuilding reports whether any auditor is rebuilding a damaged state, or rewinding its state after a restore.
 func isRebuilding(audits map[registry.Country]lastAudit) bool {
 	for _, a := range audits {
 		if a.progress.Activity == auditor.Replaying {

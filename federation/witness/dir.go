@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Dir is the directory in which a witness or an auditor stores its data about one transparency log that it watches. The
-// data include evidence files, each of which proves one kind of misbehaviour (a claim), such as a fork.
+// Dir is the directory in which a witness or an auditor stores its data about one transparency log. The data include evidence
+// files, each of which proves one kind of misbehaviour (a claim), such as a fork.
 type Dir string
 
 // MakeDir durably creates the directory for one log under the directory data, if it is missing. origin is the log's name.
@@ -23,7 +23,6 @@ func MakeDir(data, origin string) (Dir, error) {
 	return Dir(dir), durable.MakeDir(dir, 0o700)
 }
 
-// File returns the path of a file in d.
 func (d Dir) File(name string) string { return filepath.Join(string(d), name) }
 
 // FindEvidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.

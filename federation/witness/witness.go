@@ -207,8 +207,8 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 	return line, nil
 }
 
-// checkConsistency checks that c extends last, with the checks of C2SP tlog-witness in the specified order. a.Old is the size
-// that the log believes last to have, and a.ConsistencyProof leads from that size to c.
+// checkConsistency checks that c extends last. It runs the checks of C2SP tlog-witness in the specified order. a.Old is the size
+// of last according to the log, and a.ConsistencyProof leads from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:

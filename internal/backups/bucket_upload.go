@@ -38,7 +38,7 @@ type upload struct {
 	cancel context.CancelFunc
 	bucket *bucket
 
-	name      string     // create's earlyName; commit may rename a single-part file
+	name      string     // the earlyName passed to create; commit may rename a single-part file
 	multipart *s3.Upload // nil until the first part is full, and after the commit
 	partSize  int64
 	number    int // the number of the part in buffer
@@ -124,8 +124,7 @@ func (u *upload) send() {
 	}()
 }
 
-// await waits until the number of parts in flight is at most the limit most. It returns a finished part's buffer for reuse, or
-// nil.
+// await waits until the number of parts in flight does not exceed most. It returns a finished part's buffer for reuse, or nil.
 func (u *upload) await(most int) (free []byte, _ error) {
 	for len(u.underWay) > most {
 		oldest := u.underWay[0]
@@ -161,14 +160,15 @@ func (u *upload) commit(name string) error {
 	return nil
 }
 
-// isStored reports whether the complete object exists in the bucket, although completing the upload has returned failure.
+// isStored reports whether the complete object exists in the bucket, even though the request to complete the upload returned the
+// error failure.
 func (u *upload) isStored(failure error) bool {
 	b := *u.bucket
 	if errors.Is(failure, registry.Unavailable) { // the retry period is already used up
 		b.retryFor = minRetry
 	}
 
-	files, _ := b.list(u.ctx, u.name, "") // on an error, the caller reports failure instead
+	files, _ := b.list(u.ctx, u.name, "") // on an error, the caller reports the original failure
 	return slices.ContainsFunc(files, func(f File) bool { return f.Name == u.name && f.Size == u.size })
 }
 

@@ -19,7 +19,7 @@ import (
 // that was rolled back and has grown again has a different digest at the same offset.
 type JournalPosition struct {
 	Offset int64
-	Digest uint64 // of the last bytes before Offset
+	Digest uint64 // hash of the last bytes before Offset
 }
 
 // JournalOrigin identifies the revocation journal, owner and timeline that a JournalChangeFile belongs to.
@@ -90,8 +90,8 @@ func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChan
 }
 
 // JournalBranchTips returns a journal's newest change file, and the last change file of every other branch. A journal branches
-// when it is rolled back. Old branches still matter: if the database was rolled back with the journal, later backups also lack
-// their entries.
+// when it is rolled back. Old branches still matter: if the database was rolled back with the journal, the entries of those
+// branches are missing from later backups too.
 func JournalBranchTips(changes []JournalChangeFile) (tips []JournalChangeFile) {
 	covered := map[JournalPosition]bool{}
 	for _, p := range changes {

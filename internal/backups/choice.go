@@ -98,8 +98,8 @@ func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
 	return err
 }
 
-// Open is like Input.Open, but opens a backup that Plan has selected with Input.OpenFile, which applies stricter checks than for
-// a file that the operator has named.
+// Open is like Input.Open. However, if Plan has selected the backup, Open uses Input.OpenFile, whose checks are stricter than
+// those for a file that the operator has named.
 func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
 		return ch.OpenFile(ctx, ch.candidates[i].File)

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// ListEntry describes one file in the output of dcann backup list.
+// ListEntry describes one file in the output of "dcann backup list".
 type ListEntry struct {
 	Kind     string    `json:"kind"` // "backup", "changes" or "journal"
 	Time     time.Time `json:"time"`

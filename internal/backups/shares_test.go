@@ -77,7 +77,7 @@ func TestCommitRetriesWithNewNameAfterCollision(t *testing.T) {
 	}
 }
 
-// If nobody reads its standard output, a backup must fail: after stallLimit, or cancelGrace after an interrupt.
+// If nobody reads its standard output, a backup must fail after stallLimit. After an interrupt, it must fail within cancelGrace.
 func TestBackupTimesOutWhenStdoutIsNotRead(t *testing.T) {
 	for interruptAfter, want := range map[time.Duration]time.Duration{day: stallLimit, time.Minute: time.Minute + cancelGrace} {
 		testkit.InVirtualTime(t, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 // This file lists and interprets backup file names for a starting server, mainly to detect that its data was lost or rolled back.
 
-// startupWait is how long a starting server waits for the listing of its backups, if it can start without that.
+// startupWait is how long a starting server waits for the listing of its backups, if the listing is not required for startup.
 const startupWait = 5 * time.Second
 
 // listAtStartup is store.list with a short timeout. It omits the files that were deleted from a bucket.
@@ -95,8 +95,8 @@ type IndexedFile struct {
 	Last       uint64
 }
 
-// FilesForRollbackCheck returns the registry files among names that could indicate a rollback: those on the last run's timeline
-// whose dates runs does not cover.
+// FilesForRollbackCheck returns the registry files among names that could indicate a rollback. Such a file is on the last run's
+// timeline, and has a date for which runs.Covers is false.
 func FilesForRollbackCheck(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
 	own := runs.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
@@ -115,9 +115,9 @@ func FilesForRollbackCheck(names []string, runs *lastbackup.Runs) (found []Index
 	return found
 }
 
-// FindUnrecordedBackup returns a connector's backup that is newer than the last one recorded in its store, which indicates a
-// rollback. It ignores backups that runs covers, or that are dated in the future. Besides names, it checks runs.NewerFile. For a
-// connector, a run's Position is the Unix time of the last recorded backup.
+// FindUnrecordedBackup returns a connector's backup that is newer than the last backup recorded in the connector's store, which
+// indicates a rollback. It considers names and runs.NewerFile. It ignores backups that are dated in the future, or at a time for
+// which runs.Covers is true. For a connector, a run's Position is the Unix time of the last recorded backup.
 func FindUnrecordedBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
 	last := runs.Last()
 	for _, b := range slices.Backward(parseBackups(append(FilesNamed(names...), File{Name: runs.NewerFile()}))) {

@@ -137,7 +137,7 @@ func (r *TestRestore) watchSpace(parent context.Context, dir string) (_ context.
 	}
 }
 
-// scratchPath returns the absolute path of r.Dir. It fails if that overlaps the server's data directory, data.
+// scratchPath returns the absolute path of r.Dir. It fails if that path overlaps data, which is the server's data directory.
 func (r *TestRestore) scratchPath(data string) (string, error) {
 	if r.Dir == "" {
 		return "", errors.New("the value is empty: expected a scratch directory")

@@ -32,8 +32,8 @@ func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return As(w.cause, target) }
 
-// As helps to implement the As method of an error type that stores a cause. held is the stored cause, and may be nil. The cause
-// becomes visible to this package, but errors.As matches no other target through it.
+// As helps to implement the As method of an error type that stores a cause. held is the stored cause, and may be nil. This
+// package can then find the cause, but errors.As does not match held against any other target.
 func As(held error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:

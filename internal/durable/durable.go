@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// WriteFile replaces a file. Readers see the old content or the new. The caller must hold a lock on the
-// directory, because all its files are written under one temporary name.
+// WriteFile replaces a file. Readers see the old content or the new. The caller must hold a lock on the directory, because
+// WriteFile uses the same temporary name for all files in a directory.
 func WriteFile(path string, content []byte, mode fs.FileMode) error {
 	return WriteVia(filepath.Join(filepath.Dir(path), ".new"), path, bytes.NewReader(content), mode)
 }

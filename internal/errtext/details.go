@@ -61,7 +61,6 @@ func (l *List) Add(item string, err error) {
 // AddDetail adds a text that only the operator may see.
 func (l *List) AddDetail(text string) { l.details = append(l.details, text) }
 
-// Len returns the number of items.
 func (l *List) Len() int { return len(l.items) }
 
 // String returns the items with their causes. The result is safe to publish.

@@ -70,8 +70,8 @@ func Inherit(file *os.File, from fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUse reports whether this user can see dir or could create it. It also returns true if permissions hide dir below a directory
-// that this user owns, because dir may hold the user's files.
+// CanUse reports whether this user can see dir or could create it. It also returns true if dir is below a directory that this
+// user owns and is hidden by permissions, because dir may then hold the user's files.
 func CanUse(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {

@@ -16,8 +16,8 @@ func NoStoreByDefault(next http.Handler) http.Handler {
 	})
 }
 
-// NoStoreForErrors returns a writer that marks an error as no-store. Pass it to http.ServeContent and http.ServeFileFS: they
-// remove Cache-Control from a 416, and send a 412 with the lifetime that was meant for the file.
+// NoStoreForErrors returns a writer that marks error responses as no-store. Pass it to http.ServeContent and http.ServeFileFS:
+// they remove Cache-Control from a 416, and send a 412 with the cache lifetime that was meant for the file.
 func NoStoreForErrors(w http.ResponseWriter) http.ResponseWriter { return errorWriter{w} }
 
 type errorWriter struct{ http.ResponseWriter }

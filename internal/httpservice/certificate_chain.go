@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// usedChain returns the chain that clients would use: cert, followed by the path of issuers from others that expires last. A
-// certificate file may also hold certificates that clients ignore, such as an old intermediate or a cross-signed copy of a
-// trusted root. If roots is nil, the system's roots are trusted.
+// usedChain returns the chain that clients would use: cert, followed by issuers taken from others. Of several possible chains, it
+// returns the one that expires last. A certificate file may also hold certificates that clients ignore, such as an old
+// intermediate or a cross-signed copy of a trusted root. If roots is nil, the system's roots are trusted.
 func usedChain(cert *x509.Certificate, others []*x509.Certificate, roots *x509.CertPool) []*x509.Certificate {
 	chain := []*x509.Certificate{cert}
 	if len(others) == 0 || isIssuedBy(cert, cert) {

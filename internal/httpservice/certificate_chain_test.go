@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// issueCertificate returns a certificate with a lifetime of two hours, of which left remains. Expiry warnings start 30 minutes
-// before its end.
+// issueCertificate returns a certificate with a lifetime of two hours. left is the time until it expires. Expiry warnings start
+// 30 minutes before then.
 func issueCertificate(t *testing.T, subject, issuer string, left time.Duration) *x509.Certificate {
 	t.Helper()
 	keyOf := func(name string) ed25519.PrivateKey {

@@ -18,7 +18,7 @@ import (
 // Limits of the public address (docs/reference/limits.md, Budgets).
 const (
 	MaxConnections           = 4096
-	MaxConnectionsPerAddress = 256      // from one address
+	MaxConnectionsPerAddress = 256
 	MaxStreamsPerConnection  = 100      // concurrent requests on one HTTP/2 connection
 	MaxFrame                 = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
 )

@@ -14,8 +14,8 @@ func invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
-// ErrAddressInUse is the error when another program uses an address of the configuration. Its kind is
-// Unavailable, because that program may end.
+// ErrAddressInUse means that another program is using a configured address. Its kind is Unavailable, because that program may
+// exit.
 var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another program: stop that program, "+
 	"or name another address (port 0 picks a free port)")
 

@@ -32,15 +32,16 @@ func (h *Handlers) Guard(next http.Handler) http.Handler {
 	})
 }
 
-// Shutdown waits for running handlers, and rejects new ones. It needs no timeout: once its connection is closed, a handler waits
-// at most wire.MaxWait for the cluster, and a slow disk would delay closing the state just as long.
+// Shutdown waits for running handlers, and rejects new ones. It needs no timeout. Once a handler's connection is closed, the
+// handler waits at most wire.MaxWait for the cluster. A slow disk can delay a handler too, but would delay closing the state
+// database just as long.
 func (h *Handlers) Shutdown() {
 	h.running.Lock()
 	defer h.running.Unlock()
 	h.over = true
 }
 
-// Busy reports whether a handler runs.
+// Busy reports whether any handler is running.
 func (h *Handlers) Busy() bool {
 	if !h.running.TryLock() {
 		return true

@@ -24,7 +24,7 @@ type DirLock struct {
 	killed   bool // the previous process exited without releasing the lock
 }
 
-// running is written after the process ID in the lock file, and removed when the lock is released.
+// The constant running is the text that follows the process ID in the lock file. It is removed when the lock is released.
 const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked

@@ -118,7 +118,6 @@ func (s *Service) URL() string {
 	return "http://" + s.connections.Addr().String()
 }
 
-// DataDir returns the locked data directory.
 func (s *Service) DataDir() string { return s.config.Data }
 
 // Certificate returns the certificate of the listener, or nil without TLS.

@@ -48,7 +48,7 @@ func Statement(path string) ([]byte, error) {
 	return text, err
 }
 
-// JSONFile reads a file and cleans it up with JSON. Strings are not modified, so signed values stay valid.
+// JSONFile reads a file and cleans it up with the function JSON. Strings are not modified, so signed values stay valid.
 func JSONFile(path string, limit int) ([]byte, error) {
 	text, err := ReadFile(path, limit)
 	if err != nil {

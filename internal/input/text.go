@@ -14,7 +14,7 @@ const (
 	// which may yield a more helpful error.
 	largeFile = 16 << 20
 
-	// maxSavedPerByte is the most file bytes that decode to one byte of text: CR LF in UTF-16 becomes LF.
+	// maxSavedPerByte is the largest number of bytes in a file that decode to one byte of text: CR LF in UTF-16 becomes LF.
 	maxSavedPerByte = 4
 )
 

@@ -23,8 +23,8 @@ var ErrPassphrase = errors.New("the passphrase is wrong")
 // MiB.
 const maxWork = 20
 
-// Encrypt encrypts a key file with a passphrase. The result is an armored age file (c2sp.org/age), which age --decrypt can also
-// open. It takes about a second.
+// Encrypt encrypts a key file with a passphrase. The result is an armored age file (c2sp.org/age), which "age --decrypt" can also
+// open. Encrypt takes about a second.
 func Encrypt(file []byte, passphrase string) ([]byte, error) {
 	recipient, err := age.NewScryptRecipient(passphrase)
 	if err != nil {
@@ -41,8 +41,8 @@ func Encrypt(file []byte, passphrase string) ([]byte, error) {
 	return encrypted.Bytes(), err
 }
 
-// Decrypt decrypts a file for which Parse returned ErrEncrypted. Pass the result to Parse: it is the original content of an age
-// file, or PKCS#8 for an OpenSSH key.
+// Decrypt decrypts a file for which Parse returned ErrEncrypted. For an age file it returns the original content, and for an
+// OpenSSH key it returns PKCS#8. Pass the result to Parse.
 func Decrypt(file []byte, passphrase string) ([]byte, error) {
 	if !isAge(file) {
 		return decryptSSH(savedPEM(file), passphrase)

@@ -104,7 +104,7 @@ func exists(file string) bool {
 	return err == nil
 }
 
-// typedKey parses a PublicKey argument that is not a file as a pasted Multikey.
+// typedKey parses a pasted Multikey. PublicKey calls it for an argument that is not a file.
 func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 	key, err := keyfile.ParseMultikey(arg)
 	if err == nil {

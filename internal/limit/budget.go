@@ -134,7 +134,6 @@ func (r *Reservation) Resize(size int) error {
 	return nil
 }
 
-// Size returns the amount currently reserved.
 func (r *Reservation) Size() int64 { return r.size }
 
 // Release returns the whole reservation to the budget. Call it only once.

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// forgetAfter is how long an outage without further failures is remembered, in addition to the retry window.
+// forgetAfter is how long, in addition to the retry window, an outage is remembered after its last failure.
 const forgetAfter = time.Minute
 
-// UnknownWait is the wait to pass to Tracker.Failed when a resolver may keep returning a cached failure, and has not said for how
-// long.
+// UnknownWait is the value of wait for Tracker.Failed when a resolver may keep returning a cached failure, and has not said for
+// how long.
 const UnknownWait time.Duration = -1
 
 // Tracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.

@@ -127,7 +127,8 @@ func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reserv
 		return nil, BodyReadError(err)
 	}
 
-	// While the body was on its way, Server.withBody reserved only a small amount for the request. Reserve the full amount now.
+	// While the body was arriving, Server.withBody reserved only a small amount of memory for the request. Reserve the full
+	// amount now.
 	if h, ok := c.Get(announcedKey).(*limit.Reservation); ok {
 		if err := h.Resize(RequestBytes); err != nil {
 			return nil, err

@@ -123,7 +123,8 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 		at = s.resolves.records.AsOf()
 	}
 
-	// Drop the headers that the handler has set for a successful response. A server that is stopping sets Connection.
+	// Drop the headers that the handler has set for a successful response. Keep Connection, which a server sets while it is
+	// stopping.
 	maps.DeleteFunc(h, func(name string, _ []string) bool { return name != "Connection" })
 	if rt.Vary != nil {
 		h["Vary"] = rt.Vary
@@ -206,9 +207,9 @@ func (s *Resources) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error. A 500 is always logged, and a 502 or 503 only if LogUnanswered is set. Otherwise package
-// requestlog writes a line without the error's text. In both cases the 502 and 503 lines are rate-limited, and a failed readiness
-// probe is logged at most once a minute.
+// logFailure logs a server error. A 500 is always logged. A 502 or 503 is logged here only if LogUnanswered is set; if it is not,
+// package requestlog writes a line without the error's text. Either way, lines for 502 and 503 are rate-limited, and a failed
+// readiness probe is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {

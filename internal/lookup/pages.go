@@ -103,8 +103,8 @@ func (p *Page) EndStep(ctx context.Context, n int) error {
 	return p.Memory.Resize(wire.MaxPageBytes)
 }
 
-// Yield replaces EndStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a disconnect, and
-// reserves memory.
+// Yield is used instead of EndStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a disconnect,
+// and reserves memory.
 func (p *Page) Yield(ctx context.Context) error { return p.EndStep(ctx, 0) }
 
 // Send writes the page as the response, with the freshness headers at.

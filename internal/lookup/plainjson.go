@@ -35,8 +35,8 @@ func (a *arrayStream) Write(lines []byte) error {
 		return nil
 	}
 
-	// Each newline after an element becomes a comma before it, so the text keeps its length: "a\nb\n" becomes ",a,b". In the
-	// first write, the leading comma is replaced by the opening bracket.
+	// The newline after each element becomes a comma before that element, so the text keeps its length: "a\nb\n" becomes ",a,b".
+	// In the first write, the leading comma is replaced by the opening bracket.
 	copy(lines[1:], JoinLines(lines))
 	lines[0] = ','
 	if !a.opened {

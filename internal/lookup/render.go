@@ -22,8 +22,8 @@ const (
 )
 
 // showsFinalAt reports whether to render finalAt, that is, whether the last change can still be undone according to v. A resolver
-// keeps showing it until it has a proof from after that time. The resolver's clock is not enough, because the change may have
-// been undone since its last proof.
+// keeps rendering finalAt until it has a proof from after that time. The resolver cannot rely on its clock, because the change
+// may have been undone since the last proof.
 func showsFinalAt(v *view.Record, now registry.Millis) bool {
 	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)
 }

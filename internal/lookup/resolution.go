@@ -17,8 +17,8 @@ import (
 // This file serves W3C DID Resolution. Resolving turns a DID into its document. Dereferencing turns a DID URL into a part of the
 // document, such as one key, or into a redirect to a service.
 
-// representations holds the Content-Type of each representation, and two JSON-LD contexts: context is for a whole document,
-// and part for a key or a service that is sent alone.
+// representations holds the Content-Type and two JSON-LD contexts for each representation. The field context is for a whole
+// document, and the field part is for a key or a service that is sent alone.
 var representations = [...]struct {
 	contentType   []string
 	context, part string

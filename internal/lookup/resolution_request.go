@@ -52,8 +52,8 @@ func (r *resolution) redirects() bool {
 }
 
 // dereferences reports whether the request dereferences a DID URL, as opposed to resolving a DID. The specification defines
-// different results and errors for the two. If the negotiated media type is the result type of either, that decides. Otherwise
-// the identifier's form decides.
+// different results and errors for the two operations. If the negotiated media type is that of a resolution result or a
+// dereferencing result, the media type determines the operation. Otherwise the identifier's form does.
 func (r *resolution) dereferences() bool {
 	return r.as == asDereferenced || r.as != asResolution && r.isDIDURL()
 }

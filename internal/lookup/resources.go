@@ -46,7 +46,7 @@ func NewResources(config Config, log *slog.Logger) *Resources {
 	return shared
 }
 
-// Config returns the configuration, with its defaults.
+// Config returns the configuration, with defaults applied.
 func (s *Resources) Config() Config { return s.config }
 
 // RejectionCounter returns the metric that counts the requests rejected by the named limit.

@@ -54,9 +54,10 @@ func findService(v *view.Record, fragment string) (found service, ok bool) {
 	return found, false
 }
 
-// unprovedServices maps the reasons why a resolver lacks a proof for a strand to the error kind that a request for that service
-// gets. A strand's provider may be registered in another country than the passport. If a resolver gets no proof from that
-// country, it withholds the strand, and cannot tell whether the service exists. These reasons never occur on a node.
+// unprovedServices maps each reason why a resolver may lack a proof for a strand to an error kind. A request for that strand's
+// service fails with this kind. A strand's provider may be registered in a different country from the passport. If a resolver
+// gets no proof from that country, it withholds the strand, and cannot tell whether the service exists. These reasons never occur
+// on a node.
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 

@@ -47,8 +47,8 @@ type Query struct {
 	Fresh   bool             // include every acknowledged write
 	Hint    registry.Country // the country that a resolver queries first; ignored by nodes
 
-	// HidesStaleness is set if the response contains keys, and a standard client could not see that it is stale. A resolver then
-	// rejects a record whose proof is too old.
+	// HidesStaleness is set if the response contains keys, and a standard client could not tell a stale response from a fresh
+	// one. A resolver then rejects a record whose proof is too old.
 	HidesStaleness bool
 
 	// NoMetadata is set if the response body has no metadata in which to flag a provider's endpoint as stale.

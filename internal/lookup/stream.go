@@ -66,10 +66,8 @@ func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 	return w
 }
 
-// Committed reports whether the headers have been written.
 func (s *Stream) Committed() bool { return s.response.Committed }
 
-// Header returns the headers of the response.
 func (s *Stream) Header() http.Header { return s.response.Header() }
 
 // Write writes all of b, in pieces small enough for a slow connection to carry within the timeout.

@@ -49,7 +49,7 @@ func RuntimeLimit(cgroupLimit int64) int64 {
 	return cgroupLimit - reserved
 }
 
-// CgroupLimitFor returns the smallest cgroup limit, in steps of 64 MiB, that leaves the runtime this many bytes.
+// CgroupLimitFor returns the smallest cgroup limit, in steps of 64 MiB, that leaves runtimeLimit bytes to the runtime.
 func CgroupLimitFor(runtimeLimit int64) int64 {
 	const step = 64 << 20
 	enough := int(2*runtimeLimit/step) + 1

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// PageCacheLimit estimates how many bytes of files can stay in the page cache for a process that has just started. It returns
-// 0 if that is unknown, as on systems other than Linux.
+// PageCacheLimit estimates how many bytes of file data the page cache can hold for a process that has just started. It returns 0
+// if that is unknown, as on systems other than Linux.
 func PageCacheLimit() int64 {
 	cgroupLimit, _ := CgroupLimit()
 	meminfo, _ := os.ReadFile("/proc/meminfo")

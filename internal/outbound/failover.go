@@ -18,8 +18,8 @@ import (
 const (
 	avoidFor = time.Minute // how long after a failure new connections prefer the host's other addresses
 
-	// reconnectAfter is the minimum age of a pool before a repeated failure of the same address replaces it. Without it, an
-	// overloaded server would get a new TLS handshake for each 503.
+	// reconnectAfter is how old a connection pool must be before it is replaced because the same address has failed again.
+	// Without this delay, an overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
 	// Untrusted parties choose some of the hosts, so the failure history is bounded.

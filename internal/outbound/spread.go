@@ -26,15 +26,15 @@ const (
 	laneLoad   = 2
 	spreadLoad = 8
 
-	// smallLanes is the number of lanes after the first that are reserved for small requests. Small requests can thus keep their
+	// smallLanes is how many lanes, following the first lane, are reserved for small requests. Small requests can thus keep their
 	// connections, and need no new handshake on a link that bulk requests have saturated.
 	smallLanes = 3
 
 	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.
 	laneLife = 45 * time.Second
 
-	// A host that responds within nearby gets only one lane for the next laneLife. So does an HTTP/1.1 host, which has a
-	// connection for each request anyway.
+	// If a host's response time is within nearby, the host gets only one lane for the duration of laneLife. The same applies to
+	// an HTTP/1.1 host, which has a connection for each request anyway.
 	nearby = 10 * time.Millisecond
 
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts

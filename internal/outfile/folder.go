@@ -24,7 +24,7 @@ type Folder struct {
 }
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It syncs only with Replace: a new file that is
-// lost in a power failure can be downloaded again, and repeating the download finds the files that differ.
+// lost in a power failure can be downloaded again, and a repeated download detects which files differ.
 func (f *Folder) Save(name string, content io.Reader, existing IfExists) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

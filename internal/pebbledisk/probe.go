@@ -30,7 +30,7 @@ func (d *Disk) startProbing() {
 }
 
 // awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes
-// or the error is cleared. outage is d.failing as of the start of the error; clearing the error replaces that channel.
+// or the error is cleared. outage is the value that d.failing had when the error began. Clearing the error replaces that channel.
 func (d *Disk) awaitRecovery(outage chan struct{}) {
 	for {
 		d.mu.Lock()

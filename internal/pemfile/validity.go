@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxExpiryNotice is the longest time before a certificate expires that Validity warns, which fires the alert
+// maxExpiryNotice is the maximum notice that Validity gives before a certificate expires. The warning fires the alert
 // DcannCertificateExpires.
 const maxExpiryNotice = 14 * 24 * time.Hour
 

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/errtext"
 )
 
-// checkEvery is the minimum interval between a Watched's checks for changes to its file.
+// checkEvery is the minimum interval at which a Watched checks its file for changes.
 const checkEvery = time.Second
 
 // Watched is a value that is loaded from a file, and reloaded when the file changes. If the new content is unusable, it keeps the

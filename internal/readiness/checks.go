@@ -113,7 +113,7 @@ func (l List) Warnings() (texts []string) {
 	return texts
 }
 
-// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge whose name is the argument ready.
+// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge. ready is the name of that gauge.
 func Metrics(ready string, checks func() List) metric.Func {
 	return func(s metric.Scrape) {
 		list := checks()

@@ -28,7 +28,7 @@ func Handler(next http.Handler, log *slog.Logger) http.Handler {
 type handler struct {
 	next    http.Handler
 	log     *slog.Logger
-	started time.Time // the now method measures from this time
+	started time.Time // reference point for the method now
 
 	slowLines        LineLimit
 	unavailableLines LineLimit

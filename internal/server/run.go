@@ -144,8 +144,8 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 	}
 }
 
-// exitIfHung terminates the process unless ended is closed within limit after begun is closed. This is safe because everything
-// that the server has acknowledged is on disk.
+// exitIfHung waits for the channel begun to close. It then terminates the process, unless the channel ended closes within limit.
+// This is safe because everything that the server has acknowledged is on disk.
 func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
 	select {
 	case <-begun:

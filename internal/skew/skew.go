@@ -98,7 +98,7 @@ func (r Reading) AnnotateError(err error, server string) error {
 		"If it is correct, tell the %[4]s's operator", err, inWords(r.Local.Sub(r.Server).Abs()), direction, server)
 }
 
-// inWords formats d in days, hours, minutes or seconds, using the largest unit that gives about two or more.
+// inWords formats d in days, hours, minutes or seconds. It uses the largest unit in which the number is at least about two.
 func inWords(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

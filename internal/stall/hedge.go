@@ -26,8 +26,8 @@ func Hedge(ctx context.Context, n, first int, try Attempt) int {
 	return HedgeIf(ctx, n, first, try, func(int) bool { return true })
 }
 
-// HedgeIf is like Hedge, but when a node stalls, it tries the next node only once allowed returns true for the stalled node, or
-// the stalled attempt fails. allowed is called repeatedly.
+// HedgeIf is like Hedge, but asks for permission to hedge. When a node stalls, the next node is not tried until allowed returns
+// true for the stalled node, or the stalled attempt fails. allowed is called repeatedly.
 func HedgeIf(ctx context.Context, n, first int, try Attempt, allowed func(silent int) bool) int {
 	order := make([]int, n)
 	for i := range order {
@@ -52,7 +52,7 @@ func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	return -1
 }
 
-// one tries a single node. If that node stalls, it also tries the others, and returns hedged = true.
+// The method one tries a single node. If that node stalls, it also tries the others, and returns hedged = true.
 func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner int, hedged bool) {
 	if len(rest)+len(failed) == 0 {
 		if h.try(ctx, node, func() {}) {

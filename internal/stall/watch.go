@@ -37,8 +37,8 @@ func Every(ctx context.Context, pause time.Duration, f func(context.Context)) (s
 	}
 }
 
-// steps is the number of ticks into which a Watcher divides its limit. Counting ticks means that a pause of this process, however
-// long, uses up only one.
+// steps is the number of ticks into which a Watcher divides its limit. The Watcher counts ticks so that a pause of this process,
+// however long, uses up only one tick.
 const steps = 10
 
 // Watcher cancels a call whose peer has become unresponsive. It is safe for concurrent use.
@@ -87,8 +87,8 @@ func explain(err, cause error) error {
 	return err
 }
 
-// Transport is an http.RoundTripper that cancels a request if the server is unresponsive for Limit, until the response body is
-// closed. The server is responsive if it sends body data, or gives any response to GET /livez.
+// Transport is an http.RoundTripper that cancels a request if the server is unresponsive for Limit. It watches the server until
+// the response body is closed. The server is responsive if it sends body data, or gives any response to GET /livez.
 type Transport struct {
 	Next  http.RoundTripper
 	Limit time.Duration // 0 means no limit

@@ -12,7 +12,7 @@ import (
 )
 
 // Test ports lie below the ephemeral range, so that no outgoing connection takes a port while its server is down. They also lie
-// below the ports that dcann demo picks.
+// below the ports that "dcann demo" picks.
 const firstPort, portCount = 10000, 10000
 
 // FreeAddress returns a free TCP address on Loopback. Its port is reserved until t ends.
@@ -72,7 +72,7 @@ func reserveFor(t testing.TB, host string, offsets ...int) int {
 // on the port, but testkit in another process cannot reserve it. The OS releases it when the process exits.
 type reservation []net.PacketConn
 
-// reserved references the sockets of all reservations, so that the garbage collector does not close them.
+// reserved keeps the sockets of all reservations reachable, so that the garbage collector does not close them.
 var reserved sync.Map
 
 func reserve(host string, offsets ...int) (base int, held reservation, err error) {

@@ -25,7 +25,7 @@ type database struct {
 
 	pending chan error // receives the background call's result; nil if no call is running
 
-	// lock and db are set by the background calls that open and resize start.
+	// lock and db are set in the background, by the calls that the methods open and resize start.
 	lock *pebble.Lock
 	db   *pebble.DB
 }

@@ -1,5 +1,5 @@
-// Package history checks the requests and responses that a registry's clients recorded. It verifies that a single registry that
-// handles one request at a time, and never loses an acknowledged write, could have given the same responses.
+// Package history checks the requests and responses that a registry's clients recorded. It verifies that an ideal registry could
+// have given the same responses: a single server that handles one request at a time, and never loses an acknowledged write.
 //
 // It checks one Subject at a time: a passport and all Events about it. Subjects must be short, so that each is checked in
 // milliseconds. There are three checks:

@@ -102,7 +102,6 @@ func NewNodeAt(address string) *Node {
 // SetHandler makes h serve all further requests. h is usually a View.
 func (n *Node) SetHandler(h http.Handler) { n.shown.Store(&h) }
 
-// SetHandlerFunc makes f serve all further requests.
 func (n *Node) SetHandlerFunc(f http.HandlerFunc) { n.SetHandler(f) }
 
 // Fail makes the node reject all further requests with an error of this kind.

@@ -104,7 +104,7 @@ func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry
 		node, name, vault, PublicStrandFlags, id))
 }
 
-// ClusterStatus returns the output of dcann cluster status on node n1.
+// ClusterStatus returns the output of "dcann cluster status" on node n1.
 func (s *Site) ClusterStatus() (o wire.Overview, err error) {
 	out, err := s.Try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
 	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))

@@ -111,7 +111,7 @@ func (p *Process) Kill() {
 // fails. Use it for long runs, and call it before WithEnv and WithPrefix.
 func (s *Site) KeepLogs() { s.keepsLogs = true }
 
-// LogFile returns the path of the named server's log file under KeepLogs.
+// LogFile returns the path of the file to which the named server logs after a call to KeepLogs.
 func (s *Site) LogFile(name string) string { return s.Path(name + ".log") }
 
 // lastLines returns the last lines of each log file, for the test's output. In CI, the files are deleted with the machine.

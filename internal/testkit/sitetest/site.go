@@ -105,8 +105,8 @@ func (s *Site) WithPrefix(prefix ...string) *Site {
 	return other
 }
 
-// WithMemoryLimit returns a copy of the site, in the same directory, whose processes share a limit of memory bytes. It needs root
-// on Linux.
+// WithMemoryLimit returns a copy of the site, in the same directory, whose processes share a memory limit. The limit is in bytes.
+// It needs root on Linux.
 func (s *Site) WithMemoryLimit(memory int64) (*Site, error) {
 	group, err := cgroup.New(memory)
 	if err != nil {
