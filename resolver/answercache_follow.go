@@ -28,8 +28,8 @@ type ttlExtension struct {
 	Local []loggedAcceptance `json:"local,omitempty"`
 }
 
-// canBeExtended reports whether following the log may extend the answer's TTL. It may not for an absence, or for a passport that
-// has moved away: a purge changes that answer without adding a leaf.
+// canBeExtended reports whether following the log may extend the answer's TTL. It is false for a proof of absence, and for a
+// passport that has moved away, whose answer a purge can change without adding a leaf.
 func (a *answer) canBeExtended() bool { return a.Status != "" && a.Status != registry.Moved }
 
 // ttlExtensionOf returns the data needed to extend an answer's TTL, or nil if the answer must expire as usual. An answer affected

@@ -48,7 +48,8 @@ func (f *fixture) createBatch() (dids []string) {
 	return append(slices.Insert(dids, aliceIndex, string(f.Alice)), string(unknown), dids[1], "nonsense")
 }
 
-// resolveAll looks up each identifier, and returns the results or errors as text. before, if not nil, runs before each lookup.
+// resolveAll looks up each identifier, and returns the results or errors as text. The optional hook before is called ahead of
+// each lookup.
 func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before func(did string)) (all []string) {
 	var q Query
 	if inBatch {
@@ -70,7 +71,8 @@ func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before fu
 	return all
 }
 
-// editBatchLines serves v, and passes the lines of each batch response through edit. alone counts requests for single bundles.
+// editBatchLines serves the view v, and passes the lines of each batch response through the function edit. It counts the requests
+// for single bundles in the counter alone.
 func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {

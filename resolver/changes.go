@@ -99,8 +99,8 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	return changes, next
 }
 
-// changesSince returns the subjects of at most limit leaves after pos, and the position that follows those leaves. kept is false
-// if the table has just dropped the leaves.
+// changesSince returns the subjects of at most limit leaves after pos, and the position that follows those leaves. The result
+// kept is false if the table has just dropped the leaves.
 func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortKey, next logPosition, kept bool) {
 	next = logPosition{Log: pos.Log, Size: min(f.position.Size, pos.Size+limit)}
 	if next.Content, kept = f.table.Fingerprint(next.Size); !kept {
@@ -111,8 +111,9 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 	return keys, next, kept
 }
 
-// newestChanges returns the subjects of the newest leaves beyond log size after: at most limit, and only those still in the
-// table. Rechecking a whole country is slow, so the caller can start with these results, which are known to have changed.
+// newestChanges returns the subjects of the newest leaves that were added since the log had the given size (after). It returns at
+// most limit subjects, and only from leaves that are still in the table. Rechecking a whole country is slow, so the caller can
+// start with these subjects, which are known to have changed.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.Facts().From)
 	if after == 0 || from >= f.proof.Size {

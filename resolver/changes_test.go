@@ -264,8 +264,8 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 	}
 }
 
-// A resolver that has verified a branch which a rollback then lost cannot follow the new branch. Given a cursor from the new
-// branch, it must wait. If it demanded a recheck, a caller that alternates between resolvers would recheck forever.
+// If a resolver has verified a branch of the log that a rollback then discards, it cannot follow the new branch. Given a cursor
+// from the new branch, it must wait. If it demanded a recheck, a caller that alternates between resolvers would recheck forever.
 func TestResolverStuckOnRolledBackLogDemandsNoRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()

@@ -76,8 +76,8 @@ func (l *lookup) commit(a *answer, requested bool) error {
 		return err
 	}
 
-	// Sum the newest known entry counts: own covers the record and its strands, and all also covers their providers. While
-	// summing, collect the subjects that have a buffered count.
+	// Sum the newest known entry counts. The variable own covers the record and its strands, and the variable all also includes
+	// their providers. While summing, collect the subjects that have a buffered count.
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if pending, ok := l.pending[k]; ok && !slices.Contains(subjects, k) {
@@ -119,7 +119,8 @@ func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 	return err
 }
 
-// flushCounts writes all buffered counts, even after a failed request. It returns err, or else the error of the writes.
+// flushCounts writes all buffered counts, even after a failed request. It returns err if that is not nil, and otherwise any write
+// error.
 func (l *lookup) flushCounts(err error) error {
 	subjects := slices.Collect(maps.Keys(l.pending))
 	writeErr := l.writeCounts(subjects)

@@ -57,9 +57,9 @@ func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Ch
 	return l.cache.setCurrentLog(ctx, c, l.signers)
 }
 
-// replaceCheckpoint makes one attempt to store a checkpoint for checkCheckpoint. before is the encoded form of known. done is
-// false if the stored value has changed in the meantime. The caller must then compare again, because two extensions of one
-// checkpoint can contradict each other.
+// replaceCheckpoint makes one attempt to store a checkpoint for checkCheckpoint. The parameter known is the stored checkpoint,
+// and before is its encoded form. The result done is false if the stored value has changed in the meantime. The caller must then
+// compare again, because two extensions of one checkpoint can contradict each other.
 func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known largestCheckpoint, s proof.Sealed,
 	c proof.Checkpoint) (done bool, _ error) {
 	next := largestCheckpoint{s, l.signers.Sum()}
@@ -92,7 +92,8 @@ func (s countryStore) knownSize() int64 {
 	return c.Size
 }
 
-// compare checks that the seal s is consistent with the stored seal known. behind is true if the known log is larger.
+// compare checks that the seal s is consistent with known, the stored seal. The result behind is true if the stored seal's log is
+// larger.
 func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Checkpoint) (behind bool, err error) {
 	if known == s {
 		return false, nil
@@ -114,8 +115,8 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	return k.Size > c.Size, l.checkConsistency(ctx, k, c, "this resolver")
 }
 
-// checkConsistency verifies that two signed checkpoints belong to one log. source names the party that holds other, for the error
-// message.
+// checkConsistency verifies that two signed checkpoints belong to one log. For the error message, source names the party that
+// holds the checkpoint other.
 func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := l.compareCheckpoints(ctx, other, c)
 	if err == nil || isMisbehaviour(err) {

@@ -171,8 +171,8 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	_, one := f.addWitness("one")
 	_, two := f.addWitness("two")
 
-	// While witness one is down, witness two can neither incriminate the log with a foreign checkpoint, nor satisfy the check by
-	// claiming to have none.
+	// While the first witness is down, the second can neither incriminate the log with a foreign checkpoint, nor satisfy the
+	// check by claiming to have no checkpoint.
 	one.Fail(registry.Unavailable)
 	two.SetHandler(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")

@@ -95,8 +95,8 @@ func unevenResponses(r *run) []call {
 		return calls
 	}
 
-	// A single response always arrives within the timeout, but two in a row may not. A lookup needs two if the stored checkpoint
-	// changes while it runs.
+	// A single response always arrives within the timeout, but two in a row may not. A lookup needs two responses if the stored
+	// checkpoint changes during the lookup.
 	for _, c := range failed(calls) {
 		timedOut := c.took >= resolver.DefaultTimeout
 		neededTiles := strings.Contains(c.err.Error(), "this resolver has a checkpoint")

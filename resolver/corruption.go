@@ -33,7 +33,7 @@ const checksumMember = `,"crc32":"`
 func withChecksum(object []byte) []byte { return closeWithChecksum(object[:len(object)-1]) }
 
 // closeWithChecksum appends a checksum field and the closing brace to a JSON object that lacks its closing brace. The checksum
-// covers open.
+// covers the input bytes.
 func closeWithChecksum(open []byte) []byte {
 	return fmt.Appendf(bytes.Clone(open), `%s%08x"}`, checksumMember, crc32.ChecksumIEEE(open))
 }
@@ -91,7 +91,7 @@ func (s countryStore) checkLog(k Key) error {
 	return err
 }
 
-// each calls do for each key in a namespace, and stops at the first error. It does not descend into subdirectories.
+// each calls the callback for every key in a namespace, and stops at the first error. It does not descend into subdirectories.
 func (d Dir) each(s Shelf, do func(Key) error) error {
 	files, err := hostfs.ReadDir(filepath.Join(string(d), string(s)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

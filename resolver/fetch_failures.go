@@ -27,8 +27,7 @@ func isFatal(e *Error) bool {
 		return false
 	}
 
-	// Lie is signed evidence against the log, so trying another node cannot help. Evidence of a wrong clock is the
-	// exception.
+	// e.Lie is signed evidence against the log, so trying another node cannot help. Evidence of a wrong clock is the exception.
 	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
 	return logMisbehaved || severity[e.Kind] == 0
 }

@@ -45,8 +45,8 @@ type Query struct {
 	// in time. It is then called with the country that was late, possibly from several goroutines.
 	Late func(registry.Country)
 
-	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. The
-	// passport's strands (its pointers to vaults) at these providers have no endpoints then.
+	// RecordOnly skips the providers in other countries, so that the result does not depend on those countries. Strands (the
+	// passport's pointers to vaults) at these providers then have no endpoints.
 	RecordOnly bool
 
 	// Hint is the country in which the caller expects the passport. It is used only if a country on the passport's route has left
@@ -267,8 +267,9 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 }
 
 // closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is the
-// time of its restore, so that is the newest log that had started by the time of the closing. It returns the current timeline
-// number if the history was purged, or if a wrong clock has put that number in the future.
+// time of the restore that began the timeline, so the result identifies the newest log that had started when the passport was
+// closed. closingTimeline returns the current timeline number if the history was purged, or if a wrong clock has put that number
+// in the future.
 func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {

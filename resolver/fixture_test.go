@@ -57,7 +57,7 @@ func newNode(t *testing.T) *rogue.Node {
 	return n
 }
 
-// restart creates a new resolver on the same cache. It queries the nodes in first before the fixture's own node.
+// restart creates a new resolver on the same cache. The resolver queries the given nodes before the fixture's own node.
 func (f *fixture) restart(first ...string) {
 	f.resolver = New(rogue.Must(Pinned([]byte(f.trustFile), append(first, f.node.URL)...)), f.options)
 	f.Cleanup(f.resolver.Close)

@@ -30,7 +30,6 @@ func newFollowers() *followers {
 // all returns the followers by country. The caller must not modify the map.
 func (f *followers) all() map[registry.Country]*follower { return *f.running.Load() }
 
-// of returns the follower of a country, or nil if the country is not followed.
 func (f *followers) of(country registry.Country) *follower { return f.all()[country] }
 
 // nextState returns a channel that is closed when any follower has a new state.

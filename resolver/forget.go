@@ -51,7 +51,6 @@ type generation struct {
 	number uint64
 }
 
-// generation returns the current generation of id.
 func (f *generations) generation(id registry.ID) generation {
 	slot := f.of(id)
 	slot.mu.RLock()
@@ -59,7 +58,8 @@ func (f *generations) generation(id registry.ID) generation {
 	return generation{slot, slot.number}
 }
 
-// ifCurrent calls store, unless Forget was called since the generation was read. A concurrent Forget waits for store.
+// ifCurrent calls the callback store, unless Forget was called since the generation was read. A concurrent Forget waits for the
+// callback to return.
 func (t generation) ifCurrent(store func()) {
 	t.of.mu.RLock()
 	defer t.of.mu.RUnlock()

@@ -19,7 +19,7 @@ func (f *fixture) forget(id registry.ID) {
 	}
 }
 
-// Forget drops a record's cached answer, but keeps what is needed to detect a rollback. f.Update changes Alice's record,
+// Forget drops a record's cached answer, but keeps what is needed to detect a rollback. f.UpdateAlice changes Alice's record,
 // which raises its seq by one.
 func TestForgetEvictsAnswerButKeepsRollbackDetection(t *testing.T) {
 	withEachCache(t, func(f *fixture) {

@@ -88,7 +88,7 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	}
 }
 
-// Any lookup that proves a newer record also updates the cached answer. Each f.Update raises Alice's seq by one, from 0.
+// Any lookup that proves a newer record also updates the cached answer. Each f.UpdateAlice raises Alice's seq by one, from 0.
 func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
@@ -114,8 +114,8 @@ func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
 	wantCached("a failed lookup of an old version", 2)
 }
 
-// holdRequest makes the node serve v, but block the request for record id. await waits until that request arrives, and release
-// unblocks it. After it has arrived, the handler others serves all further requests.
+// holdRequest makes the node serve v, but block the request for record id. The returned function await waits until that request
+// arrives, and release unblocks it. All later requests go to the handler others.
 func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
 	came, released := make(chan struct{}), make(chan struct{})
 	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {

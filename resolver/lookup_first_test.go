@@ -29,7 +29,8 @@ func (d *distant) witnessed(witnesses ...http.Handler) {
 
 func witnessOf(v rogue.View) http.Handler { return respondWith(wire.TypeCheckpoint, v.Note) }
 
-// changing returns a handler that uses first for requests sent at the current virtual instant, and then for all later requests.
+// changing returns a handler that passes requests sent at the current virtual instant to the first handler, and all later
+// requests to the second.
 func changing(first, then http.Handler) http.Handler {
 	now := time.Now()
 	return routeIf(func(*http.Request) bool { return time.Now().Equal(now) }, first, then)
@@ -192,8 +193,8 @@ func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
 	})
 }
 
-// showFork makes the node serve a fork. It returns the last common view, and the public branch. more is how many more leaves the
-// public branch has than the node's.
+// showFork makes the node serve a fork. It returns the last common view, and the public branch. The parameter more is the number
+// of leaves by which the public branch is longer than the node's.
 func (d *distant) showFork(more int) (common, public rogue.View) {
 	common = d.Seal()
 	other := d.Fork()

@@ -13,7 +13,7 @@ import (
 
 // This file reads a log's leaves from one node, for a follower. The results are stored in lookup.found.
 
-// readNewLeaves verifies the node's checkpoint, and reads up to limit leaves after the end of last.
+// readNewLeaves verifies the node's checkpoint, and reads up to limit leaves, starting where the follower's last state ends.
 func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trustVersion, limit int64) error {
 	known := l.cache.knownSize() // a lookup may have seen a larger checkpoint than the last poll did
 	l.beginZoneCheck()
@@ -34,7 +34,7 @@ func (l *lookup) readNewLeaves(ctx context.Context, last *followed, trusted trus
 	return l.readLeaves(ctx, a.Checkpoint, last.end, min(a.Size, last.end.Size()+limit))
 }
 
-// readLeavesAt reads the leaves at positions [from, to), and verifies them against the proved checkpoint under.
+// readLeavesAt reads the leaves at positions [from, to), and verifies them against the given proved checkpoint.
 func (l *lookup) readLeavesAt(ctx context.Context, under proof.Checkpoint, from, to int64) error {
 	start, err := withTiles(ctx, l, under, func(tiles merkle.Tiles) (merkle.Log, error) { return merkle.OpenLog(from, tiles) })
 	if err != nil {

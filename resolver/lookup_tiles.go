@@ -69,9 +69,9 @@ func (c *proofCache) addTiles(of proof.Checkpoint, tiles tileSet) {
 	c.recentTiles = append(c.recentTiles, checkpointTiles{of, tiles})
 }
 
-// extendsByTiles reports whether cached tiles prove that large extends small, by way of an intermediate checkpoint that large is
-// known to extend. While a lookup waits for tiles, another lookup may store a checkpoint, which the first must then compare with
-// too. The cached tiles save a round trip for that comparison.
+// extendsByTiles reports whether cached tiles prove that the log large extends the log small, by way of an intermediate
+// checkpoint that large is known to extend. While a lookup waits for tiles, another lookup may store a checkpoint. The first
+// lookup must then compare its own checkpoint with that one too, and the cached tiles save a round trip for that comparison.
 func (c *proofCache) extendsByTiles(large, small treeHead) bool {
 	c.mu.Lock()
 	recent := slices.Clone(c.recentTiles)

@@ -43,7 +43,7 @@ func sinceOf(country registry.Country, mark repair.Mark) []byte {
 	return append([]byte(country+" "), mark.Bytes()...)
 }
 
-// checkSince returns a Lost error if the proved record lacks a change that the mark in since (Query.Since) covers.
+// checkSince returns a Lost error if the proved record lacks a change that the caller's mark (Query.Since) covers.
 func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error {
 	raw, here := bytes.CutPrefix(since, []byte(l.country+" "))
 	if !here {
@@ -108,7 +108,8 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	return abroad, nil
 }
 
-// marks returns the record's stored repair.Mark, if any, followed by a mark derived from known, if that one is newer.
+// marks returns the record's stored repair.Mark, if any. If the stored entry count (known) is newer, a mark derived from that
+// count follows.
 func (s countryStore) marks(k merkle.Key, known rollback.HighWater) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)

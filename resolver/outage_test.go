@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// newAuditedFixture returns a fixture whose resolver requires an auditor's cosignature, and cached Alice ten minutes ago.
-// cosigned returns the registry's current view with that cosignature.
+// newAuditedFixture returns a fixture whose resolver requires an auditor's cosignature. The resolver cached Alice's passport ten
+// minutes ago. The returned function gives the registry's current view with that cosignature.
 func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
 	f = newFixture(t, NewMemory(100))
 	auditor, _ := f.addWitness("auditor")

@@ -221,8 +221,8 @@ func (q *queue) saturatesLink() bool {
 	return q.pace.Slow && underWay >= transport.MaxGroupsOnSlowLink
 }
 
-// startGroup starts prefetching the queue's identifiers from index from onwards, and reports whether it started a request. The
-// caller holds r.mu.
+// startGroup starts prefetching the queue's identifiers, beginning at the index from. It reports whether it started a request.
+// The caller holds r.mu.
 func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool) bool {
 	q := at.queue
 	now := r.fetcher.options.Now()
@@ -251,8 +251,8 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 	return true
 }
 
-// makeRoom reserves memory for one more group. It reuses the queue's oldest group if the lookups have passed both that
-// group and the next. Otherwise it takes a reservation from the limit that all batches for the country share.
+// makeRoom reserves memory for one more group. It reuses the queue's oldest group if the lookups have advanced past the two
+// oldest groups. Otherwise the new group counts against the country's limit, which all batches share.
 func (r *prefetcher) makeRoom(at position) bool {
 	q := at.queue
 	if len(q.groups) >= groupsKept && q.groups[1].to <= at.index {

@@ -72,8 +72,8 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 	return nil
 }
 
-// recordRemovals stores the keys that a verified policy history removes. before lists the keys in force before h's first
-// entry. If h is shorter than a history that was proved earlier, a restore has lost policies: recordRemovals then returns
+// recordRemovals stores the keys that a verified policy history removes. The parameter before lists the keys in force before h's
+// first entry. If h is shorter than a history that was proved earlier, a restore has lost policies: recordRemovals then returns
 // the keys that the longer history removed. Otherwise it returns nil.
 func (s countryStore) recordRemovals(ctx context.Context, h *proof.History,
 	before []jws.Multikey) (rollback.RemovedKeys, error) {

@@ -230,7 +230,8 @@ func TestOnlyOriginalAuthorCanRepairLostChange(t *testing.T) {
 	}
 }
 
-// In each case, lose restores the registry to its state at the start of the case. The last step must repair the record.
+// Each case receives a function, lose, that restores the registry to its state at the start of the case. The last step must
+// repair the record.
 func TestRepairOfChangeLostInRestoreEdgeCases(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(d *repairFixture, lose func()){

@@ -25,7 +25,7 @@ func (f *fixture) restore(backup *rogue.Registry) {
 }
 
 // A restore loses a provider's change that the resolver has seen. The customer's strand is then withheld until that
-// change is made again. f.Accept(false) withdraws the provider's acceptance of Alice's strand.
+// change is made again. f.SetAcceptance(false) withdraws the provider's acceptance of Alice's strand.
 func TestProviderChangeLostInRestoreWithholdsOnlyStrand(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses

@@ -51,7 +51,8 @@ func (r *run) idle() {
 	}
 }
 
-// load starts the workload's callers for the duration lasts, and waits for them. Each caller retries for up to retry.
+// load runs the workload's callers for the given duration, and waits for them. The parameter retry limits how long each caller
+// retries.
 func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	const tick = 500 * time.Millisecond
 	if r.workload == afterPause {
@@ -91,7 +92,7 @@ func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	return calls
 }
 
-// uncachedLoad starts perSecond single lookups per second for the duration lasts, and waits for them. None is served from the
+// uncachedLoad starts perSecond single lookups per second for the given duration, and waits for them. None is served from the
 // cache, and none is retried.
 func (r *run) uncachedLoad(perSecond float64, lasts time.Duration) []call {
 	interval := time.Duration(float64(time.Second) / perSecond)
@@ -115,7 +116,8 @@ func (r *run) uncachedLoad(perSecond float64, lasts time.Duration) []call {
 	return calls
 }
 
-// lookUpWithRetries looks up ids, and retries those that returned no endpoint for up to retry. It honours Retry-After.
+// lookUpWithRetries looks up ids, and retries those that returned no endpoint until the retry duration has passed. It honours
+// Retry-After.
 func (r *run) lookUpWithRetries(ids []registry.ID, retry time.Duration) call {
 	c := call{began: time.Now(), size: len(ids)}
 	for {

@@ -33,7 +33,7 @@ type population struct {
 }
 
 // initialPopulation builds the population once, at the start of the first synctest bubble that needs it. Other bubbles can reuse
-// it, because all start at the same virtual time.
+// the population, because all bubbles start at the same virtual time.
 var initialPopulation = sync.OnceValue(func() population {
 	p := population{home: rogue.New(), abroad: rogue.NewIn("xa")}
 	p.witness = rogue.Must(witness.NewCosigner("witness.example", testkit.Key()))

@@ -165,8 +165,8 @@ func (d *distant) resolveBatch(dids []string) error {
 	return errors.Join(errs...)
 }
 
-// One full-size prefetch request would take longer than Options.Timeout on this link. Meanwhile, the preferred node keeps
-// changing, as single lookups would change it.
+// One full-size prefetch request would take longer than Options.Timeout on this link. Meanwhile, the test keeps changing the
+// preferred node, as single lookups would.
 func TestBatchOverSlowLinkFetchesEachProofOnce(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(200)

@@ -22,10 +22,10 @@ type Zone struct {
 	Stale   bool   // its timestamp has expired
 	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
 
-	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone. key
-	// identifies the unknown key or the newer zone, and have is this zone's version. IsNewest may refresh the zone. It returns
-	// true if a refresh that ran after key was first seen found no newer zone. Only then is the node's answer treated as
-	// Unverifiable. If IsNewest is nil, the zone is assumed to be the newest.
+	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone. The
+	// parameter key identifies the unknown key or the newer zone, and the parameter have is this zone's version. IsNewest may
+	// refresh the zone. It returns true if the zone was refreshed after key was first seen, and no newer zone was found. Only
+	// then is the node's answer treated as Unverifiable. If IsNewest is nil, the zone is assumed to be the newest.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 

@@ -86,7 +86,6 @@ func (c *Checker) learn(i int) {
 	}
 }
 
-// addPolicy records the commitment of a policy leaf.
 func (c *Checker) addPolicy(l merkle.Leaf) {
 	c.at.Policies = append(c.at.Policies, l.Commitment())
 	c.learn(len(c.at.Policies) - 1)

@@ -47,8 +47,8 @@ func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
 	return c, err
 }
 
-// followReferral returns a line of a batch response unchanged, unless the line refers to another country. In that case it returns
-// that country's response.
+// followReferral returns one line of a batch response unchanged, unless the line is a referral to another country. In that case
+// it returns the result from that country's registry.
 func (c *Client) followReferral(ctx context.Context, l wire.ResolveLine) wire.ResolveLine {
 	var next *Client
 	switch {

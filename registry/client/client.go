@@ -157,7 +157,6 @@ func (c *Client) recordWrite(h http.Header) wire.Cursor {
 	}
 }
 
-// indexOf returns a response's Dcann-Index, or the zero Cursor if it has none.
 func indexOf(h http.Header) wire.Cursor {
 	index, err := wire.ParseCursor(h.Get(wire.HeaderIndex))
 	if err != nil {

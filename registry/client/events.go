@@ -79,7 +79,7 @@ type reader struct {
 	client   *Client
 	each     func(wire.Event) error
 	nodes    failover
-	fresh    *Freshness    // of the last response
+	fresh    *Freshness    // freshness of the last response
 	begun    bool          // a node has responded
 	waits    bool          // the request has a min_index for this client's own writes
 	pause    time.Duration // backoff before the next attempt
@@ -167,7 +167,7 @@ func (r *reader) rewind(err error) bool {
 // resume waits until it is time to reconnect after err, and returns nil. It returns an error if the call must end.
 func (r *reader) resume(ctx context.Context, err error) error {
 	refusal, _ := errors.AsType[*registry.Error](err)
-	// If the registry has lost this client's writes, the next request no longer waits for them, so it can be made at once.
+	// If the registry has lost this client's writes, retry at once: the next request will not wait for those writes.
 	lostWrites := refusal != nil && refusal.MinIndex != ""
 	lost := r.Live && r.waits && lostWrites
 	again := r.nodes.next(err) || lost

@@ -53,7 +53,7 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	switch {
 	case r.limit == 0: // a stream can be empty, so its headers are also accepted as evidence
 		own = own || res.StatusCode == http.StatusOK && (r.hasAcceptedType(res) || res.Header.Get(wire.HeaderIndex) != "")
-	case r.accept == wire.TypeTile: // binary data of the wrong length is blamed on the registry, but text is not
+	case r.accept == wire.TypeTile: // blame the registry for binary data of the wrong length, but not for a text response
 		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.hasAcceptedType(res) && r.form.in(body)

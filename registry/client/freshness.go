@@ -37,7 +37,7 @@ func noteFreshness(ctx context.Context, h http.Header) {
 	}
 	*f = Freshness{}
 	f.Index = indexOf(h)
-	// 32 bits, since the seconds must fit into a Duration. A header that is not a number means unknown.
+	// Parse at most 32 bits, so that the seconds fit into a Duration. If the header is not a number, the staleness is unknown.
 	if seconds, err := strconv.ParseInt(h.Get(wire.HeaderStaleness), 10, 32); err == nil && seconds >= 0 {
 		f.Staleness = time.Duration(seconds) * time.Second
 		f.Known = true

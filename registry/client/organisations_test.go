@@ -19,8 +19,8 @@ func writeOrganisations(w http.ResponseWriter, page wire.OrganisationPage) {
 	w.Write(body)
 }
 
-// sparseList returns a fake node with the organisations 1 to 100. It examines 10 per page, and lists those in matches. Seq is an
-// organisation's number. The node allows one request a second.
+// sparseList returns a fake node that holds organisations numbered 1 to 100, with the number in Seq. For each page, the node
+// examines 10 organisations and lists those that are in matches. It allows one request a second.
 func sparseList(matches []uint64) http.HandlerFunc {
 	var answered time.Time
 	return func(w http.ResponseWriter, r *http.Request) {

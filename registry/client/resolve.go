@@ -72,7 +72,7 @@ type heldLine struct {
 	retried    bool             // the identifier will be requested again
 	outage     registry.Country // the country whose outage affected this or an earlier result for the identifier
 	retryUntil time.Time        // when the retries of that outage end; zero without an outage, or if the caller has no deadline
-	awaits     registry.ID      // the unreachable provider that causes the record to be retried
+	awaits     registry.ID      // the unreachable provider for which the record is being retried
 
 	// These fields describe the latest response, which may be an error even though ResolveLine still holds an earlier record.
 	lastStatus int
@@ -339,8 +339,8 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 	}
 }
 
-// pendingRefusal returns an error that summarises the lines being retried. If any are rate-limited, they determine its
-// RetryAfter, so that an unreachable country's long backoff does not use up their retry time.
+// pendingRefusal returns an error that summarises the lines being retried. If any lines are rate-limited, the error's RetryAfter
+// comes from those lines, so that the long backoff for an unreachable country does not use up their retry time.
 func (b *resolveBatch) pendingRefusal() *registry.Error {
 	waits := map[int]time.Duration{} // the longest Retry-After, by status
 	for _, line := range b.held {

@@ -26,7 +26,8 @@ func (down outageDeadlines) deadline(ctx context.Context, country registry.Count
 		return deadline
 	}
 
-	// Each other country that is down halves the share again, so any number of outages leave a quarter of the time.
+	// Halve the retry time again for each other country that is down. However many outages there are, a quarter of the time
+	// remains.
 	share := time.Until(end) / 2
 	for range down {
 		share /= 2

@@ -54,8 +54,9 @@ func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string,
 	return got, err
 }
 
-// Resolve retries only the rate-limited identifiers, and only while the wait fits into Options.Retry. The server allows d after 1
-// s and b after 40 s, and always sends a retryAfter of 20 s. asked lists the time and identifiers of each request.
+// Resolve retries only the rate-limited identifiers, and only while the wait fits into Options.Retry. The server allows the
+// identifier "d" after 1 second and "b" after 40 seconds, and always sends a retryAfter of 20 seconds. The field asked lists the
+// time and identifiers of each request.
 func TestResolveRetriesOnlyRateLimitedIDs(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -90,7 +91,8 @@ func TestResolveRetriesOnlyRateLimitedIDs(t *testing.T) {
 	}
 }
 
-// The context ends during the wait for b. Results are delivered in order, so c is held back and only a arrives.
+// The context ends while Resolve waits to retry the identifier "b". Results are delivered in order, so "c" is held back and only
+// "a" is delivered.
 func TestResolveStopsRetryingWhenContextEnds(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -248,8 +250,8 @@ func scriptedBatches(script func(id registry.ID, now time.Duration) string) http
 	}
 }
 
-// The deadline is 20 s. For the identifier "down", the server sends the line first during the first 3 s, and the line later after
-// that. All other identifiers are found.
+// The deadline is 20 s. For the identifier "down", the server responds with the case's "first" line for 3 s, and then with its
+// "later" line. All other identifiers are found.
 func TestResolveSpendsAtMostHalfItsDeadlineOnAnOutage(t *testing.T) {
 	t.Parallel()
 	provider := registry.NewID("xa", registry.OpIDOf([32]byte{}))
@@ -339,7 +341,7 @@ func TestResolveDeliversBufferedResultsUnlessCancelled(t *testing.T) {
 	}
 }
 
-// requestsOf returns a list that Resolve splits into one full request per element of ids. Each element comes last in its request.
+// requestsOf pads ids so that Resolve sends one full request for each of them, with that identifier in last position.
 func requestsOf(ids ...registry.ID) (list []registry.ID) {
 	for _, id := range ids {
 		list = append(list, slices.Repeat([]registry.ID{"other"}, wire.MaxResolve-1)...)

@@ -124,7 +124,7 @@ func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 		nodes, c := startNodes(t, 2, Options{})
 		var stalls atomic.Bool
 
-		// The first node answers liveness probes at once, writes after 10 seconds, and reads with one byte a second.
+		// The first node responds to liveness probes at once, to writes after 10 seconds, and to reads at one byte a second.
 		nodes[0].setHandler(func(w http.ResponseWriter, r *http.Request) {
 			switch {
 			case r.URL.Path == wire.PathLive:

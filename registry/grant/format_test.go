@@ -23,7 +23,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// seededKey returns the Ed25519 key whose seed is one byte, 32 times.
+// seededKey returns the Ed25519 key whose seed is the byte b repeated 32 times.
 func seededKey(b byte) jws.PrivateKey { return testkit.SeededKey(bytes.Repeat([]byte{b}, 32)) }
 
 func idOf(name string) registry.ID {

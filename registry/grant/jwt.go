@@ -33,8 +33,8 @@ type registered struct {
 	Exp float64     `json:"exp"`
 }
 
-// audience is a string, or an array of one string. Several audiences are rejected, because each could
-// replay the JWT to the others.
+// audience is the aud claim: a string, or an array of one string. A JWT with several audiences is rejected, because each audience
+// could replay it to the others.
 type audience string
 
 func (a *audience) UnmarshalJSON(data []byte) error {

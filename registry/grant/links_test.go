@@ -50,7 +50,8 @@ func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 		t.Fatalf("after a round trip: got %+v, want %+v", again.Attested, bankClaims())
 	}
 
-	// bare has no disclosures. own is this attestation's IBAN disclosure, and foreign is another attestation's.
+	// bare is the attestation without disclosures. The variable own holds its IBAN disclosure, and foreign holds the IBAN
+	// disclosure of another attestation.
 	bare := a.Show()
 	own := strings.TrimPrefix(a.Show("iban"), bare)
 	foreign := strings.TrimPrefix(other.Show("iban"), other.Show())

@@ -169,8 +169,8 @@ func (o *Offer) VerifyAt(ring registry.Keyring) error {
 		o.ID, o.Company)
 }
 
-// Request turns the offer into a request to one holder. The request has no state, and a new random nonce that
-// includes the offer's ID. Its Text is the offer's.
+// Request turns the offer into a request to one holder. The request has an empty State, and a new random nonce that includes the
+// offer's ID. Its Text method returns the offer's text.
 func (o *Offer) Request() *Request {
 	r := &Request{Ask: o.Ask, Company: o.Company, Expires: o.Expires, jwt: o.jwt}
 	r.Nonce = "offer:" + o.ID + ":" + rand.Text()

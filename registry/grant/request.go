@@ -305,7 +305,7 @@ func (r *Request) redirectURL(answer string) string {
 	return r.RedirectURI + separator + "state=" + url.QueryEscape(r.State) + answer
 }
 
-// AnsweredBy checks that the grant g matches the request that company made with a. It does not verify the grant's identity links.
+// AnsweredBy checks that the grant g matches a, the terms that company requested. It does not verify the grant's identity links.
 // The error's kind is Invalid.
 func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	a.Since = max(a.Since, g.Since) // the holder may choose a later month

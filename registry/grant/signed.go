@@ -41,7 +41,8 @@ func ParseName(s string) (Name, error) {
 	return Name(s), nil
 }
 
-// Signer is a private key, with the ID of the record that lists it and the key's ID in that record.
+// Signer is a private key, together with two identifiers: the ID of the record that lists the key, and the key's ID within that
+// record.
 type Signer struct {
 	ID    registry.ID
 	KeyID string

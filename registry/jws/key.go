@@ -17,7 +17,7 @@ import (
 // Algorithm is a signature algorithm, as in the header's alg.
 type Algorithm string
 
-// The signature algorithms. There are no others, and none is the default.
+// The only supported signature algorithms. There is no default.
 const (
 	Ed25519 Algorithm = "Ed25519" // RFC 9864; the older name EdDSA is rejected
 	ES256   Algorithm = "ES256"   // ECDSA on P-256 with SHA-256, RFC 7518

@@ -71,7 +71,7 @@ func (l Log) Root() Hash {
 func (l Log) Append(leaves ...Leaf) (Log, []TileSegment) {
 	var segments []TileSegment
 	edge := append(make([]Hash, 0, bits.Len64(uint64(l.size+int64(len(leaves))))+1), l.edge...)
-	open := make([]int, 0, 4) // by level: 1 + the index of the segment that gets the next hash
+	open := make([]int, 0, 4) // for each level, 1 + the index of the segment that receives the next hash
 
 	for _, leaf := range leaves {
 		h := leaf.Hash()

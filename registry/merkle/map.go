@@ -14,8 +14,8 @@ type Map struct {
 	top  tree
 }
 
-// tree is the subtree for one key prefix. Its hash is zero if no key has that prefix. below is nil for a bucket, and otherwise
-// holds the two children, for the next bit being 0 and 1.
+// tree is the subtree for one key prefix. Its hash is zero if no key has that prefix. The field below is nil for a bucket.
+// Otherwise it holds the two children, indexed by the key's next bit.
 type tree struct {
 	hash  Hash
 	below *[2]tree

@@ -11,7 +11,7 @@ const (
 const stepSize = 1 + 32
 
 // Prove returns the proof of a subject's opening, or of its absence, which CheckSubject verifies. rows must still contain the
-// versions for this map. Any database snapshot that was taken while the map's size was being retained (Row.With) will do.
+// versions for this map. It can read from any database snapshot that was taken while Row.With was still keeping those versions.
 //
 // The error's kind is Damaged if rows do not match the map.
 func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
@@ -54,7 +54,7 @@ func appendStep(steps []byte, bit int, aside Hash) []byte {
 	return append(steps, aside[:]...)
 }
 
-// proofHead returns the part before the path in a proof for k, whose path ends at s.
+// proofHead returns the bytes that precede the path in a proof for the key k. The path ends at the subject s.
 func (s *subject) proofHead(k Key) []byte {
 	if s.key == k {
 		return s.opening.append([]byte{proofPresent})
@@ -103,8 +103,8 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 		len(proof), form)
 }
 
-// checkPath checks that steps lead from root to the leaf node with the key end and this value, and that k takes the same path. If
-// both k and end were in the map, the path would have a step at the first bit in which they differ.
+// checkPath checks that steps lead from root to the leaf node that has the given key (end) and value, and that the key k takes
+// the same path. If both k and end were in the map, the path would have a step at the first bit in which they differ.
 func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 	if len(steps)%stepSize != 0 {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",

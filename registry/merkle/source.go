@@ -2,7 +2,6 @@ package merkle
 
 import "bytes"
 
-// subject is one subject of the map.
 type subject struct {
 	key     Key
 	opening Opening
@@ -72,7 +71,6 @@ func (s *source) addRow(k Key, row Row) error {
 	return row.check(k)
 }
 
-// startScan begins a scan of all rows.
 func (s *source) startScan() error {
 	k, row, err := s.rows.Seek(Key{})
 	if err != nil || row == nil {

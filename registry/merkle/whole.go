@@ -50,7 +50,6 @@ func (s *slab[T]) add(item T) link {
 	return s.n - 1
 }
 
-// Len returns the number of subjects.
 func (m *InMemoryMap[T]) Len() int { return int(m.subjects.n) }
 
 // Edit returns pointers to a subject's opening and extra data, which the caller may modify until it calls Root. Both are zero for

@@ -65,8 +65,8 @@ func Check(name string) error {
 // other than names.
 func CheckText(text string) error { return check(text, space) }
 
-// check rejects characters whose kind is less than from. It always accepts single spaces inside the text, and joiners that affect
-// rendering.
+// check rejects characters whose kind is less than the parameter from. It always accepts single spaces inside the text, and
+// joiners that affect rendering.
 func check(text string, from kind) error {
 	runes := []rune(text)
 	for i, c := range runes {

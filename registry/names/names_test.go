@@ -129,7 +129,7 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	}
 }
 
-// Normal composes letters with their marks, and orders the marks, as Unicode's form NFC does.
+// Normalize composes letters with their marks, and orders the marks, as Unicode's form NFC does.
 func TestNormalize(t *testing.T) {
 	t.Parallel()
 	cases := map[string]string{

@@ -70,7 +70,8 @@ func (f forms) separate(dst []rune, c rune) []rune {
 	return dst
 }
 
-// compose joins each letter with the marks after it, unless a mark of the same order stands between them.
+// compose combines each letter with the marks that follow it. It leaves a mark separate if another mark with the same sort order
+// stands between that mark and the letter.
 func (f forms) compose(apart []rune) string {
 	out := make([]rune, 0, len(apart))
 	base := -1

@@ -60,7 +60,7 @@ type History struct {
 	Closings []Closing `json:"closings,omitempty"`
 
 	// To is the country to which a passport has moved. Once the source registry has purged the entries, only the destination's
-	// bundle can prove it.
+	// bundle can prove the move.
 	To registry.Country `json:"to,omitzero"`
 }
 
@@ -70,7 +70,8 @@ type Entry struct {
 	Salt Bytes32         `json:"salt"`
 	JWS  string          `json:"jws"` // without disclosures
 
-	// OrgStatus is set if the operation changed an organisation's status, which adds a second leaf. It is that leaf's salt.
+	// OrgStatus is set only if the operation changed an organisation's status. Such a change adds a second leaf, and OrgStatus is
+	// the salt of that leaf.
 	OrgStatus *Bytes32 `json:"standing,omitzero"`
 }
 
@@ -220,7 +221,7 @@ func ParsePages(raw []byte) (joined *Bundle, err error) {
 	return nil, wrong("the bundle has more than %d pages", MaxPages)
 }
 
-// Next returns the from parameter with which to request the next page. ok is false if this is the last page.
+// Next returns the "from" parameter for requesting the next page. ok is false if this is the last page.
 func (b *Bundle) Next() (from uint64, ok bool) {
 	if b.Record == nil || !b.Record.More {
 		return 0, false
@@ -243,8 +244,9 @@ func (e *Entry) leaves() uint64 {
 	return 1
 }
 
-// SkipTo drops the entries for the first from leaves, which the client has already verified. It does nothing unless from falls on
-// an entry boundary. The dropped entries need no check, because Verify compares the client's own history with the map.
+// SkipTo drops the entries for the leaves before index from, which the client has already verified. It does nothing unless that
+// index is on an entry boundary. The dropped entries need no check, because Verify compares the client's own history with the
+// map.
 func (h *History) SkipTo(from uint64) {
 	at := h.From
 	rest := h.Entries

@@ -79,7 +79,8 @@ type pathStep struct {
 	aside merkle.Hash
 }
 
-// proveInForgedMap computes a map root from opening o of Alice's passport and path, seals that root, and builds the bundle.
+// proveInForgedMap computes a map root from the given path and the opening o of Alice's passport. It then seals that root and
+// builds the bundle.
 func (q *verifyArgs) proveInForgedMap(o merkle.Opening, path ...pathStep) {
 	k := recordKey(q.alice)
 	value := o.Value()

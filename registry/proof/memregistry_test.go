@@ -337,7 +337,7 @@ func (reg *memRegistry) mapProof(k merkle.Key) Bytes {
 	return p
 }
 
-// history returns a record's history, omitting its first from leaves.
+// history returns a record's history, starting at the leaf with index from.
 func (reg *memRegistry) history(id registry.ID, from uint64) *History {
 	k := merkle.RecordKey(string(id))
 	h := &History{ID: id, Map: reg.mapProof(k)}
@@ -371,8 +371,8 @@ func (reg *memRegistry) logEntry(t merkle.Type, k merkle.Key, seq uint64, text s
 	reg.tick()
 }
 
-// bundle builds the bundle for a record and the shown strands at the last seal. It omits the record's first from leaves, so 0
-// gives the whole history.
+// bundle builds the bundle for a record and the shown strands at the last seal. The record's history starts at the leaf with
+// index from, so 0 gives the whole history.
 func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Disclosure) *Bundle {
 	b := &Bundle{V: 1, Log: reg.proof, Seal: reg.seal, Record: reg.history(id, from)}
 	if len(b.Record.Entries) > 0 {

@@ -145,8 +145,8 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 // Left returns the passport's opening in the map of each other country where it has lived, as proved by its history.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
-// ClosedIn returns, for each country that the passport has moved away from, the timeline number of the log that last closed it
-// there. The map is never nil, and belongs to the caller.
+// ClosedIn maps each country that the passport has left to the timeline number of that country's log when it last closed the
+// passport. The map is never nil, and belongs to the caller.
 func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	numbers := map[registry.Country]uint64{}
 	maps.Copy(numbers, s.closedIn)

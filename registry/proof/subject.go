@@ -25,12 +25,12 @@ type Subject struct {
 	policies    policies           // the policy subject only
 	chains      []merkle.Hash      // hash chain after each replayed leaf but the last
 
-	country  registry.Country                    // whose log Opening belongs to; empty for a Subject from Remembered
+	country  registry.Country                    // the country whose log proved Opening; empty for a Subject from Remembered
 	left     map[registry.Country]merkle.Opening // see Left
 	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
-	older *Subject // if this Subject has no history, the latest earlier one that has
+	older *Subject // if this Subject has no history, the latest earlier Subject with a history
 }
 
 // Status is a registry operator's accreditation decision about an organisation.
@@ -51,8 +51,8 @@ func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *S
 	return &Subject{Key: k, Opening: o, origin: origin, older: held.full()}
 }
 
-// From returns the number of leaves that the client has already replayed, which is the from parameter for its next request. s can
-// be nil.
+// From returns the number of leaves that the client has already replayed. The client sends it as the "from" parameter of its next
+// request. s can be nil.
 func (s *Subject) From() (n uint64) {
 	s = s.full()
 	if s == nil {

@@ -240,7 +240,8 @@ func countryOf(origin string) (registry.Country, error) {
 	return "", bad("log %.80q: expected an origin such as registry.example/fr, whose second part is the country", origin)
 }
 
-// operator returns the host in a key's name, which identifies who runs it. An operator cannot cosign its own log.
+// operator returns the host in a key's name, which identifies the operator of the log or witness. An operator cannot cosign its
+// own log.
 func operator(name string) string {
 	host, _, _ := strings.Cut(name, "/")
 	return host
@@ -262,8 +263,8 @@ func (p *trustParser) witness(name, key, url string) error {
 }
 
 // first rejects a public key that appeared on an earlier line, even under another name. Otherwise one witness could count twice,
-// or a log could be its own witness. As an exception, a registry may keep its key across a restore: log is its origin without the
-// timeline number, or "" for a witness. The caller has checked the syntax of key.
+// or a log could be its own witness. As an exception, a registry may keep its key across a restore. The parameter log is the
+// registry's origin without the timeline number, or "" for a witness. The caller has checked the syntax of key.
 func (p *trustParser) first(key, log string) error {
 	name, rest, _ := strings.Cut(key, "+")
 	hash, encoded, _ := strings.Cut(rest, "+")

@@ -52,9 +52,9 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 	return VerifyAt(nil, b, trust, known, now)
 }
 
-// VerifyAt is like Verify, for a client that has already verified which country a passport moved to, as reported by home. It also
-// accepts that country's proof that the passport was erased, or moved on and was purged. Verify rejects such a bundle, because it
-// has no history to show that the passport ever lived there.
+// VerifyAt is like Verify, for a client that has already verified which country a passport moved to. The parameter home reports
+// that country. VerifyAt also accepts that country's proof that the passport was erased, or that it moved again and was purged.
+// Verify rejects such a bundle, because the bundle has no history to show that the passport ever lived there.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	return NewVerifier(b.Sealed(), trust).VerifyAt(home, b, known, now)
 }
@@ -166,8 +166,8 @@ func (v *verifier) all(b *Bundle) error {
 	return v.strands(b)
 }
 
-// setPolicyInForce switches a record's history to the current policy from the one that applied to its last entry, because a
-// longer recovery window also covers earlier changes.
+// setPolicyInForce makes a record's history use the current policy instead of the policy that applied to its last entry. This is
+// needed because a longer recovery window also covers earlier changes.
 func (v *verifier) setPolicyInForce(s *Subject) {
 	if s.history == nil || v.policies == nil {
 		return

@@ -92,7 +92,7 @@ func (m Mark) fewer(record *proof.Subject) string {
 
 // checkOperations returns what the owner must do, or "".
 func (m Mark) checkOperations(record *proof.Subject) string {
-	var base *registry.Record // the record of the last operation not undone, which is also the base of a recover
+	var base *registry.Record // the record as of the last operation that was not undone; a recover also builds on it
 	confirm := false
 	for _, o := range record.History().Operations() {
 		op := o.Operation

@@ -60,7 +60,8 @@ func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
 		return m
 	}
 
-	// While an operation can be undone, the current record may be a thief's, so the key that can undo it is treated as the owner.
+	// While an operation can be undone, a thief may control the current record. So treat the key that can undo the operation as
+	// the owner's key.
 	lineage := history.Lineage()
 	strongest := history.InForce().Rotation[0]
 	if oldest, ok := lineage.OldestUndoable(registry.MillisOf(c.Time), history.Window()); ok {
@@ -109,8 +110,8 @@ var arrival = merkle.Opening{Count: 1}
 // IsForDestination reports whether m came from ForDestination, in which case its TimelineNumber is meaningless.
 func (m Mark) IsForDestination() bool { return m.Opening == arrival }
 
-// MoveSupersededBy reports whether m ends with a transfer, and the mark from the other country covers that transfer or a later
-// operation.
+// MoveSupersededBy reports whether m ends with a transfer, and abroad, the mark from another country, covers that transfer or a
+// later operation.
 func (m Mark) MoveSupersededBy(abroad Mark) bool {
 	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
 }

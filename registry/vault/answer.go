@@ -243,8 +243,8 @@ func complete(v any) bool {
 	return false
 }
 
-// confirm closes the empty response to a write. Without the gate's headers, which a proxy may strip, the status proves nothing,
-// so confirm calls readBack to check that the write took effect.
+// confirm closes the empty response to a write. If the response lacks the gate's headers, which a proxy may strip, its status
+// proves nothing. In that case confirm calls readBack to check that the write took effect.
 func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ error)) error {
 	answer.Body.Close()
 	if hasGateHeaders(answer.Header) {

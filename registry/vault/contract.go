@@ -33,7 +33,7 @@ type Scope string
 // The scopes that are not tied to a grant.
 const (
 	ScopeHolder  Scope = "holder"  // a passport's folders, data, grants and receipts; needs an auth key
-	ScopeGrantee Scope = "grantee" // a company's receipts and grant feed, and giving up a grant; needs a signing key
+	ScopeGrantee Scope = "grantee" // lets a company read its receipts and grant feed, and give up a grant; needs a signing key
 )
 
 // ScopePrefix is the prefix of a grant's scope. The grant ID follows it.
@@ -81,7 +81,7 @@ const (
 	FeatureNews      Feature = "news"      // serves the grant feed at PathNews
 	FeatureRewind    Feature = "rewind"    // after a restore, can rewind the grant feed to just before the loss
 	FeatureNotices   Feature = "notices"   // posts notices to companies
-	FeatureSubscribe Feature = "subscribe" // accepts grants with the subscribe action, and counts their changes
+	FeatureSubscribe Feature = "subscribe" // accepts grants with the subscribe action, and counts changes to the granted data
 )
 
 // Token is the token endpoint's response. Grant and Details are set only for a grant's scope.
@@ -116,7 +116,7 @@ type PlaceRequest struct {
 	To      End    `json:"to,omitzero"`      // the destination of this folder's files
 	Freeze  bool   `json:"freeze,omitzero"`  // with To: make the folder read-only
 	Cancel  bool   `json:"cancel,omitzero"`  // clear To, and accept writes again
-	Arrived bool   `json:"arrived,omitzero"` // the move from the folder's From is finished
+	Arrived bool   `json:"arrived,omitzero"` // the move into this folder is finished
 }
 
 // CopiedFiles lists files in a folder. A wallet posts it to ask the gate to delete the files that a move has copied. The response
@@ -168,10 +168,10 @@ type Place struct {
 
 	// The state of a move. From remains set afterwards, so that every device can find the old vault.
 	From    End  `json:"from,omitzero"`
-	Arrived bool `json:"arrived,omitzero"` // the move from From is finished
+	Arrived bool `json:"arrived,omitzero"` // the move into this folder is finished
 	To      End  `json:"to,omitzero"`
 	Frozen  bool `json:"frozen,omitzero"` // the folder is read-only
-	Used    bool `json:"used,omitzero"`   // it was once ready, mapped or otherwise filled, so it may hold more than copies from From
+	Used    bool `json:"used,omitzero"`   // it was once ready, mapped or filled, so it may hold files that the move did not copy
 }
 
 // Live is the status of a grant that has not ended and is not paused.
@@ -228,8 +228,8 @@ type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
 
-	// Omitted counts the upstream's entries whose names the gate cannot serve. It is 1 for a subfolder that the upstream lists in
-	// its parent but does not serve.
+	// Omitted counts the upstream's entries whose names the gate cannot serve. If the upstream lists this subfolder in the parent
+	// folder but does not serve it, Omitted is 1.
 	Omitted int `json:"omitted,omitzero"`
 }
 

@@ -48,8 +48,8 @@ func resumable(answer *http.Response) bool {
 		return true
 	}
 
-	// A file at an upstream has no digest. Servers such as nginx derive the ETag from the size and the time in seconds, so
-	// it identifies the content only after that second has passed (RFC 9110, section 8.8.2.2).
+	// A file at an upstream has no digest. Servers such as nginx derive the ETag from the file's size and its modification time
+	// in seconds. So the ETag identifies the content only after that second has passed (RFC 9110, section 8.8.2.2).
 	modified, err := http.ParseTime(h.Get("Last-Modified"))
 	if err != nil {
 		return hasStrongETag(h)

@@ -63,8 +63,8 @@ func (u Upload) request() (http.Header, error) {
 	return header, nil
 }
 
-// route returns the route of a file, or of a subfolder if folder is set, in the folder at path. An empty subfolder name means the
-// folder itself.
+// route returns the route for name within the strand folder at path. The name refers to a subfolder if folder is true, and
+// otherwise to a file. An empty subfolder name means the strand folder itself.
 func route(path, name string, folder bool) (string, error) {
 	if !registry.ValidPath(path) {
 		return "", grant.Errorf(Invalid, "path %.80q is invalid: expected the path of a strand, such as s/8f3c", path)
@@ -173,8 +173,8 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	})
 }
 
-// List returns the direct children of a subfolder of the folder at path, or of the folder itself if folder is "". Every returned
-// name passes CheckName.
+// List returns the direct children of the subfolder named folder, within the strand folder at path. If folder is "", it lists the
+// strand folder itself. Every returned name passes CheckName.
 func (s *Session) List(ctx context.Context, path, folder string) ([]Item, error) {
 	all, err := s.list(ctx, path, folder, "")
 	return all.Items, err

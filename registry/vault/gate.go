@@ -113,8 +113,8 @@ func (g *Gate) Now() time.Time {
 	return time.Now().Add(min(max(g.ahead, -most), most))
 }
 
-// Token requests an access token. by must be an auth key for ScopeHolder, and a signing key for other scopes. The token's
-// locations are checked to lie under the issuer, but its grant is not verified.
+// Token requests an access token. The signer must use an auth key for ScopeHolder, and a signing key for other scopes. Token
+// checks that the token's locations are under the issuer URL, but does not verify its grant.
 func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token, error) {
 	return g.token(ctx, by, scope, "")
 }

@@ -107,5 +107,4 @@ func visible(c rune) rune {
 	return c
 }
 
-// escape percent-encodes a URL path.
 func escape(path string) string { return (&url.URL{Path: path}).EscapedPath() }

@@ -40,7 +40,7 @@ type Session struct {
 	until    time.Time
 }
 
-// As returns a session that authenticates as by: see Gate.Token for the required key. It does no I/O.
+// As returns a session that authenticates with the given signer: see Gate.Token for the required key. It does no I/O.
 func (g *Gate) As(by grant.Signer, scope Scope) *Session {
 	return &Session{Gate: g, by: by, scope: scope, fetching: make(chan struct{}, 1)}
 }

@@ -128,9 +128,9 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 	return b, err
 }
 
-// erasedAfterArrival reports whether a passport arrived in the country to from source, and has since been erased, which leaves no
-// history to compare. If that country was restored after the passport last left it, the erased record may be from the earlier
-// stay, and the result is false. home may be nil.
+// erasedAfterArrival reports whether a passport moved from the source to the destination country (to) and has since been erased,
+// which leaves no history to compare. If the destination was restored after the passport last left it, the erased record may be
+// from the earlier stay, and the result is false. home may be nil.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false

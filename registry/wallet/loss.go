@@ -141,8 +141,8 @@ func (d Dir) setAside(id registry.ID, timelineNumber uint64) error {
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
 
-// CheckAcceptedLoss checks the record in now against the newest proof in proofs/lost. It fails with kind Conflict if clients that
-// saw that proof will reject the record until its owner signs again. An unreadable proof is ignored.
+// CheckAcceptedLoss compares the record's current proof (now) with its newest proof in proofs/lost. It fails with kind Conflict
+// if clients that saw the lost proof will reject the record until its owner signs again. An unreadable proof is ignored.
 func (d Dir) CheckAcceptedLoss(id registry.ID, now *proof.Answer) error {
 	if now.Record(id).History() == nil {
 		return nil
@@ -202,8 +202,9 @@ func (d Dir) lostFile(file string, timelineNumber uint64) string {
 	return filepath.Join(d.lostProofs(), fmt.Sprintf("%d-%s", timelineNumber, filepath.Base(file)))
 }
 
-// LostOperations returns a record's operations that appear in the wallet's saved proofs but not in present. Keys that they list
-// may have signed grants. It skips unreadable proofs, and does not set Undone. d must not be empty.
+// LostOperations returns a record's operations that appear in the wallet's saved proofs but are missing from the list present.
+// The keys in these operations may have signed grants. LostOperations skips unreadable proofs, and does not set Undone. d must
+// not be empty.
 func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost []registry.Accepted) {
 	current, _ := d.ProofFiles(id)
 	files := []string{current}

@@ -25,8 +25,8 @@ type lostMove struct {
 
 func (e lostMove) Unwrap() error { return e.error }
 
-// leftBeforeRestore reports whether the country that issued the proof restored has lost a move, and returns the destination of
-// the move to repeat. abroad is another country's proof of the same passport. Both proofs are verified, and either may be nil.
+// leftBeforeRestore compares two countries' proofs of the same passport, abroad and restored. It reports whether the second
+// country has lost a move, and returns the destination of the move to repeat. Both proofs are verified, and either may be nil.
 func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, left bool) {
 	if abroad == nil || restored == nil || abroad.Country() == restored.Country() {
 		return "", false
@@ -50,7 +50,7 @@ func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, lef
 	return lastDestination(abroad, restored.Country()), true
 }
 
-// lastDestination returns the destination of a passport's last move out of the country from. b must contain such a move.
+// lastDestination returns the destination of a passport's last move out of the given country. b must contain such a move.
 func lastDestination(b *proof.Bundle, from registry.Country) registry.Country {
 	// Follow the moves backwards from the country that has the passport now.
 	to := b.Country()
@@ -79,8 +79,8 @@ func (t Proved) checkLostMove(c *client.Client) error {
 	return lostMove{errtag.TransferLost.Wrap(err, c.Base(), to, id), to}
 }
 
-// checkHome checks that c is not the registry of a country that the passport has left. If the saved proof contains a move and
-// comes from another country than c's, c must prove that the passport has since moved there.
+// checkHome checks that c is not the registry of a country that the passport has left. If the saved proof contains a move and was
+// issued by a different country, c must prove that the passport has since moved to c's country.
 func (w *Wallet) checkHome(ctx context.Context, c *client.Client, id registry.ID) error {
 	kept, _ := w.Dir.Kept(id) // Prove reports a damaged proof
 	if kept.Proof == nil || len(kept.Proof.Record.Closings) == 0 {

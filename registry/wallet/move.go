@@ -25,8 +25,8 @@ type Closing struct {
 	Pages  []byte
 }
 
-// FetchClosing fetches a Closing that includes the private strands in granted. Only those that the passport still lists are
-// revealed to the source. fetch must call client.Client.Bundle for the passport, and its error is returned unchanged.
+// FetchClosing fetches a Closing that includes the private strands in the list granted. It reveals to the source only the strands
+// that the passport still lists. fetch must call client.Client.Bundle for the passport, and its error is returned unchanged.
 func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	c.Bundle, c.Pages, err = fetch(proof.Query{})
 	if err != nil || len(c.Bundle.Record.Entries) == 0 {
@@ -43,8 +43,9 @@ func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof
 	return c, err
 }
 
-// LeaveBehind removes the providers' statements about these strands from c.Pages. The destination logs each statement as a leaf
-// right after the arrival, which would show anybody who knows the identifier that the passport has one more strand.
+// LeaveBehind removes the providers' statements about these strands from c.Pages. Otherwise the destination would log each
+// statement as a leaf right after the arrival, and anybody who knows the identifier could see that the passport has one more
+// strand.
 func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	at := bytes.LastIndexByte(bytes.TrimSpace(c.Pages), '\n') + 1
 	last, err := proof.ParseBundle(c.Pages[at:])

@@ -23,17 +23,17 @@ type Move struct {
 	Key                 jws.Signer     // a rotation key
 	Source, Destination *client.Client // both must read with wire.Linearizable
 
-	// Transfer must sign and send the draft that the function Transfer returns. It is not called if the transfer is already
-	// logged.
+	// Transfer is a callback that must sign and send the draft from the package-level function Transfer. It is not called if the
+	// transfer is already logged.
 	Transfer func(context.Context) error
 
 	Wait     time.Duration // the longest time to wait for the recovery window to end
 	Overdue  time.Duration // how long after the window's end to wait for the source to close the passport
 	Discreet bool          // leave private strands' acceptances behind: see Closing.LeaveBehind
 
-	// Hide is called if Discreet is false and a provider has accepted a private strand, before the move makes that public. It
-	// receives the IDs of those strands, and returns the value for Discreet. If Hide is nil, the acceptances move with the
-	// passport.
+	// Hide is called if Discreet is false and a provider has accepted a private strand, before the move makes that acceptance
+	// public. Hide receives the IDs of the accepted private strands, and returns the value for Discreet. If Hide is nil, the
+	// acceptances move with the passport.
 	Hide func(strands []string) (bool, error)
 }
 
@@ -192,8 +192,8 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 	return err
 }
 
-// keepArrival saves the destination's proof. A wallet that trusted the source's key on first use does the same for the
-// destination's.
+// keepArrival saves the destination's proof. A wallet that trusted the source's key on first use also trusts the destination's
+// key on first use.
 func (m *mover) keepArrival(ctx context.Context) error {
 	if m.Dir == "" {
 		return nil

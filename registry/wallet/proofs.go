@@ -122,8 +122,8 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 	return k, nil
 }
 
-// KeepProof replaces the saved state before with the pages of a verified bundle, and the trust file that verified it. Call
-// Kept.Review first: if the two proofs disagree, the old one is evidence.
+// KeepProof saves the pages of a verified bundle, and the trust file that verified it. They replace the previously saved state,
+// which is passed as before. Call Kept.Review first: if the two proofs disagree, the old one is evidence.
 func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {
@@ -144,8 +144,8 @@ func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	return nil
 }
 
-// Home implements registry.Home. It returns the saved proof's country for that record, and the country in the identifier for any
-// other.
+// Home implements registry.Home. For the record that the saved proof covers, it returns the proof's country. For any other
+// record, it returns the country in the identifier.
 func (k Kept) Home(id registry.ID) registry.Country {
 	if k.Proof != nil && k.Proof.Record.ID == id {
 		return k.Proof.Country()

@@ -59,8 +59,8 @@ func (w *Wallet) KeepKnown(t Proved) error {
 	return w.keep(t)
 }
 
-// changedElsewhere is the error for operations that this wallet has not sent. That is routine for an organisation that
-// signs its renames on another machine.
+// changedElsewhere returns the error for operations that this wallet has not sent. Such operations are routine for an
+// organisation that signs its renames on another machine.
 func (t Proved) changedElsewhere() error {
 	id := t.Bundle.Record.ID
 	err := registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet")
@@ -122,7 +122,7 @@ func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.
 	return w.review(ctx, c, id, t)
 }
 
-// prove implements Prove. believed lists registries whose keys are trusted on first use: see trustFor.
+// prove implements Prove. The parameter believed lists the registries whose keys are trusted on first use: see trustFor.
 func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (Proved, error) {
 	t, err := w.fetchProof(ctx, c, id, believed)
 	if err != nil {

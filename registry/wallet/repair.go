@@ -19,13 +19,14 @@ func (l *Loss) Repairable() bool {
 	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
 }
 
-// ownerHasSigned reports whether the owner has changed the record since the restore. That includes a recovery which clients that
-// saw the lost changes reject: those changes may be a thief's, so a repair must not bring their keys back.
+// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if it is rejected by
+// clients that saw the lost changes. Those changes may be a thief's, so a repair must not bring back the keys that they added.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an
-// operation that lists a new device's key. Either this wallet sent it or, failing that, the backup's strongest key signed it and
-// clients accept it. A key's rank in a later record is not enough, because a stolen key can rank itself first.
+// operation that lists a new device's key. The operation must come from this wallet or, failing that, be signed by the backup's
+// strongest key and be accepted by clients. A key's rank in a later record is not enough, because a stolen key can rank itself
+// first.
 func (l *Loss) recoveryKey() (key jws.Multikey) {
 	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
 		return ""
@@ -117,7 +118,8 @@ func (l *Loss) wrongKey(wanted *registry.Record) error {
 		"or a key that can undo its last changes", l.Now.InForce().Rotation))
 }
 
-// firstUnwanted returns the oldest operation that key can undo and that the owner had either undone or never seen, or "".
+// firstUnwanted returns the oldest unwanted operation that key can undo, or "". An operation is unwanted if the owner had undone
+// it or has never seen it.
 func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, error) {
 	if l.ownerHasSigned() { // the owner has already decided about those operations
 		return "", nil
@@ -134,9 +136,9 @@ func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, erro
 	return "", err
 }
 
-// wanted returns the record that the repair should produce. That is the saved record, unless the owner has signed since the
-// restore, for example to recover with new keys. It is then the current record, minus the keys that the lost operations removed,
-// plus their strand changes. The key that signed the recovery is never removed, since it may be the only recovery sheet.
+// wanted returns the record that the repair should produce. Normally that is the saved record. If the owner has signed since the
+// restore, for example to recover with new keys, it is the current record with the lost operations' key removals and strand
+// changes applied. The key that signed the recovery is never removed, since it may be the only recovery sheet.
 func (l *Loss) wanted() *registry.Record {
 	kept := l.Before.InForce()
 	if !l.ownerHasSigned() {

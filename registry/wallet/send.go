@@ -160,8 +160,9 @@ func (w *Wallet) keepStrands(l Letter) error {
 	return nil
 }
 
-// later returns a Unix time after iat, and waits up to a second for the clock to reach it. An object signed twice in the same
-// second could be identical, and a statement dated in the future would make the registry reject the next one as older.
+// later returns a Unix time after iat, and waits up to a second for the clock to reach it. Without a later time, an object that
+// is signed again could be identical to the first. Without the wait, a statement could be dated in the future, and the registry
+// would reject the next statement as older.
 func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
 		timeutil.Sleep(ctx, min(ahead, time.Second))

@@ -87,15 +87,15 @@ func PublicEffects(history *registry.Replay, seq uint64) []string {
 	return e.Texts()
 }
 
-// PreviewEffects returns the effects that the next operation would have. strands are the strands that it discloses. For an
-// organisation, next.Iat must be set, because it distinguishes a stolen key from a retired one.
+// PreviewEffects returns the effects that the operation next would have if it disclosed the given strands. For an organisation,
+// next.Iat must be set, because that time distinguishes a stolen key from a retired one.
 func (inv *Inventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) Effects {
 	inv.add(strands)
 	return inv.effects(inv.History.InForce(), next, inv.Complete())
 }
 
-// effects compares an operation with the previous record. If complete is true, unknown digests in before are known to
-// be decoys.
+// effects compares an operation with the previous record, before. If complete is true, all unrecognised digests in that record
+// are decoys.
 func (inv *Inventory) effects(before *registry.Record, op registry.Content, complete bool) (e Effects) {
 	l := inv.History.Lineage()
 	switch op.Act {

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// thefts returns the keys that op lists as stolen. An organisation declares a theft by retiring a key with a time
-// before that of the operation. Later operations repeat the retirement time, so it is compared with the
-// first operation that has it.
+// thefts returns the keys that op lists as stolen. An organisation declares a theft by giving a key a retirement time that is
+// earlier than the operation's own time. Later operations repeat the retirement time, so thefts compares it with the time of the
+// first operation that listed it.
 func (inv *Inventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil

@@ -31,8 +31,8 @@ type Inventory struct {
 	upperCase bool // write country codes in upper case in effects
 }
 
-// NewInventory returns an Inventory with the strands from a verified history, from dir, and from more. dir may be empty. On
-// error, the result is still usable, but lacks the strands from dir.
+// NewInventory returns an Inventory with the strands from a verified history and from the wallet directory, plus any that are
+// passed as arguments. dir may be empty. On error, the result is still usable, but lacks the strands from dir.
 func NewInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*Inventory, error) {
 	inv := &Inventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
 	for _, o := range history.Operations() {

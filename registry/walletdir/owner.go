@@ -73,7 +73,6 @@ func (o Owner) InterruptedError(dir wallet.Dir) error {
 	return errtag.WalletSetupUnfinished.Wrap(registry.Errorf(registry.Invalid, "the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
 }
 
-// Write stores o in a wallet directory.
 func (o Owner) Write(dir wallet.Dir) error {
 	o.V = Version
 	return Write(Path(dir, ownerFile), o)

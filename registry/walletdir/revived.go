@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// CheckRevivedSheet fails if a registry restore has revived a replaced recovery sheet: the passport's first key had been removed
-// by changes that the restore lost. It finds those changes in dir's saved proofs. history may be nil.
+// CheckRevivedSheet fails if a registry restore has revived a replaced recovery sheet, that is, if the restore lost the changes
+// that removed the passport's first key. It finds those changes in dir's saved proofs. history may be nil.
 func CheckRevivedSheet(history *registry.Replay, dir wallet.Dir) error {
 	if LostFirstKey(history, dir) == "" {
 		return nil

@@ -31,7 +31,8 @@ type Overrule struct {
 	Witness string `json:"witness"` // name in the trust file, or OverruleBackups
 }
 
-// OverruleBackups, as Overrule.Witness, overrides the objection of backup files that contain later writes than a voter has.
+// OverruleBackups is a special value for Overrule.Witness. It overrides the objection that backup files contain later writes than
+// a voter has.
 const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.
@@ -118,9 +119,8 @@ type RecordedBackup struct {
 type RestoreLoss struct {
 	Log string `json:"log"` // origin of the previous log
 
-	// Lost is the number of entries, including seals, that Witness cosigned beyond the last entry that the registry is known to
-	// have kept. Witness is the witness that saw the most entries. Both are absent if no witness knows where the previous log
-	// ended.
+	// Lost is the number of entries, including seals, that the witness cosigned after the last entry known to have survived.
+	// Witness names the witness that saw the most entries. Both are absent if no witness knows where the previous log ended.
 	Lost    *int64 `json:"lost,omitempty"`
 	Witness string `json:"witness,omitempty"`
 }
@@ -221,7 +221,7 @@ func (c *HistoryCheck) Add(part HistoryCheck) {
 type NodeCheck struct {
 	Name string `json:"name"`
 	Hash string `json:"hash,omitempty"` // hexadecimal; empty if there is none
-	// Problem says why there is no hash, how it differs, or what a scan of the rows found.
+	// Problem says why there is no hash, how the hash differs, or what a scan of the rows found.
 	Problem string `json:"problem,omitempty"`
 }
 

@@ -165,8 +165,8 @@ func TestTimeFormatMatchesStandardLibrary(t *testing.T) {
 	}
 }
 
-// The path builders leave out parameters that have their default value, and escape the others. Each key of the table is
-// a built path, and its value is the wanted one.
+// The path builders leave out parameters that have their default value, and escape the others. Each key of the table is a built
+// path, and its value is the expected path.
 func TestPathBuildersOmitDefaultsAndEscapeValues(t *testing.T) {
 	t.Parallel()
 	after := uint64(0)

@@ -11,8 +11,8 @@ type Changes struct {
 	Changed []string           `json:"changed"` // the tokens that have changed since the request's cursor
 	Recheck []registry.Country `json:"recheck"` // the countries in which any token may have changed
 
-	// AsOf lists the countries for which the client has now received all changes, each with the registry-signed time up to which
-	// that holds.
+	// AsOf maps each country whose changes the client has fully received to the registry-signed time up to which the changes are
+	// complete.
 	AsOf map[registry.Country]Time `json:"asOf"`
 
 	Cursor string `json:"cursor"` // the next value of ParamAfter

@@ -68,6 +68,6 @@ const SiteShares = 8
 // The extra cost of expensive requests, charged against the limit on requests per second.
 const (
 	BatchCost   = 1   // requests charged per operation in a batch
-	ResolveCost = 100 // identifiers in a batch per request charged, rounded down
-	ScanCost    = 10  // operations or organisations scanned per request charged, rounded down
+	ResolveCost = 100 // a batch is charged one request per this many identifiers, rounded down
+	ScanCost    = 10  // one request per this many scanned operations or organisations, rounded down
 )

@@ -210,7 +210,8 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 	return err
 }
 
-// decodeProblem returns the problem document in a response. If there is none, unread says why, and p has only the status.
+// decodeProblem returns the problem document in a response. If there is none, the result unread gives the reason, and p has only
+// the status.
 func decodeProblem(status int, header http.Header, body []byte) (p Problem, unread string) {
 	if !IsMediaType(header.Get("Content-Type"), TypeProblem) {
 		return Problem{Status: status}, Foreign(status, header, TypeProblem)
