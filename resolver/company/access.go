@@ -35,7 +35,7 @@ type state struct {
 	*connection
 	paths map[string]string // current or former strand URL -> path in the current grant
 
-	suspect atomic.Bool // the gate's URL may have changed: check before the next request; the only mutable field
+	suspect atomic.Bool // true if the gate's URL must be rechecked before the next request; the only mutable field
 }
 
 func newAccess(c *Company, conn *connection) *Access {
@@ -160,7 +160,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		return s, nil
 	}
 
-	// Get a new token for the grant or its successor. Passing s.grant twice marks it as already verified.
+	// Get a new token for the grant or its successor. The second s.grant argument means that the grant is already verified.
 	conn, err := a.company.follow(ctx, s.grant, s.grant)
 	if err != nil {
 		return nil, err

@@ -29,7 +29,6 @@ func (a *Access) Client() *http.Client {
 	}
 }
 
-// transport is the http.RoundTripper of Access.Client.
 type transport struct{ *Access }
 
 // RoundTrip sends r. If the gate rejects the token, RoundTrip renews the token, switching to the grant's successor if

@@ -150,7 +150,7 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 	})
 
 	// Another provider has registered this gate's URL.
-	s.Advance(time.Second) // the same record in the same second would have the same identifier
+	s.Advance(time.Second) // otherwise the two identical records would get the same identifier
 	g.Aud = s.Provider(s.vault.URL).ID
 	s.wantReason(vault.WrongGate, errOf(s.accept(&g)))
 

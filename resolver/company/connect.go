@@ -44,8 +44,8 @@ type connection struct {
 }
 
 // connect gets an access token for the named grant, and verifies the grant. stored is the company's copy of that grant or of a
-// predecessor; it is sent so that a gate that has lost the grant can still report its end. verified is a grant whose signature
-// need not be checked again. Both may be nil.
+// predecessor. It is sent to the gate, which can then report that the grant has ended even if the gate has lost its own copy.
+// verified is a grant whose signature need not be checked again. stored and verified may be nil.
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
 	var conn *connection
@@ -114,9 +114,9 @@ func (c *Company) reconnect(ctx context.Context, provider registry.ID, name gran
 // errInactiveProvider is the Cause of a Replaced error that comes from an inactive provider.
 var errInactiveProvider = errors.New("the provider is not active")
 
-// replacedAt queries an inactive provider about a grant. It returns the provider's error if that is grant.Replaced, and
-// nil otherwise. The provider need not be trusted, because the holder signs the successor, and the successor names the
-// old grant.
+// replacedAt asks an inactive provider whether a grant was replaced. It returns the provider's grant.Replaced error, or nil for
+// any other response. The provider need not be trusted, because the holder signs the successor, and the successor names the old
+// grant.
 func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name grant.Name) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // an inactive provider's gate is often down
 	defer cancel()
@@ -261,8 +261,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 	}
 }
 
-// successor connects to the grant that a gate has reported as the replacement of last, and checks that it allows the same access
-// as old. last is the ID of old or of one of its successors.
+// successor connects to the grant that a gate has reported as a replacement, and checks that it allows the same access as old.
+// last is the ID of the replaced grant, which is old or one of its successors.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(refusal.Provider))
 	if _, badName := grant.ParseName(string(refusal.Successor)); badProvider != nil || badName != nil {

@@ -41,7 +41,7 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, after stri
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	var late error // an error after the first receipt; hidden from atGate, whose retry would yield duplicates
+	var late error // an error after the first receipt; not returned to atGate, because a retry would yield duplicates
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
 		err := c.receiptsAt(ctx, d, provider, after, func(r Receipt) bool {
@@ -139,7 +139,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 	return Receipt{Receipt: r, Cursor: line.Cursor, Fault: l.chains.Add(r)}, nil
 }
 
-// atAnyTime returns a copy of ring without the keys' validity periods.
+// atAnyTime returns a copy of ring in which every key is valid at any time.
 func atAnyTime(ring registry.Keyring) (all registry.Keyring) {
 	for _, k := range ring {
 		all = append(all, registry.KeySpan{ID: k.ID, Key: k.Key})

@@ -237,7 +237,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 	return content.Bytes(), nil
 }
 
-// whileRateLimited is the retry policy that waits out a rate limit, which reading many small files can hit.
+// whileRateLimited retries until a rate limit ends. Reading many small files can trigger such a limit.
 var whileRateLimited = retry.Policy{For: retry.Forever, First: 100 * time.Millisecond, If: func(err error) (bool, time.Duration) {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	if !ok || refusal.Reason != vault.RateLimited {

@@ -68,7 +68,7 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	return &f
 }
 
-// repeats records a signed line, and reports whether the same company's files of this month have already contained it.
+// repeats remembers a signed line, and reports whether the same company has already signed that line in a file for this month.
 func (r *recordReader) repeats(by registry.ID, line []byte) bool {
 	key := signedLine{by, sha256.Sum256(line)}
 	seen := r.signed[key]

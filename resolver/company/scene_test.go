@@ -88,7 +88,8 @@ func (s *scene) newAccess() *company.Access {
 	return rogue.Must(s.accept(s.alice.GiveGrant(s.vault, s.approval())))
 }
 
-// replace creates a successor of old at the vault `to`, marks old as replaced at the vault `from`, and returns the successor.
+// replace creates and returns a successor of the grant old. It stores the successor at the vault "to", and marks old as replaced
+// at the vault "from".
 func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string) *grant.Grant {
 	c := old.Successor(s.Now())
 	c.Aud = to.ID

@@ -112,8 +112,9 @@ func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
 	return voidedBy(self, g)
 }
 
-// voidedBy implements Voided, using only the company's record. A gate's error would not suffice, because a gate returns the same
-// reasons for temporary conditions: a suspension, or a company epoch that is lower than the grant's after a registry restore.
+// voidedBy implements Voided, using only the company's record. A gate's error would not be proof, because a gate returns the same
+// error reasons for temporary conditions. These are a suspension, and a registry restore that leaves the company's epoch below
+// the grant's.
 func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	switch org := self.Organisation; {
 	case org == nil || self.Proof.Stale:
@@ -127,8 +128,8 @@ func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 }
 
 // checkOwnKey fails if the company's record does not list its signing key. Without that key, no gate would report a successor, so
-// a renewed grant would seem to end at its original expiry. A closed company passes the check: it has no keys, and its grants
-// really do end.
+// a renewed grant would seem to end at its original expiry. A closed company has no keys but passes the check, because its grants
+// have really ended.
 func (c *Company) checkOwnKey(ctx context.Context) error {
 	key := c.by.Key.Public().Multikey()
 	isOwn := func(k registry.Key) bool {

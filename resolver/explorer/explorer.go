@@ -111,7 +111,8 @@ type visit struct {
 	from limit.Source
 }
 
-// chargeRequest charges one registry request to the visitor's and the total rate limits. It returns errBusy if either is exhausted.
+// chargeRequest counts one registry request against the visitor's rate limit and the total rate limit. It returns errBusy if
+// either limit is exhausted.
 func (e visit) chargeRequest(registry.Country) error { return e.spend(1) }
 
 func (e visit) spend(questions float64) error {

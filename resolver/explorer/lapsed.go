@@ -16,7 +16,7 @@ import (
 // This file finds organisations whose accreditation has lapsed, so that a visitor can distinguish a revoked provider from a typo.
 // The text in their records is not vetted, so they are found only by an exact name, domain or LEI.
 
-// lapsedCandidates is how many organisations of any status one search for a name, domain or LEI examines.
+// lapsedCandidates is the maximum number of organisations, of any status, that one search examines.
 const lapsedCandidates = 50
 
 // hasLapsed reports whether an organisation is suspended, revoked, or under review after a change of identity. It is false for an

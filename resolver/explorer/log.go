@@ -19,7 +19,6 @@ type cosigner struct {
 	Signed time.Time // zero if it has not cosigned the checkpoint
 }
 
-// logPage is the content of a log's page.
 type logPage struct {
 	country
 	Checkpoint proof.Checkpoint

@@ -24,8 +24,8 @@ const (
 	perCountry   = 6 // rows per country in a search of all countries
 	proofsAtOnce = 4
 
-	// rowCost is the fraction of a request that verifying one result row charges to the visitor's rate limit. Rows are cheap
-	// because they are few and mostly cached, unlike identifiers, which a visitor can make up.
+	// rowCost is the rate-limit cost of verifying one result row, as a fraction of a request. A row costs less than an identifier
+	// lookup because rows are few and mostly cached, whereas a visitor can make up any number of identifiers.
 	rowCost = 0.1
 
 	scanTime = 2 * time.Second // how long a scan may take; its first page is exempt
@@ -134,7 +134,7 @@ func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (l
 		}
 	}
 
-	// Start a new deadline for the proofs, since a slow registry may have used most of the first one on the list.
+	// Start a new deadline for the proofs, since fetching the list from a slow registry may have used most of the first deadline.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 	defer cancel()
 

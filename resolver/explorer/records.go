@@ -22,7 +22,6 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// recordPage is the content of a record's page.
 type recordPage struct {
 	*resolver.Result
 	Asked         registry.ID
@@ -53,7 +52,7 @@ func (e visit) find(ctx context.Context, typed, before string) page {
 		return e.lookUp(ctx, id, before, false)
 	}
 
-	// A mistyped identifier is not sent to all countries as a name.
+	// Do not treat a mistyped identifier as a name, which would send it to all countries.
 	name := input.Trim(typed)
 	if name == "" || partOfID.MatchString(name) {
 		return message(http.StatusBadRequest, "Invalid identifier",

@@ -126,7 +126,8 @@ func (s *API) notServedByResolver(c *echo.Context) error {
 const missBurstSeconds = 120
 
 // Each identifier may use 1/missShares of a client address's cache-miss limit. An attacker can make a company look up one
-// passport repeatedly, for example by sending tokens with an unknown key. That must not block the lookups of other customers.
+// passport repeatedly, for example by sending tokens with an unknown key. Those lookups must not block the lookups of other
+// customers.
 const missShares = 10
 
 // missedID is the rate-limit key for one client address's cache misses of one identifier.
@@ -256,7 +257,8 @@ func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver
 		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
-// withLimit appends the name and value of the responsible setting to a timeout error's message. began is the start of the lookup.
+// withLimit adds to a timeout error's message the name and value of the setting that caused the timeout. began is the start of
+// the lookup.
 func (p *resolverRecords) withLimit(err error, began time.Time) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok || cause.Of(e) != cause.Timeout {

@@ -92,7 +92,7 @@ func (b *fetchedBatch) start(fetching *sync.WaitGroup) {
 	}
 
 	for _, indexes := range byCountry {
-		var taken atomic.Int64 // how many of indexes the goroutines have claimed
+		var taken atomic.Int64 // number of indexes that the goroutines have claimed
 		goroutines := min(len(indexes), countryFetches, max(1, batchFetches/len(byCountry)))
 		for range goroutines {
 			fetching.Go(func() {
@@ -131,7 +131,7 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 		line := &b.lines[i]
 		w.WithoutDeadline(func() {
 			<-line.done
-			if line.text == nil { // not buffered, so render it again; its record is cached by now, though outdated if the lookup failed
+			if line.text == nil { // not buffered, so render it again; the record is cached by now, but is outdated if the lookup failed
 				alone := *b.lookups
 				alone.batch = nil
 				out = b.AppendLine(out, b.IDs[i], alone)

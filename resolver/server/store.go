@@ -101,8 +101,8 @@ func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 	return append([]byte{s[0]}, k[:]...)
 }
 
-// lock returns the striped lock for k. A writer holds it until its write is synced, because Pebble makes a write visible
-// earlier. Without the lock, a reader could act on a new count that a crash then loses.
+// lock returns the striped lock for k. A writer holds the lock until its write is synced, because Pebble makes a write visible
+// before it is durable. Without the lock, a reader could act on a new count that a crash then loses.
 func (s *store) lock(k resolver.Key) *sync.RWMutex {
 	return &s.locks[int(binary.BigEndian.Uint16(k[:]))%len(s.locks)]
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// remembered is how long the warning about an unknown log lasts without another lookup. It exceeds the resolver's longest
+// remembered is how long the warning about an unknown log lasts after the latest lookup. It exceeds the resolver's longest
 // backoff.
 const remembered = 15 * time.Minute
 

@@ -1,4 +1,4 @@
-// Package trustfile reloads the trust file of a server, or of dcann watch, when it changes. The file changes when a registry is
+// Package trustfile reloads the trust file of a server or of "dcann watch" when the file changes. It changes when a registry is
 // restored or gets a new key, and that must not require a restart.
 package trustfile
 
@@ -64,8 +64,8 @@ func (f *File) Registry(ctx context.Context, country registry.Country) (resolver
 	return f.watched.Value().pinned.Registry(ctx, country)
 }
 
-// OverrideSigners is like resolver.Demanding, which overrides the signers that the root zone requires, but the signers can
-// change. Pass a function such as File.Signers.
+// OverrideSigners overrides the signers that the root zone requires. Unlike resolver.Demanding, it lets the signers change over
+// time. Pass a function such as File.Signers.
 func OverrideSigners(zone resolver.Federation, signers func() *proof.Trust) resolver.Federation {
 	return &demanding{Federation: zone, signers: signers}
 }

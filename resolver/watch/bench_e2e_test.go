@@ -49,7 +49,7 @@ func (b registryBench) write(name string, lines ...string) {
 	}
 }
 
-// watch starts dcann watch, and waits for its first round to end. removals receives the time of each output line that reports a
+// watch starts "dcann watch", and waits for its first round to end. removals receives the time of each output line that reports a
 // removed key.
 func (b registryBench) watch(program, arguments string) (_ *proc.Process, removals <-chan time.Time) {
 	out, in, err := os.Pipe()
@@ -76,7 +76,7 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 	return p, times
 }
 
-// shortWatches is how many ten-customer watches each program runs. A single one uses too little CPU time to measure at a
+// shortWatches is how many times each program watches ten customers. A single watch uses too little CPU time to measure at a
 // resolution of 10 ms.
 const shortWatches = 10
 
@@ -88,7 +88,7 @@ func meanCPUTime(all []*proc.Process) time.Duration {
 	return sum / time.Duration(len(all))
 }
 
-// BenchmarkWatch measures a minute of dcann watch in a busy country: see "Keeping customers fresh" in
+// BenchmarkWatch measures one minute of "dcann watch" in a busy country: see "Keeping customers fresh" in
 // docs/reference/performance.md. Run it with -benchtime 1x.
 func BenchmarkWatch(t *testing.B) {
 	defer proc.RemoveBinaries()

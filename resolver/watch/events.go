@@ -84,7 +84,7 @@ func digestOf(found LookupResult) uint64 {
 	return maphash.Bytes(digestSeed, text)
 }
 
-// oldestFresh returns the oldest row.asOf that stays fresh for the whole of a lease that begins now.
+// oldestFresh returns the earliest row.asOf for which a row stays fresh throughout a lease that begins now.
 func oldestFresh(now time.Time) wire.Time {
 	return wire.Time(registry.MillisOf(now.Add(lease - freshFor)))
 }

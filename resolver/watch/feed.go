@@ -13,16 +13,16 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file follows the change feed of each country for which that is cheaper than polling in rounds, and decides from the
-// changes which rows need a lookup. resolver.Resolver.Changes documents the feed's guarantees.
+// This file follows a country's change feed if that is cheaper than polling in rounds, and decides from the changes which rows
+// need a lookup. resolver.Resolver.Changes documents the feed's guarantees.
 
 const (
 	// followFrom is the number of rows that must depend on a country before its log is followed. The threshold grows in
 	// proportion if rounds are more than shortestRest apart.
 	followFrom = 100
 
-	// longestLag is how long following a country's log may fail before its rows are polled in rounds again. Rounds report
-	// outages, and also work if only the log is unreadable.
+	// longestLag is how long a country's log may be unavailable before the country's rows are polled in rounds again. Polling
+	// reports an outage, and still works if only the log is unreadable.
 	longestLag = 15 * time.Second
 )
 
@@ -30,7 +30,7 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	asOf     map[registry.Country]wire.Time // only countries whose log is followed without failure and fully applied
+	asOf     map[registry.Country]wire.Time // only for countries whose log is followed without failure and fully applied
 }
 
 // page is the result of one Resolver.Changes call.
@@ -168,7 +168,7 @@ func (r *row) want(p priority) {
 // lookup.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
-	if found.Tokens != nil { // else keep the old tokens (a provider's country may be down): they still reveal a removed key
+	if found.Tokens != nil { // if nil (a provider's country may be down), the old tokens still reveal a removed key
 		r.tokens = found.Tokens
 	}
 
@@ -188,8 +188,8 @@ func (r *row) track(found LookupResult, began time.Time) {
 		}
 	}
 
-	// Look each row up daily, and at finalAt, because the log does not show that a node hides a strand or that finalAt has
-	// passed. Jitter spreads out the daily lookups.
+	// Look each row up daily, and also at finalAt. The log shows neither that a node hides a strand, nor that finalAt has passed.
+	// Jitter spreads out the daily lookups.
 	r.due = wire.Time(registry.MillisOf(r.asOf.Millis().Time().Add(18*time.Hour + rand.N(6*time.Hour))))
 	if record.FinalAt != 0 {
 		r.due = min(r.due, record.FinalAt)

@@ -31,8 +31,8 @@ type LookupResult struct {
 	Source any // opaque data that the caller uses to print the result
 }
 
-// priority is the urgency of a row's lookup. One job runs at a time for each priority, so reporting a removed key waits neither
-// for a round, nor for the lookups of all customers of a changed provider.
+// priority is the urgency of a row's lookup. Each priority has its own job, and runs one at a time. The report of a removed key
+// therefore never waits for a round, or for the lookups of all customers of a changed provider.
 type priority int
 
 const (

@@ -15,11 +15,11 @@ import (
 // This file finds the past log entries of a few records without reading the whole log. It uses each record's history, which gives
 // the log position of each operation.
 
-// shortGap is the number of log entries that take about as long to read as making another request.
+// shortGap is the number of log entries that can be read in about the time that another request takes.
 const shortGap = 1000
 
-// Locating a record's entries costs two requests per identifier, and reveals to the registry whom the user watches. So it is used
-// only for a few identifiers, and only if the log would take long to read. The help of dcann watch states both numbers.
+// Locating a record's entries costs two requests per identifier, and reveals to the registry whom the user watches. So it is done
+// only for a few identifiers, and only if the log would take long to read. The help text of "dcann watch" states both limits.
 const (
 	maxLocated = 10
 	longLog    = 50_000

@@ -91,7 +91,7 @@ func (w *Watch) endRound() {
 		return
 	}
 
-	// Pause for as long as this round spent on the rows that the next round must poll again.
+	// Set the pause to the time that this round spent on the rows that the next round must poll again.
 	again := 0
 	for _, r := range w.list.rows {
 		if w.needsRound(r) && again < round.looked {

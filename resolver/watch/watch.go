@@ -1,4 +1,4 @@
-// Package watch implements dcann watch. A [Watch] resolves a list of identifiers, and reports how each result differs from the
+// Package watch implements "dcann watch". A [Watch] resolves a list of identifiers, and reports how each result differs from the
 // previous one, which it stores in a state file. A [LogReader] reads the log entries of one registry.
 //
 // Start reading at Watch.run. Each identifier (a row) is polled in rounds (round.go), unless the verified change feed covers it
@@ -68,7 +68,6 @@ func Open(env Env, list List, state StateConfig) (*Watch, error) {
 	return w, nil
 }
 
-// Close closes the state file.
 func (w *Watch) Close() error { return w.store.Close() }
 
 // Once runs a single round over the list that was passed to Open. Failed lookups do not make it return an error: see

@@ -44,8 +44,8 @@ func run(m *testing.M) (code int, err error) {
 		os.Setenv("GOFLAGS", "-ldflags=-w")
 	}
 
-	// Keep test commands out of the user's own wallet directory. Also disable waiting for proofs, which only the manual's
-	// commands do.
+	// Keep test commands out of the user's own wallet directory. Also disable waiting for proofs; only the manual's commands wait
+	// for them.
 	os.Setenv("XDG_DATA_HOME", filepath.Join(sharedDir, "share"))
 	os.Setenv("DCANN_PROOF_WAIT", "0")
 

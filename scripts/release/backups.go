@@ -12,7 +12,8 @@ type backupJob struct {
 	words  string // the subcommand before "backup" or "restore", such as "gate "
 	config string
 
-	// increment is "changes" or "journal" if an extra timer backs that up each minute. It also names the timer and the flag.
+	// increment is "changes" or "journal" if an extra timer makes that kind of incremental backup each minute. It is also the
+	// name of the timer and of the flag.
 	increment string
 }
 

@@ -23,7 +23,7 @@ var copied = [][2]string{
 	{"scripts/release/examples/*", "share/dcann/examples/"},
 }
 
-// documents returns the files that match the table copied, with their links rewritten by relink.
+// documents returns the files that match the globs in the variable copied, with their links rewritten by relink.
 func (r *release) documents() (files []file, err error) {
 	for _, c := range copied {
 		names, _ := fs.Glob(os.DirFS(r.source()), c[0]) // the patterns are valid
@@ -47,7 +47,8 @@ func (r *release) documents() (files []file, err error) {
 
 var relativeLink = regexp.MustCompile(`\]\([\w./-]+[#)]`)
 
-// relink rewrites a page's links to files that are not in carried, so that they point to the repository at this commit.
+// relink rewrites a page's links to files that the release does not ship, so that they point to the repository at this commit.
+// carried lists the shipped files.
 func (r *release) relink(page file, carried []file) []byte {
 	return relativeLink.ReplaceAllFunc(page.content, func(link []byte) []byte {
 		to := path.Join(path.Dir(page.path), string(link[2:len(link)-1]))

@@ -32,7 +32,6 @@ her data lives, and which keys sign her permissions. This package has the
 program dcann, a systemd unit for each of its servers, and timers for their
 backups. It starts none.`
 
-// writePackages writes the deb and the rpm.
 func (r *release) writePackages(t target, all []file) error {
 	all = slices.Clip(all)
 	for _, u := range r.units {

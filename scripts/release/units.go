@@ -89,8 +89,9 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 	return units, nil
 }
 
-// packaged adapts a printed unit. It replaces the header's set-up steps, because the package performs them. It enables
-// PrivateTmp, because the installed files are not in a temporary directory. It hides no files: the unit has its own user.
+// packaged adapts a unit that dcann has printed for use in a Linux package. It replaces the header's set-up steps, because the
+// package performs them. It enables PrivateTmp, because the installed files are not in a temporary directory. It hides no files,
+// because the unit has its own user.
 func packaged(name, config, printed string) unit {
 	printed = userName.ReplaceAllLiteralString(hiddenFiles.ReplaceAllString(printed, ""), "User="+name)
 	printed = strings.Replace(printed, "\nPrivateTmp=no\n", "\nPrivateTmp=yes\n", 1)

@@ -61,8 +61,8 @@ type FreshGroup[T any] struct {
 	waiting map[string]*Flight[T] // queued; starts when a running flight with the same name ends
 }
 
-// NewFreshGroup returns an empty FreshGroup. If a flight's error matches outage, the queued flight fails with the same error
-// without running. Otherwise its callers would wait for a second timeout.
+// NewFreshGroup returns an empty FreshGroup. If a flight's error matches the error outage, the queued flight fails with the same
+// error without running, so that its callers need not wait for a second timeout.
 func NewFreshGroup[T any](r *Runner, outage error) *FreshGroup[T] {
 	return &FreshGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
@@ -88,7 +88,7 @@ func (g *FreshGroup[T]) Join(name string, f *Flight[T]) *Flight[T] {
 	return f
 }
 
-// Len returns the number of names with running flights, plus the number of waiting flights.
+// Len returns the number of names that have a running flight, plus the number of queued flights.
 func (g *FreshGroup[T]) Len() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()

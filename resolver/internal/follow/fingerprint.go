@@ -28,7 +28,7 @@ func (f Fingerprint) UnixSeconds() int64 {
 	return int64(uint32(f))
 }
 
-// Matches reports whether f, from a caller's cursor, agrees with known, a Table's fingerprint for the same log size.
+// Matches reports whether f, which comes from a caller's cursor, agrees with a Table's fingerprint (known) for the same log size.
 func (f Fingerprint) Matches(known Fingerprint) bool {
 	if f < 0 {
 		return f == known

@@ -53,8 +53,9 @@ func WitnessesSuffice(seen []proof.Checkpoint, errs []error, needsCosignatures b
 	return hasCheckpoint || allResponded || oneResponded && needsCosignatures
 }
 
-// WitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least this size. Only then can witness
-// responses that predate the node's response rule out a fork: a witness that was behind may have seen another branch since.
+// WitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least this size. This matters if the
+// witnesses responded before the node did. A witness that was behind may have seen another branch since then, so its response
+// cannot rule out a fork.
 func WitnessesCaughtUp(size int64, seen []proof.Checkpoint, errs []error) bool {
 	for i, c := range seen {
 		if errs[i] == nil && c.Size < size {

@@ -34,7 +34,7 @@ const (
 	Contradicts
 )
 
-// ContinuityWith compares a with the history that a source registry had when the passport left it.
+// ContinuityWith compares the history a with the history that a source registry had when the passport left it.
 func (a History) ContinuityWith(source History) Continuity {
 	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
 	closed := source.Openings[source.Country] // the same part, as the source registry has it
@@ -48,9 +48,9 @@ func (a History) ContinuityWith(source History) Continuity {
 	return Contradicts
 }
 
-// continuesRepeated reports whether a continues a move that the source registry lost in a restore, and then repeated by closing
-// the passport again in a later timeline. The source's history may then have any length. The history that a continues is still
-// valid, because the source's earlier log signed it.
+// continuesRepeated reports whether the history a continues a repeated move. A move is repeated if the source registry lost it in
+// a restore, and then closed the passport again in a later timeline. The source's history may then have any length. The source's
+// original history is still valid, because the source's earlier log signed it.
 func (a History) continuesRepeated(source History) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
 	if !known { // the response was cached by an earlier release
@@ -71,8 +71,8 @@ func (a History) continuesReclosed(source History) bool {
 		return false
 	}
 
-	// If the source's closing is later than the one in a, it replaces a closing that was lost. Otherwise it survived
-	// the restore.
+	// If the source's closing is later than the closing that a records, it replaces a closing that was lost. Otherwise the
+	// original closing survived the restore.
 	closedAgain := source.ClosedAt[source.Country] > a.ClosedAt[source.Country]
 	return closedAgain && slices.Contains(a.Transfers, source.Head)
 }
@@ -89,16 +89,17 @@ func (a History) includesLaterStay(destination History) bool {
 	return false
 }
 
-// restoredSince reports whether a's registry was restored after it closed the passport's earlier stay there, as recorded in the
-// source registry's history. If the source has purged its history, it reports whether a's registry was ever restored.
+// restoredSince reports whether the registry that serves the history a was restored after it closed the passport's earlier stay.
+// The source registry's history records that closing. If the source has purged its history, restoredSince reports whether a's
+// registry was ever restored.
 func (a History) restoredSince(source History) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
 	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
 }
 
-// ShowsEarlierStay reports whether a, a history that ends with a move abroad, predates the passport's move out of the source
-// registry. This happens when a passport returns to a country: a lagging node there still serves the outdated "moved" pointer
-// from the first stay.
+// ShowsEarlierStay reports whether the history a is outdated: it ends with a move abroad, but predates the passport's move out of
+// the source registry. This happens when a passport returns to a country, and a lagging node there still serves the "moved"
+// pointer from the first stay.
 func (a History) ShowsEarlierStay(source History) bool {
 	shown := a.Openings[a.Country]
 	known := source.Openings[a.Country]
@@ -108,9 +109,9 @@ func (a History) ShowsEarlierStay(source History) bool {
 	return shown.Count <= known.Count
 }
 
-// lacksStay reports whether a lacks the passport's last stay in a source registry. If the source has purged its history,
-// lacksStay is true only if a lacks all stays there. The resolver's repair.Mark may then be from an earlier stay, and would
-// accept a truncated history.
+// lacksStay reports whether the history a lacks the passport's last stay in a source registry. If the source has purged its
+// history, lacksStay is true only if a has no stay there at all. The resolver's repair.Mark may then be from an earlier stay, and
+// would accept a truncated history.
 func (a History) lacksStay(source History) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {
@@ -119,8 +120,8 @@ func (a History) lacksStay(source History) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// LostStays returns how many leading elements of sources are missing from a's history, because a restore has lost the passport's
-// return from those countries.
+// LostStays returns how many leading elements of sources are missing from the history a. They are missing if a restore has lost
+// the passport's return from those countries.
 func (a History) LostStays(sources []History) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

@@ -71,9 +71,9 @@ func Decide(f Facts) Verdict {
 	return Ignore
 }
 
-// Marks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is nil if no mark is
-// stored. known can be newer than the stored mark if an earlier release wrote it, or if a provider was proved without its
-// history. Both then apply.
+// Marks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is the stored mark, or
+// nil. The high-water mark known can be newer than stored if an earlier release wrote known, or if a provider was proved without
+// its history. The record must then satisfy both.
 func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
 	counted := repair.Mark{Opening: known.Opening, TimelineNumber: known.TimelineNumber}
 	switch {

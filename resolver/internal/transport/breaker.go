@@ -17,7 +17,7 @@ const (
 	MinBackoff = time.Second
 	MaxBackoff = 20 * time.Second
 
-	// Traffic is considered steady if a probe starts within steadyGap after a rejected fetch. See expectsFailure.
+	// Traffic is considered steady if a probe starts at most steadyGap after a fetch was rejected. See expectsFailure.
 	steadyGap = 2 * time.Second
 
 	maxFailures = 10_000 // limit on the number of records in backoff, per country
@@ -69,8 +69,8 @@ type outage struct {
 // pausedAt reports whether now is within the pause. It checks the start too, in case the clock was set back.
 func (o outage) pausedAt(now time.Time) bool { return !now.Before(o.from) && now.Before(o.until) }
 
-// continuesAt reports whether the outage is assumed to continue at t. It is assumed to be over MaxBackoff after the last pause
-// has ended.
+// continuesAt reports whether the outage is assumed to continue at t. An outage is considered over once MaxBackoff has passed
+// since the end of its last pause.
 func (o outage) continuesAt(t time.Time) bool {
 	return o.cause != nil && t.Sub(o.until) <= MaxBackoff
 }
@@ -125,9 +125,9 @@ func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
 	return b.now().Sub(b.probe.began), true
 }
 
-// Admit blocks until a fetch may start. After the country's pause, the first fetch is the probe, and the others wait
-// for its result. The caller must call done when the fetch ends, after Report if it calls Report. The error is a
-// *Rejection or ctx.Err().
+// Admit blocks until a fetch may start. After the country's pause, the first fetch is the probe, and the others wait for its
+// result. When the fetch ends, the caller must call done. Any call to Report must come before done. The error is a *Rejection or
+// ctx.Err().
 func (b *Breaker) Admit(ctx context.Context, scope any, record string) (done func(), _ error) {
 	b.enterScope(scope)
 	for {

@@ -20,7 +20,7 @@ const (
 // full.
 type budget struct {
 	mu        sync.Mutex
-	debt      int // used tokens, measured in the responses needed to refill them
+	debt      int // tokens in use, as the number of responses needed to refill them
 	lastStall time.Time
 	total     uint64 // hedges so far, with or without a token
 }

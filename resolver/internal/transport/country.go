@@ -51,7 +51,7 @@ func (c *Country) HedgeCounts() (hedges, attempts uint64) {
 	return c.hedges.hedges(), c.attempts.hedges()
 }
 
-// WithIdleTimeout returns a context that is cancelled once none of these nodes has sent any data for the duration limit.
+// WithIdleTimeout returns a context that is cancelled once all these nodes have been silent for the given duration.
 func (c *Country) WithIdleTimeout(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
 	all := make([]*stall.Activity, len(urls))
 	for i, url := range urls {

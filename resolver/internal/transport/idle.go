@@ -21,8 +21,8 @@ type idleState struct {
 }
 
 // withIdleTimeout returns a context for one request. The context is cancelled once both the node and the request have been idle
-// for the timeout, which adapts to the node's response times and is never below least. After a timeout, the response times are
-// unknown. One request at a time then gets the longest timeout, while the others still fail early.
+// for the timeout. The timeout adapts to the node's response times, and least is its minimum. After a timeout, the response times
+// are unknown. One request at a time then gets the longest timeout, while the others still fail early.
 func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.Activity) (_ context.Context, stop func()) {
 	limit, measures := n.takeIdleLimit(least)
 	ctx, stopTimer := stall.WithTimeout(ctx, limit, request, &n.activity)

@@ -57,13 +57,13 @@ type flow struct {
 	lastSlow           time.Time // when latency was last at least shortestStall
 }
 
-// slowMemory is how long a node is still treated as slow after its latency has dropped. The node's longest queue drains last, but
-// the measured latency hides this, because duplicates overtake the requests in that queue. Allowing duplicates outside the budget
-// at that point would fill the other queues again.
+// slowMemory is how long a node is still treated as slow after its measured latency has dropped. The latency drops before the
+// node's longest queue has drained, because duplicate requests overtake that queue. Allowing duplicates beyond the budget at that
+// point would fill the other queues again.
 const slowMemory = 30 * time.Second
 
-// isSlow reports whether the average latency is high enough to look like a stall, or was within slowMemory. Requests to
-// such a node probably wait in queues of different lengths.
+// isSlow reports whether the average latency is high enough to look like a stall, or has been that high within the last
+// slowMemory. Requests to such a node probably wait in queues of different lengths.
 func (f *flow) isSlow() bool {
 	return f.latency >= shortestStall || time.Since(f.lastSlow) < slowMemory
 }

@@ -74,8 +74,7 @@ func TestRateLimitedRequestIsNotRetriedAfterCallerGivesUp(t *testing.T) {
 	})
 }
 
-// endingLimit is a fake node whose rate limit ends at the time until. It rejects all requests before then, and accepts later
-// ones.
+// endingLimit is a fake node that rejects all requests until its rate limit ends, and accepts all later ones.
 type endingLimit struct {
 	until          time.Time
 	before, beyond script

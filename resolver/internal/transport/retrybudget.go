@@ -24,8 +24,8 @@ const (
 type retryBudgetKey struct{}
 
 // WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for work that keeps arriving
-// regardless of how slowly the registry responds. Batches and work that lookups share need no budget, because they have few
-// requests in flight.
+// regardless of how slowly the registry responds. Batches need no budget, and neither does work that is shared between lookups,
+// because both have few requests in flight.
 func WithRetryBudget(ctx context.Context) context.Context {
 	return context.WithValue(ctx, retryBudgetKey{}, true)
 }
@@ -38,7 +38,7 @@ func hasRetryBudget(ctx context.Context) bool { return ctx.Value(retryBudgetKey{
 // about to give up, so serving it would waste quota.
 type retryBudget struct {
 	mu        sync.Mutex
-	debt      int // used tokens, measured in the responses needed to refill them
+	debt      int // tokens in use, as the number of responses needed to refill them
 	streak    int // successful responses since the last 429
 	lastRetry time.Time
 	waiting   []chan struct{} // one channel per request, oldest first; a send wakes that request

@@ -20,9 +20,9 @@ const (
 // Attempt does the caller's work at urls[node]. It must return soon after ctx ends. Attempts at different nodes can overlap.
 type Attempt func(ctx context.Context, node int) Outcome
 
-// TryNodes tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the
-// next attempt runs in parallel. Try returns the index of the node whose attempt succeeded or failed fatally, or -1. It
-// waits for all attempts to end.
+// TryNodes tries the nodes in turn, starting at urls[first]. If an attempt is slow and the hedging budget allows it, the next
+// attempt runs in parallel. TryNodes returns the index of the node whose attempt succeeded or failed fatally, or -1. It waits for
+// all attempts to end.
 func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attempt Attempt) (winner int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}

@@ -125,7 +125,7 @@ func TestCompareReportsChanges(t *testing.T) {
 	}
 }
 
-// A failed or stale lookup says nothing about a passport, so dcann watch must not report it as a change.
+// A failed or stale lookup says nothing about a passport, so "dcann watch" must not report it as a change.
 func TestOutageYieldsNoFacts(t *testing.T) {
 	for _, kind := range []registry.Kind{registry.Unavailable, registry.Stale, registry.Unverifiable, registry.Internal, registry.Quota} {
 		if facts := FactsOfError(&registry.Error{Kind: kind}); facts != nil {

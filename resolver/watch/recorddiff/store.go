@@ -50,8 +50,8 @@ func open(path string, wait time.Duration) (*Store, error) {
 	return &Store{db}, nil
 }
 
-// checkFormat rejects a file that is not a state file, or has a newer format version. It initialises an empty file, and writes to
-// no other.
+// checkFormat rejects a file that is not a state file, or has a newer format version. It writes only to an empty file, which it
+// initialises.
 func checkFormat(db *bolt.DB) error {
 	tx, err := db.Begin(true)
 	if err != nil {
@@ -98,9 +98,9 @@ type Observation struct {
 	Shared Facts
 }
 
-// Update compares new results with the stored ones. For each, it calls tell with its index, whether it is the identifier's first
-// result, and its changes. The results are stored only after all calls to tell have succeeded. After a crash, a change may
-// therefore be reported twice, but is never lost.
+// Update compares new results with the stored ones. It calls tell for each result, passing the result's index, whether it is the
+// identifier's first result, and the changes. The results are stored only after all calls to tell have succeeded. After a crash,
+// a change may therefore be reported twice, but is never lost.
 func (s *Store) Update(answers []Observation, tell func(i int, first bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {

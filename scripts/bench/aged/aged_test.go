@@ -25,7 +25,7 @@ var (
 	rounds     = flag.Int("rounds", 3, "each figure is the median of so many rounds")
 )
 
-// BenchmarkAged prints the table of scripts/bench.sh --aged. Each row's baseline is the passport with the shortest history.
+// BenchmarkAged prints the table for "scripts/bench.sh --aged". Each row's baseline is the passport with the shortest history.
 func BenchmarkAged(b *testing.B) {
 	defer proc.RemoveBinaries()
 	s := newSite(b)

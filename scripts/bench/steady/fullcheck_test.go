@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// BenchmarkFullCheck times dcann cluster check --full on one node whose passports have each changed once. It measures the p99
+// BenchmarkFullCheck times "dcann cluster check --full" on one node whose passports have each changed once. It measures the p99
 // latency of 500 lookups a second during the check, and in up to five rounds after it. Each reported p99 is the median over
 // rounds of 5 s.
 func BenchmarkFullCheck(b *testing.B) {

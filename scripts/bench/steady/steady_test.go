@@ -53,8 +53,8 @@ type run struct {
 	figures []string
 }
 
-// BenchmarkSize measures one registry, and prints a table row of titles and a row of figures. scripts/bench.sh --size runs it for
-// each registry size.
+// BenchmarkSize measures one registry, and prints a table row of titles and a row of figures. "scripts/bench.sh --size" runs it
+// for each registry size.
 func BenchmarkSize(b *testing.B) {
 	if *dir == "" || min(*size, *rounds) < 1 {
 		b.Fatal("give -dir, -size and -rounds, as scripts/bench.sh --size does")

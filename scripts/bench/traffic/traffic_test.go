@@ -41,8 +41,8 @@ type run struct {
 	otherGrown *population.Population // set only in the sub-benchmark "compare"
 }
 
-// BenchmarkTraffic prints rows of a Markdown table. scripts/bench.sh --traffic runs one sub-benchmark at a time, each on a fresh
-// copy of the registry.
+// BenchmarkTraffic prints rows of a Markdown table. "scripts/bench.sh --traffic" runs one sub-benchmark at a time, each on a
+// fresh copy of the registry.
 func BenchmarkTraffic(b *testing.B) {
 	defer proc.RemoveBinaries()
 	if *dir == "" || *rounds < 1 {

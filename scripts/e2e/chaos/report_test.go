@@ -94,7 +94,7 @@ func (t *trial) verdict(violations, acknowledged, subjects, undecided int, done 
 	if violations > 0 {
 		errs = append(errs, fmt.Errorf("%d violations", violations))
 	}
-	// With -sick, the duration and so this minimum are 0. Each scenario checks for a write itself.
+	// With -sick, the duration is 0, so this minimum is 0 too. Each scenario then checks for a write itself.
 	if minWrites := int(5 * t.duration.Seconds()); acknowledged < minWrites {
 		errs = append(errs, fmt.Errorf("too little to tell: %d operations were acknowledged, expected at least %d",
 			acknowledged, minWrites))
@@ -118,7 +118,7 @@ func outcomes(by map[string]int) string {
 	return text
 }
 
-// maxSavedHistories limits the number of histories that keep writes to files.
+// maxSavedHistories limits the number of histories that checker.keep writes to files.
 const maxSavedHistories = 10
 
 // keep writes the violations to files in dir, along with the histories of the affected passports.

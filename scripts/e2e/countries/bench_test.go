@@ -158,7 +158,7 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 }
 
 // besideCountry sends signal to the last country's node, and looks up 50 unknown passports of that country per second. Meanwhile
-// it measures lookups of hot, and returns their warm-cache rate and their median uncached latency.
+// it measures lookups of the passports in hot, and returns their warm-cache rate and their median uncached latency.
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
 	c.nodes[0].Signal(signal)

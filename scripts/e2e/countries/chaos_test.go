@@ -54,7 +54,7 @@ func (a *attack) count(what string) {
 	a.counts[what]++
 }
 
-// refusal counts a failed request. An unexcused failure fails the run only at its end, so that the report shows their total.
+// refusal counts a failed request. Unexcused failures fail the run only once it is over, so that the report shows their total.
 func (a *attack) refusal(what string, excused bool, asked time.Time, detail any) {
 	a.Must(nil) // stop if the run has already failed: then every request fails
 	if excused {

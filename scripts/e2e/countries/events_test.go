@@ -106,8 +106,8 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 	both(a.wires.Mend)
 }
 
-// lie makes the liar serve altered bundles until the resolver rejects them and caught returns. It then deletes any evidence at
-// the resolvers and the gate, as their operators would, so that the country can lie again.
+// lie makes the lying proxy serve altered bundles until the resolver rejects them and the callback caught returns. It then
+// deletes any evidence at the resolvers and the gate, as their operators would, so that the country can lie again.
 func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	defer a.excuses.begin(excuse{cause: lied, country: a.liar.of.code})()
 	a.liar.lie.Store(&lie)
@@ -125,7 +125,7 @@ func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	}
 }
 
-// restartResolvers kills the resolvers, calls meanwhile, restarts them, and waits until they respond.
+// restartResolvers kills the resolvers, runs the callback, restarts them, and waits until they respond.
 func (a *attack) restartResolvers(meanwhile func()) {
 	defer a.excuses.begin(excuse{cause: resolverDown})()
 	for _, resolver := range a.resolvers() {

@@ -13,8 +13,9 @@ import (
 	gates "github.com/dcann/dcann/registry/vault"
 )
 
-// cause is a kind of event that excuses failed requests; this file checks availability against them. Nothing else is an excuse:
-// not an outage of a country, a witness or an auditor, a new key, a new policy, or a restore that leaves the passport unchanged.
+// cause is a kind of event that excuses failed requests. This file checks that every failure has such a cause. Nothing else is an
+// excuse: not an outage of a country, a witness or an auditor, and not a new key, a new policy, or a restore that leaves the
+// passport unchanged.
 type cause int
 
 const (
@@ -80,7 +81,8 @@ type situation struct {
 	asked   time.Time
 }
 
-// has reports whether any of the causes applied after since to the passport, to one of the countries, or to everything.
+// has reports whether any of the causes was in force later than the time since. The cause must apply to the passport, to one of
+// the countries, or to everything.
 func (s situation) has(since time.Time, countries []registry.Country, causes ...cause) bool {
 	return slices.ContainsFunc(s.excuses, func(e excuse) bool {
 		held := e.until.IsZero() || e.until.Add(lastFetch).After(since)
@@ -93,7 +95,7 @@ func (s situation) has(since time.Time, countries []registry.Country, causes ...
 	})
 }
 
-// hit calls has with the countries in which the passport has lived after since.
+// hit is like situation.has, for the countries in which the passport has lived since the given time.
 func (s situation) hit(since time.Time, causes ...cause) bool {
 	var homes []registry.Country
 	for _, op := range slices.Backward(s.history) {
@@ -132,8 +134,8 @@ func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 	return false
 }
 
-// excusesFollower reports whether e is acceptable from a resolver that follows the logs. Once the log has shown a change, such a
-// resolver cannot serve its cached response, last, during an outage.
+// excusesFollower reports whether the error e is acceptable from a resolver that follows the logs. last is that resolver's cached
+// response. Once the log has shown a change, the resolver cannot serve last during an outage.
 func (s situation) excusesFollower(e *registry.Error, last answer) bool {
 	inOutage := e.Kind == registry.Unavailable || e.Kind == registry.Stale
 	changed := last.record.Seq < s.history[len(s.history)-1].Seq

@@ -115,9 +115,9 @@ func (w *watcher) recordResult(got answer) {
 	w.failure = nil
 }
 
-// await waits until each watcher has a result, from a lookup started after this call, that shows the passport's newest operation.
-// A resolver with the default zone refresh interval may take a minute to learn of a new country, so await skips such a watcher
-// until its first result.
+// await waits until each watcher has a result that shows the passport's newest operation. Only lookups that start after this call
+// count. A resolver with the default zone refresh interval may take a minute to learn of a new country, so await skips its
+// watcher until that has a first result.
 func (l *lookups) await() {
 	since := time.Now()
 	for _, w := range l.watchers {

@@ -70,7 +70,7 @@ func (a *attack) openMarket() {
 	a.Must(err)
 }
 
-// restartGate kills the gate, calls meanwhile, and returns when it is ready again.
+// restartGate kills the gate, runs the callback, and returns when the gate is ready again.
 func (a *attack) restartGate(meanwhile func()) {
 	defer a.excuses.begin(excuse{cause: gateDown})()
 	a.market.process.Kill()

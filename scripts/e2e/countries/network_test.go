@@ -115,7 +115,7 @@ func (n *network) addCountry(nodes int) *country {
 }
 
 // begin creates a root zone with all countries, and starts all processes. The arguments supply extra flags for a country's zone
-// entry, for zone init, and for the resolver.
+// entry, for "dcann zone init", and for the resolver.
 func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	for _, c := range n.countries {
 		text := n.Run("zone entry --cluster %s --operator %[1]s --contact %[1]s %s", c.code, entry(c))

@@ -88,7 +88,7 @@ func (p *person) history() []signed {
 	return slices.Clone(p.signed)
 }
 
-// accept has the vault accept the strand. of is the vault's country.
+// accept has the vault accept the strand. The last argument is the vault's country.
 func (n *network) accept(p *person, of *country) {
 	said := rogue.Must(registry.AcceptanceContent{Iss: p.vault.id, Sub: p.id, Strand: p.strand.Digest, Accepted: new(true),
 		Iat: time.Now().Unix()}.Sign(p.vault.sign, "sign")).Compact()

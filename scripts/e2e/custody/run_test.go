@@ -97,7 +97,7 @@ func (res result) err() error {
 	return fmt.Errorf("exit code %d: %s", res.code, res.stderr)
 }
 
-// try runs a command once, with the wallet directory who. No argument may contain a space.
+// try runs a command once. who names the wallet directory. No argument may contain a space.
 func (r *run) try(who, format string, args ...any) result {
 	return r.tryWithBreakpoint(nil, who, format, args...)
 }

@@ -71,7 +71,8 @@ func (r *run) scenes() []scene {
 	return all
 }
 
-// play runs the scenarios whose names contain only, in an order that the seed determines, and then checks the final state.
+// play runs the scenarios whose names contain the given text, in an order that the seed determines, and then checks the final
+// state.
 func (r *run) play(only string) (failed *failure) {
 	defer func() {
 		switch p := recover().(type) {
@@ -361,7 +362,7 @@ func (r *run) moveAway(s *strand) {
 }
 
 // loseArrival moves a strand, and then rolls the new vault back to before the move. The files predate the lost span, so they must
-// be recoverable from the old vault. Grants are not, so the holder revokes them first.
+// be recoverable from the old vault. Grants cannot be recovered, so the holder revokes them first.
 func (r *run) loseArrival() {
 	ends := []*vault{r.own, r.database}
 	r.random.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })

@@ -117,8 +117,8 @@ func (s *site) createPassport(address string) error {
 	return err
 }
 
-// nodeHealth returns one line each for /readyz, a client's write and cluster status. It fails the test if a public response
-// reveals the node's directory, or any of the private strings.
+// nodeHealth returns one line each for /readyz, a client's write and "dcann cluster status". It fails the test if a public
+// response reveals the node's directory, or any of the private strings.
 func (s *site) nodeHealth(address, statusFlags string, private ...string) string {
 	oneLine := func(v any) string { return strings.Join(strings.Fields(fmt.Sprint(v)), " ") }
 

@@ -107,7 +107,8 @@ var (
 )
 
 // fits returns an error if expr, or the text that displays its result, uses a metric, label or label value that no server
-// exports. A value that appears only after a failure must be in its metric's help text, or in gateAPI, the gate's OpenAPI file.
+// exports. Some values appear only after a failure. Those must be named in the metric's help text, or in gateAPI, the gate's
+// OpenAPI file.
 func (p prometheus) fits(expr, text, gateAPI string) error {
 	has := map[string]bool{}
 

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// firstAudits times dcann audit --once, starting from an empty directory. The baseline is the same audit at the node's own site.
+// firstAudits times "dcann audit --once", starting from an empty directory. The baseline is the same audit at the node's own
+// site.
 func (b *bench) firstAudits() {
 	b.country.CreatePassports(b.passports, 0)
 	b.WriteFile("trust.txt", b.company.Run("zone trust %s"+distance.ZoneFlags, b.country.Code)+"\n")

@@ -53,7 +53,7 @@ func (b *bench) followedChanges() {
 		fmt.Sprintf("%.1f s; %.1f s", median(removals), median(suspensions)))
 }
 
-// A company runs dcann watch for its customers against its own resolver.
+// A company runs "dcann watch" for its customers against its own resolver.
 type company struct {
 	resolver  *distance.Server
 	customers []registry.ID
@@ -87,7 +87,7 @@ func (b *bench) followedCache() {
 	b.watchRound(large, plain, changing)
 }
 
-// fillCaches runs the first round of each company's dcann watch. It is not measured, so it runs without network delay.
+// fillCaches runs the first round of "dcann watch" for each company. It is not measured, so it runs without network delay.
 func (b *bench) fillCaches(companies ...company) {
 	log.Println("    filling the caches")
 	b.SetLinks(distance.Link{})
@@ -149,7 +149,8 @@ func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 // watchRound changes some customers, and measures the next round of dcann watch. The plain resolver has only a sample of the
 // customers, because a full round would take it minutes.
 func (b *bench) watchRound(following, plain company, changing []*distance.Person) {
-	// Change a passport that is not a customer last. Once the resolver shows that change, it has read all earlier ones too.
+	// As the last write, change a passport that is not a customer. Once the resolver shows that change, it has read all earlier
+	// ones too.
 	last := b.country.NewPeople(1, b.country.Vault)[0]
 	b.Must(following.resolver.CheckPerson(last))
 	for _, p := range changing {

@@ -111,7 +111,7 @@ func (s *Site) newCosigner() string {
 	return key + "@" + s.url(cosignerPort)
 }
 
-// startCosigner starts dcann witness or dcann audit, with the key that newCosigner created.
+// startCosigner starts "dcann witness" or "dcann audit", with the key that newCosigner created.
 func (s *Site) startCosigner(command string) *Server {
 	name := s.name + "-cosigner"
 	return s.serve(name, s.url(cosignerPort), "%s --data %s --key %[2]s.pem --name %s --http :%d"+tlsFlags+ZoneFlags,

@@ -178,8 +178,8 @@ func (p *Person) CheckRecord(r wire.Record) error {
 	return nil
 }
 
-// CreatePassports creates count passports in bulk, and waits for their publication. accepted is how many of them, from the start,
-// have their strand accepted by a provider.
+// CreatePassports creates count passports in bulk, and waits for their publication. accepted is the number of passports, counted
+// from the first, whose strand a provider accepts.
 func (c *Country) CreatePassports(count, accepted int) (ids []registry.ID) {
 	seed := rand.Text()
 	c.Site.Run("bench fill -n %d --accept %d --seed %s --ids %[3]s.ids --accreditation-key %s/accreditation.pem --registry %s",

@@ -42,7 +42,8 @@ func (s *Server) awaitReady() {
 	})
 }
 
-// StartWith restarts a stopped server with flags in place of the arguments replaced, and waits until it is ready.
+// StartWith restarts a stopped server, and waits until it is ready. In its command line, flags takes the place of the text in
+// replaced.
 func (s *Server) StartWith(flags, replaced string) {
 	s.Args = strings.Fields(strings.Replace(strings.Join(s.Args, " "), replaced, flags, 1))
 	s.Start()

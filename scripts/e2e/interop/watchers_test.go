@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// checkWitnessCosignsTessera has dcann witness cosign a log that tessera's appender keeps. Both are restarted once.
+// checkWitnessCosignsTessera has "dcann witness" cosign a log that tessera's appender writes. The witness and the appender are
+// each restarted once.
 func checkWitnessCosignsTessera(t *testing.T, tessera string) {
 	dir := t.TempDir()
 	private, public, err := note.GenerateKey(rand.Reader, "example.com/behind-the-sofa")

@@ -41,7 +41,7 @@ type lie struct {
 	// refuses maps each party that must reject the lie to a substring of its error. All other parties must accept.
 	refuses map[party]string
 
-	// proves lists the parties that must save evidence. proved is a substring of what dcann evidence must print for the first
+	// proves lists the parties that must save evidence. proved is a substring of what "dcann evidence" must print for the first
 	// party's evidence.
 	proves []party
 	proved string

@@ -115,7 +115,8 @@ func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
 	return err
 }
 
-// prove checks that party p saved evidence exactly if l expects that, and has the third party verify it.
+// prove checks that party p saved evidence if and only if the test case l expects it, and has the third party verify the
+// evidence.
 func (s *stage) prove(l lie, p party) {
 	dir := s.Path(string(p))
 	files := slices.Concat(rogue.Must(filepath.Glob(dir+"/*/*.evidence")),

@@ -139,8 +139,8 @@ func (c *country) awaitReady(n *fleet.Node) error {
 	return c.await(testkit.Condition(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
 }
 
-// awaitLeader polls the voters until one reports that it is the leader. Fleet.Leader is designed for frozen nodes, so its timeout
-// is too short for a busy machine.
+// awaitLeader polls the voters until one reports that it is the leader. It does not use Fleet.Leader, whose timeout is designed
+// for frozen nodes and is too short for a busy machine.
 func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
 	err = c.await(testkit.Condition("a leader", func() bool {
 		for _, n := range c.VoterNodes() {

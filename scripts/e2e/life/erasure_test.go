@@ -20,7 +20,7 @@ import (
 const pendingMetric = "dcann_erasure_oldest_pending_seconds"
 
 // usualPeriods is how many scrub-every periods erased data may stay on disk after the replica has joined. A small registry needs
-// two periods. The rest allow for slow backups and restarts, which do not get faster with a shorter period.
+// two periods. The extra periods allow for slow backups and restarts, which do not get faster with a shorter period.
 const usualPeriods = 6
 
 // watchDeadline scans the nodes' files in rotation until ctx is done. It fails if an erased secret stays on disk for too long.

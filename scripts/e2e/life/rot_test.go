@@ -55,8 +55,8 @@ func (b *badBucket) throttles(name string) bool {
 	return true
 }
 
-// restoreThroughFaults restores a voter with the manual's command, which has no --retry. The chosen full backup is unreadable,
-// and so is a change file that the restore then chooses. The bucket also throttles for a while.
+// restoreThroughFaults restores a voter with the manual's command, which has no --retry. The full backup that the restore chooses
+// first is unreadable, and so is one of the change files that it chooses next. The bucket also throttles for a while.
 func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	proxy := storagetest.NewProxy(a.t, "http://"+a.bucket.address)
 	restore := func(args ...string) proc.Result {

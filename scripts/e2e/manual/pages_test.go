@@ -254,7 +254,8 @@ func masked(text string) string {
 }
 
 // checkSample checks that output contains the lines of sample in order, with any other lines between them. A node's log lines may
-// appear later, so they are searched for in printed, the whole page's output. In a sample, … matches any text.
+// appear later, so checkSample looks for those in the whole page's output, which is passed as printed. In a sample, … matches any
+// text.
 func checkSample(t *testing.T, sample, output, printed string) {
 	t.Helper()
 	rest := masked(output)

@@ -198,8 +198,8 @@ func (s *server) storeSize() (size int64) {
 	return size
 }
 
-// otherFiles returns the number and the disk space of the files in the data directory, without the store and the customers'
-// own files. It leaves out directories, whose number does not grow with the customers.
+// otherFiles returns the number and the disk usage of the files in the data directory, excluding the store and the customers' own
+// files. It also excludes directories, because their number does not grow with the number of customers.
 func (s *server) otherFiles() (files int, size int64) {
 	data := filepath.Join(s.Dir, s.data)
 	s.Must(filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {

@@ -31,7 +31,7 @@ func (s *site) newCompany(address, flags string) (id string) {
 	return id
 }
 
-// getLink runs dcann link get, and logs in as a browser would.
+// getLink runs "dcann link get", and logs in as a browser would.
 func (s *site) getLink(account, flags string) error {
 	s.T.Helper()
 	p := proc.Start(s.T, s.Command("link get --wait "+sitetest.Timeout.String()+" "+flags))

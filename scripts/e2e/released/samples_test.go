@@ -24,8 +24,8 @@ type notes struct {
 	Shown     map[string]any    // the release's responses, keyed by command or path
 }
 
-// sample runs open on testdata/RELEASE/NAME.tar.zst for each of the releases. Each archive is a site in which that release ran
-// the store function, as it was at the time.
+// sample runs the function open on testdata/RELEASE/NAME.tar.zst for each of the releases. Each archive holds the files that the
+// function store created with that release, using the version of store from that time.
 //
 // open must pass on any later date. So it renews certificates and zones as their operators would, and compares nothing that
 // expires. The tests that run the previous release's binary cover the values that expire.
@@ -55,7 +55,7 @@ func sample(t *testing.T, name string, releases []released.Release, store, open 
 	}
 }
 
-// since returns the release first and all later ones. It omits 6aaaf98, which has the same program as 0c226d3.
+// since returns the named release and all later ones. It omits 6aaaf98, which has the same program as 0c226d3.
 func since(first string) []released.Release {
 	return slices.DeleteFunc(released.All()[releaseIndex(first):], func(r released.Release) bool { return r.String() == "6aaaf98" })
 }
@@ -64,7 +64,7 @@ func releaseIndex(release string) int {
 	return slices.IndexFunc(released.All(), func(r released.Release) bool { return r.String() == release })
 }
 
-// releaseAtLeast reports whether the site's release is no older than the release named first.
+// releaseAtLeast reports whether the site's release is the named release or a later one.
 func (s *site) releaseAtLeast(first string) bool {
 	return releaseIndex(s.release.String()) >= releaseIndex(first)
 }

@@ -81,7 +81,7 @@ func procedureClock(t *testing.T) {
 	d.expectRecords(d.startWriter("n1").end(), "n3")
 }
 
-// awaitUnready waits until each node's /readyz returns 503 with why in its body.
+// awaitUnready waits until each node's /readyz returns 503 with the given reason in its body.
 func (d *workspace) awaitUnready(why string, nodes ...string) {
 	d.t.Helper()
 	for _, node := range nodes {

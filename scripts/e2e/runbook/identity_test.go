@@ -176,7 +176,7 @@ func (s identityScene) killLeaderAtEachStep(w *lookupWatch) {
 	}
 }
 
-// submitBeside submits an approval concurrently with the command other. The provider must have the new name if and only if the
+// submitBeside submits an approval concurrently with another command. The provider must have the new name if and only if the
 // approval is accepted.
 func (s identityScene) submitBeside(name, other string) {
 	s.T.Helper()

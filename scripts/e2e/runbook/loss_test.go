@@ -21,7 +21,8 @@ func (d *workspace) makeLeader(name string) {
 	d.transfer(dcannOn("n1", "cluster transfer --to "+name), name)
 }
 
-// transfer repeats the transfer command in line until n2 reports to as the leader. An election may undo a transfer at any time.
+// transfer repeats the given transfer command until n2 reports the target node as the leader. An election may undo a transfer at
+// any time.
 func (d *workspace) transfer(line, to string) {
 	d.t.Helper()
 	d.await(to+" leads", func() bool {
@@ -31,7 +32,7 @@ func (d *workspace) transfer(line, to string) {
 	})
 }
 
-// statusWithLeader repeats the status command in line until the cluster has a leader, and returns the output. It strips the
+// statusWithLeader repeats the given status command until the cluster has a leader, and returns the output. It strips the
 // warnings, whose words could be mistaken for node roles.
 func (d *workspace) statusWithLeader(line string) (out string) {
 	d.t.Helper()

@@ -193,7 +193,7 @@ func (d *workspace) mustRun(line string) string {
 	return r.Stdout
 }
 
-// expectRefusal runs a command line that must print because, and exit with code 1 (rejected) or 2 (usage error).
+// expectRefusal runs a command line that must print the given reason, and exit with code 1 (rejected) or 2 (usage error).
 func (d *workspace) expectRefusal(line, because string) {
 	d.t.Helper()
 	if r := d.shell(line); r.Code != 1 && r.Code != 2 || !strings.Contains(r.Stdout, because) {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Bulk writes use the same batch size and number of connections as dcann bench fill.
+// Bulk writes use the same batch size and number of connections as "dcann bench fill".
 const (
 	batchSize        = 500
 	batchConnections = 4

@@ -75,8 +75,8 @@ const (
 )
 
 // watchTables runs load, and then waits until the state's files stop growing. It returns their total growth, including files that
-// were deleted meanwhile, and the time at which the work ended. Growth equals bytes written, because Pebble only appends to its
-// files. While load runs, watchTables calls meanwhile at each poll.
+// were later deleted, and the time at which the work ended. Growth equals bytes written, because Pebble only appends to its
+// files. While load runs, the callback meanwhile is called at each poll.
 func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
 	previous, err := n.tableSizes()
 	if err != nil {

@@ -28,8 +28,8 @@ type MixedLoadResult struct {
 	IdlePercent float64
 }
 
-// MeasureMixedLoad concurrently sends MixedWritesPerSecond creates and MixedLookupsPerSecond random lookups a second. The new
-// passports have the same country and provider as like.
+// MeasureMixedLoad sends MixedWritesPerSecond creates and MixedLookupsPerSecond random lookups a second, concurrently. The new
+// passports have the same country and provider as the given population.
 func (n *Node) MeasureMixedLoad(like *population.Population, duration time.Duration) (MixedLoadResult, error) {
 	people, err := population.New(like.Country, like.Provider, int(MixedWritesPerSecond*duration.Seconds()))
 	if err != nil {

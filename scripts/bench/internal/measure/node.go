@@ -47,7 +47,6 @@ func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	return n
 }
 
-// Path returns the path of a file in the registry's directory.
 func (n *Node) Path(name string) string { return filepath.Join(n.dir, name) }
 
 // URL returns the node's address, which changes with each Start.
@@ -73,7 +72,7 @@ func (n *Node) Command(args ...any) (string, error) {
 	return proc.ExecOutput(n.site.T.Context(), cmd)
 }
 
-// Bench runs dcann bench against the node. A single failed request is an error.
+// Bench runs "dcann bench" against the node. A single failed request is an error.
 func (n *Node) Bench(args ...any) (result BenchResult, err error) {
 	out, err := n.Command(append([]any{"-o", "json", "bench"}, args...)...)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package population generates the signed operations of the benchmarks' passports. They have the form that dcann bench fill
-// sends: two rotation keys, a grant key, and one public strand among eight digests.
+// Package population generates the signed operations of the benchmarks' passports. Like the passports of "dcann bench fill", each
+// has two rotation keys, a grant key, and one public strand among eight digests.
 package population
 
 import (

@@ -31,7 +31,7 @@ func (n *Node) Overview(ctx context.Context) (wire.Overview, error) {
 	return Overview(ctx, n.DataDir())
 }
 
-// Overview returns the cluster status, as reported by the local node with the data directory data, or by the leader that it
+// Overview returns the cluster status, as reported by the local node with the given data directory, or by the leader that it
 // queries.
 func Overview(ctx context.Context, data string) (wire.Overview, error) {
 	var o wire.Overview
@@ -48,7 +48,7 @@ func (n *Node) Remove(ctx context.Context, other *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: other.Name}, nil)
 }
 
-// Transfer transfers leadership to the node to, or to any voter if to is nil.
+// Transfer transfers leadership to the given node, or to any voter if that argument is nil.
 func (n *Node) Transfer(ctx context.Context, to *Node) error {
 	name := ""
 	if to != nil {

@@ -164,7 +164,7 @@ func (d *disk) powerCut() error {
 
 func (d *disk) ballast() string { return filepath.Join(d.mount, "ballast") }
 
-// fill allocates a ballast file so that only left bytes remain free.
+// fill allocates a ballast file. left is the number of bytes that remain free.
 func (d *disk) fill(left int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -212,16 +212,14 @@ func (d *disk) free() error {
 	return errors.Join(dir.Sync(), dir.Close()) // otherwise a power cut brings the ballast back
 }
 
-// FillDisk allocates disk space until only left bytes are free. FreeDisk releases it.
+// FillDisk allocates disk space until only the given number of bytes is free. FreeDisk releases the space.
 func (n *Node) FillDisk(left int64) error { return n.disk.fill(left) }
 
-// FreeDisk gives back the space that FillDisk took.
 func (n *Node) FreeDisk() error { return n.disk.free() }
 
 // FreezeDisk makes every write wait until ThawDisk.
 func (n *Node) FreezeDisk() error { return n.disk.freeze() }
 
-// ThawDisk undoes FreezeDisk.
 func (n *Node) ThawDisk() error { return n.disk.thaw() }
 
 // PowerCut kills the node, and its disk loses everything that was not synced. The caller has to start the

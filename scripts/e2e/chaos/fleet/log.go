@@ -58,5 +58,4 @@ func (n *Node) StallLog() {
 	}
 }
 
-// ResumeLog undoes StallLog.
 func (n *Node) ResumeLog() { n.reading.Unlock() }

@@ -57,7 +57,6 @@ func (n *Node) URL() string { return "http://" + n.HTTP }
 // ConfigFile returns the path of the node's configuration file, which dcann cluster init wrote.
 func (n *Node) ConfigFile() string { return filepath.Join(n.fleet.InitDir(), n.Name, "node.yaml") }
 
-// DataDir returns the node's data directory.
 func (n *Node) DataDir() string { return filepath.Join(n.dir, "data") }
 
 func (n *Node) admin() string { return "unix:" + filepath.Join(n.DataDir(), adminSocket) }

@@ -18,7 +18,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Node is the name and the address of a node.
 type Node struct {
 	Name string
 	URL  string

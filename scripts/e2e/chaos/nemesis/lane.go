@@ -17,7 +17,6 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// Kind names a kind of fault.
 type Kind string
 
 // Config says which faults to inject, and into which fleet.
@@ -121,8 +120,8 @@ func (n *Nemesis) Injected() map[Kind]int {
 	return maps.Clone(n.done)
 }
 
-// LimitPerKind stops each kind of fault once it has been injected the given number of times. The kinds that are still short of
-// that number then compete with fewer others for the nodes.
+// LimitPerKind stops each kind of fault once it has been injected the given number of times. The remaining kinds then have less
+// competition for the nodes.
 func (n *Nemesis) LimitPerKind(times int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -124,8 +124,8 @@ func transfer(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// insist retries what at the current leader until it succeeds, as an operator would during an outage. It continues even if the
-// run has ended. After recoveryTimeout it reports a violation with the text failure, and returns false.
+// insist retries an action at the current leader until it succeeds, as an operator would during an outage. It continues even if
+// the run has ended. After recoveryTimeout it reports a violation with the given failure message, and returns false.
 func (l *lane) insist(ctx context.Context, failure string, what func(context.Context, *fleet.Node) error) bool {
 	ctx = context.WithoutCancel(ctx)
 	for deadline := time.Now().Add(recoveryTimeout); time.Now().Before(deadline); l.pause(ctx, 100, 100) {
