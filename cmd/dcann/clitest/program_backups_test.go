@@ -26,7 +26,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
 
-		// Commands can use each entry of f.vars as $NAME. $recipient ends up as the public key of $identity, the second key.
+		// Commands can use each entry of f.vars as $NAME. After this loop, $recipient is the public key of $identity.
 		for _, name := range []string{"wrongIdentity", "identity"} {
 			identity, err := age.GenerateHybridIdentity() // the other tests use X25519 keys
 			f.check(err)
@@ -92,7 +92,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 	})
 }
 
-// checkEncryptedRestore checks that backup show, a test restore and a real restore each need the right age identity and the
+// checkEncryptedRestore checks that "backup show", a test restore and a real restore each need the right age identity and the
 // complete file.
 func (f *writerFixture) checkEncryptedRestore(restore, path string) {
 	whole, err := os.ReadFile(path)

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/root"
 )
 
-// A DCANN_ variable that matches no setting gets a warning, since it is probably a typo: here ULR for URL.
+// A DCANN_ variable that matches no setting causes a warning, since it is probably a typo. The test misspells URL as ULR.
 func TestMistypedEnvironmentVariableWarns(t *testing.T) {
 	for name, warns := range map[string]bool{"DCANN_WALLET_URL": false, "DCANN_ZONE_ROOT": false, "DCANN_WALLET_ULR": true} {
 		var output strings.Builder

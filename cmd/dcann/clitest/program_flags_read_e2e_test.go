@@ -69,7 +69,8 @@ func TestGlobalFlags(t *testing.T) {
 			continue
 		}
 
-		// The walk starts at the command's constructor, its arguments, the functions that wrap its result, and RunE.
+		// Walk the call graph from RunE, the command's constructor, the constructor's arguments, and the functions that wrap the
+		// command.
 		roots := g.describing(c)
 		if roots == nil {
 			t.Errorf("%s: no declaration has its Short as a string, so its code is not found", c.CommandPath())
@@ -92,7 +93,7 @@ func TestGlobalFlags(t *testing.T) {
 	checkGenerated(t, "../internal/cli/help/flags.txt", want)
 }
 
-// references is what a top-level declaration, or a part of one, refers to.
+// references holds everything that a top-level declaration, or a part of one, refers to.
 type references struct {
 	uses    []types.Object
 	dynamic []string // the names of the interface methods that it calls
@@ -252,8 +253,8 @@ func loadCallGraph(t *testing.T) callGraph {
 		}
 		exports[p.ImportPath] = p.Export
 
-		// A package that imports a source-checked package must be checked from source too. Its export data would duplicate the
-		// imported types.
+		// If a package imports one that was type-checked from source, it must be checked from source too. Its export data would
+		// otherwise duplicate the imported types.
 		importsSource := slices.ContainsFunc(p.Imports, func(path string) bool { return imports.checked[path] != nil })
 		if !seesSession.MatchString(p.ImportPath) && !importsSource {
 			continue

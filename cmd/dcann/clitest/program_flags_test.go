@@ -64,7 +64,8 @@ func TestUnusedOrRepeatedFlagIsRejected(t *testing.T) {
 	})
 }
 
-// The packaged systemd units pass these flags before $OPTIONS, so the commands must accept them twice.
+// The packaged systemd units pass these flags before $OPTIONS, which may repeat them, so the commands must accept each flag
+// twice.
 func TestOptionsVariableOverridesSystemdUnitFlags(t *testing.T) {
 	t.Parallel()
 	backup := []string{"config", "default-dir", "keep", "retry"}

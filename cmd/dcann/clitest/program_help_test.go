@@ -22,7 +22,7 @@ func helpOf(t *testing.T, args ...string) string {
 	return stdout.String()
 }
 
-// The help puts commands that are assigned to no audience in its last group. Only the four general commands may end up there.
+// A command that belongs to no audience appears in the help's last group. Only the four general commands may end up there.
 func TestEveryCommandBelongsToHelpGroup(t *testing.T) {
 	t.Parallel()
 	groups := help.Groups(documentedCommands()[0])
@@ -58,8 +58,8 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	}
 }
 
-// TestHelpShowsFirstStepsForEachAudience checks that dcann --help points each audience to its own help page. That page must list
-// the first steps in order, and mention only commands and flags that exist.
+// TestHelpShowsFirstStepsForEachAudience checks that "dcann --help" points each audience to its own help page. That page must
+// list the first steps in order, and mention only commands and flags that exist.
 func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	t.Parallel()
 	root := documentedCommands()[0]

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A strand was replaced after the registry's last published proof. strand accept must sign for the new strand.
+// A strand is replaced after the registry's last published proof. "strand accept" must accept the new strand, not the old one.
 func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := &deployment{t: t}

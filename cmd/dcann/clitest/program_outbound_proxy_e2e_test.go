@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// runInNetworkNamespace runs the test again in a process whose only network is a loopback device, and whose /etc/hosts
-// has these lines. It returns true in that process. That needs root, as smallDisk does.
+// runInNetworkNamespace reruns the test in a child process that has only a loopback device, and the given lines in /etc/hosts. It
+// returns true in the child. Like smallDisk, it needs root.
 func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	t.Helper()
 	const childEnvVar = "ISOLATED_TEST"

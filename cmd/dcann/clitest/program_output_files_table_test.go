@@ -39,7 +39,7 @@ var commandLibraries = []string{
 	"internal/keyring", "internal/server", "node/accreditation", "node/provision", "resolver/watch",
 }
 
-// directWritersInLibraries is directWriters for commandLibraries.
+// directWritersInLibraries is like directWriters, but lists the exceptions in commandLibraries.
 var directWritersInLibraries = map[string]string{
 	"the program chooses the names": "apps/demo/ apps/gate/admin/backup_origin.go federation/cosigner/checks.go " +
 		"internal/server/first_start.go node/accreditation/clerkpage/desk.go node/accreditation/clerkpage/notes.go " +

@@ -52,8 +52,8 @@ func everyFault(requests []string) (rules []faultproxy.Rule) {
 	return rules
 }
 
-// everyRequest injects six of the nine faults at every request, and cycles through the other three. With -all-faults it injects
-// all nine.
+// everyRequest injects six of the nine faults at every request, and the other three in rotation. With -all-faults it injects all
+// nine at every request.
 func everyRequest(requests []string) []faultproxy.Rule {
 	others := []string{"204", "json", "cut"}
 	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
@@ -70,9 +70,9 @@ func (f *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 	}
 }
 
-// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so the next
-// rule is applied to the retry of a failed attempt where possible. The action is set up again after it succeeds, after a write
-// loses its response, or if the retry skips the request that the rule targets.
+// runAction runs an action once without a fault, and then once for each rule of the schedule. Set-up is expensive, so after a
+// failed attempt it injects the next fault into the retry. It sets the action up again only if the action succeeded, a write lost
+// its response, or the retry skipped the targeted request.
 func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
 	tr := actionTrial{fixture: f, name: name, action: prepare(f)}
 	tr.baseline = f.try(tr.action, faultproxy.Rule{})
@@ -128,7 +128,7 @@ func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 func TestCommandsReportNoFalseSuccessWhenAnyRequestFails(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
-			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name is in paths, which some flags split at commas
+			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name appears in paths, which some flags split at commas
 				inBubble(t, func(t *testing.T) { newProxyFixture(t, nil).runAction(name, table[name], everyRequest) })
 			})
 		}

@@ -13,7 +13,7 @@ import (
 // These tests put a faulty proxy between each command and its gate. Exit code 0 must mean that the command has taken effect
 // at the gate, and that its output is true. Otherwise the exit code must be 3, and a retry must finish the job.
 
-// withoutActions lists the commands whose flags suggest that they call a gate but that are in no action table, each with the
+// withoutActions lists the commands that seem, from their flags, to call a gate, but are in no action table. Each entry gives the
 // reason.
 var withoutActions = map[string]string{
 	"gate":              "the server",

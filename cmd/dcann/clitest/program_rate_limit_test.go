@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The registry rate-limits only the first lookup of a list of two. With --retry 0s the command exits as unavailable. With time to
-// retry it succeeds. In both cases resolve prints its results in the order of the list.
+// The list has two rows, and the registry rate-limits only the first lookup. With --retry 0s, "dcann resolve" exits as
+// unavailable. With time to retry, it succeeds. In both cases it prints the results in the order of the list.
 func TestRateLimitedListRowsAreRetried(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		first := registry.NewID("xz", registry.OpIDOf([32]byte{1}))
@@ -38,7 +38,7 @@ func TestRateLimitedListRowsAreRetried(t *testing.T) {
 	})
 }
 
-// A rate-limited lookup exits as unavailable, and a rate-limited write as refused.
+// A rate-limited lookup exits with ExitUnavailable, and a rate-limited write with ExitRefused.
 func TestRateLimitExitCodes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

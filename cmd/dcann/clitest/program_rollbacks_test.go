@@ -17,8 +17,8 @@ import (
 
 const willHold = "will be held"
 
-// plantBackupFromClone creates an empty file whose name is that of the backup file like, but with a later time and position. It
-// imitates a backup from a clone of the server's disk that has accepted further writes. Servers read only the name.
+// plantBackupFromClone creates an empty file named after the backup at the path like, but with a later time and position. This
+// imitates a backup from a clone of the server that has accepted further writes. Servers read only the file's name.
 func plantBackupFromClone(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))

@@ -64,7 +64,7 @@ func TestZeroSettingThatMeansDefaultWarnsOnce(t *testing.T) {
 			}
 		}
 
-		// These commands end after the warning, because they lack other flags.
+		// These commands exit right after the warning, because other required flags are missing.
 		for _, line := range []string{"serve --requests-per-second 0", "serve --min-free 0"} {
 			if _, _, said := p.run(t.Context(), strings.Fields(line)...); strings.Count(said, "WARNING") != 1 {
 				t.Errorf("dcann %s: %q: expected one warning", line, said)

@@ -109,7 +109,8 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 	}
 	files := func() []string { return rogue.Must(filepath.Glob(s.backups + "/*")) }
 
-	// Existing backups, encrypted or not, must not make the command write an unencrypted one without --recipient none.
+	// Without "--recipient none", the command must refuse to write an unencrypted backup, whether or not the existing backups are
+	// encrypted.
 	backUp("--min-free 0 --recipient "+newRecipient(t)).expect(program.ExitOK, ".age")
 	backUp("--min-free 0 --recipient none").expect(program.ExitOK)
 	backUp("--recipient none --to " + s.backups + "/day-0.backup").expect(program.ExitOK)
@@ -123,10 +124,10 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 		t.Errorf("after the refusals, the directory has %q, want %q", files(), earlier)
 	}
 
-	// This server makes backups, so config check must tell the operator before an upgrade that they will start to fail.
+	// This server has made backups, so "config check" must warn the operator, before an upgrade, that later backups will fail.
 	c.resultOf("config check %s", s.config).expect(program.ExitUsage, "backup-recipients is not set", "age-keygen", "none")
 
-	// With --to -, the command fails but still writes the backup. Otherwise the pipeline's last command would silently store an
+	// With "--to -", the command fails but still writes the backup. Otherwise the pipeline's last command would silently store an
 	// empty file.
 	var piped strings.Builder // commandResult trims stdout, but a backup may end in a whitespace byte
 	c.stdoutCopy = &piped
@@ -202,7 +203,7 @@ func checkNamedNodeRestore(t *testing.T, _ string) {
 		t.Errorf("the restored state has the hash %s, want %s as in the last change file", got, want)
 	}
 
-	// The backup was copied to another directory, and the changes are still in backup-dir.
+	// The full backup is copied to another directory, while the change files stay in backup-dir.
 	elsewhere := n.dirWith(full)
 	alone := filepath.Join(elsewhere, filepath.Base(full))
 	restore := func(args ...string) commandResult {
@@ -268,7 +269,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	}
 	c.resultOf("cluster recover --yes --config %s", s.config).expect(program.ExitRefused, "has seen backups", "--ignore-backups")
 
-	// One way out: the operator declares the backups forged, with cluster overrule.
+	// One way out: the operator runs "cluster overrule" to declare the backups forged.
 	again := snapshot(t, s.data)
 	s.launch()
 	time.Sleep(time.Minute)
@@ -280,7 +281,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	s.start()
 	s.stop()
 
-	// The other way out: the operator accepts the loss with cluster recover, which starts a new log.
+	// The other way out: the operator accepts the loss with "cluster recover", which starts a new log.
 	again()
 	c.runLine("cluster recover --yes --config %s --ignore-backups", s.config)
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)

@@ -97,7 +97,8 @@ func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 func TestGateOpenAPIListsEveryErrorReason(t *testing.T) {
 	t.Parallel()
 
-	// Both map a reason to its HTTP status: want from the constants in the source, and got from the OpenAPI file.
+	// want and got both map an error reason to its HTTP status. want comes from the constants in the source, and got from the
+	// OpenAPI file.
 	want := map[string]string{}
 	got := map[string]string{}
 	for _, file := range []string{"../../../registry/grant/errors.go", "../../../registry/vault/problem.go"} {

@@ -40,7 +40,7 @@ func TestGateMigratesToPostgres(t *testing.T) {
 	kept := c.mustDepositGrant()
 	revoked := c.mustDepositGrant()
 
-	// Back up the gate while it is read-only. Revocations still work then, and must reach the new store.
+	// Back up the gate while it is read-only. A read-only gate still accepts revocations, which must reach the new store.
 	f.stop(syscall.SIGTERM)
 	f.start("--read-only")
 	f.expectGate(program.ExitOK, "verified", "backup", "--without-files", "--to", backup)
@@ -199,7 +199,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		}
 	}
 
-	// With the right credential the gate runs. The upstream echoes it when it refuses the file "refused".
+	// With the right credential, the gate starts. The upstream rejects the file named "refused", and echoes the credential in its
+	// response.
 	f.check(os.WriteFile(f.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
 	f.expectGate(program.ExitUsage, "no server to check", "check")
 	f.expectGate(program.ExitRefused, "credential", "check", "--upstream", server.URL)
@@ -216,8 +217,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	}
 }
 
-// The command lists orphaned files to decide whether to prompt. If that fails it must prompt, because the erase may
-// still find and delete some.
+// The erase command lists orphaned files to decide whether to prompt. If the listing fails, the command must prompt, because the
+// erasure may still find and delete some.
 func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())

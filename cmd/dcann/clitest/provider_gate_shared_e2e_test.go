@@ -23,7 +23,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 		"--bucket-endpoint", endpoint}
 
 	f := newGateFixture(t, "")                           // with the default data directory
-	for _, server := range []string{"store", "bucket"} { // check must write no row: the restore below needs an empty database
+	for _, server := range []string{"store", "bucket"} { // "gate check" must leave no row: the restore below needs an empty database
 		f.expectGate(program.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
 
@@ -34,7 +34,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	f.expectGate(program.ExitOK, "verified", "backup", "--to", f.file("backup"))
 	f.stop(syscall.SIGTERM)
 
-	// The shared stores are refused while the local database has data.
+	// The gate refuses to start on the shared stores while its local database has data.
 	f.expectGate(program.ExitUsage, "gate.db has some", shared...)
 	f.check(os.RemoveAll(f.file("data")))
 	f.expectGate(program.ExitOK, "restored", append([]string{"restore", f.file("backup")}, shared...)...)

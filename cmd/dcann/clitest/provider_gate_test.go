@@ -45,7 +45,7 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		f.until(func() error { // a read is counted after its response
 
 			// The columns after the date are: a quota of 5 bytes, no file quota, 1 folder, 1 grant, 1 file, 5 bytes stored and 5
-			// deleted. The columns after the month are: peak bytes (10), bytes sent (5) and bytes received (10).
+			// bytes deleted. The columns after the month are: peak bytes (10), bytes sent (5) and bytes received (10).
 			row := regexp.MustCompile(alice + `,'=Anna Berg,'@plus,active,[-\d]+,5,,1,1,1,5,5,[-\d]+,10,5,10\n`)
 			if _, bill := f.runGate("customer", "list", "-o", "csv"); !row.MatchString(bill) {
 				return errors.New("the bill is\n" + bill)

@@ -198,8 +198,8 @@ func TestGateCreatedByInitCanBeRestoredOnNewMachine(t *testing.T) {
 			return p.tryLine("gate promote --config ./vault/gate.yaml --yes") == nil
 		})
 
-		// The journal that recorded the redeemed invitation is lost, so the provider must add the folder again before erase can
-		// find it.
+		// The journal that recorded the redeemed invitation is lost, so the provider must add the folder again before "gate
+		// customer erase" can find it.
 		erase := p.words("gate customer erase --config ./vault/gate.yaml --yes %s", passport)
 		p.expectExit(program.ExitOK, `repeat "dcann gate place add"`, erase...)
 		p.runLine("gate place add --config ./vault/gate.yaml %s files accounts/0", passport)
@@ -284,8 +284,8 @@ func TestGateReloadsItsSigningKey(t *testing.T) {
 	})
 }
 
-// This test runs the example commands that dcann help providers prints. It uses a real country code, because that enables rules
-// for journals and backups that do not apply in a test country.
+// This test runs the example commands that "dcann help providers" prints. It uses a real country code, because some rules for
+// journals and backups do not apply in a test country.
 func TestProviderHelpStepsWorkWithProductionRegistry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)

@@ -47,7 +47,7 @@ func TestOfflineStolenKeyUpdateAdvisesReacceptingStrands(t *testing.T) {
 	})
 }
 
-// passport recover removes the keys named by --remove, and reports which keys remain. The first grant key and auth key have the
+// "passport recover" removes the keys named by --remove, and reports which keys remain. The first grant key and auth key have the
 // IDs grant-1 and auth-1.
 func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -38,8 +38,8 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	})
 }
 
-// A key that is replaced offline must not be retired as of the time when the change was prepared. That would void everything that
-// the key signs before the change is submitted.
+// When a key is replaced offline, its retirement must not be dated to when the change was prepared. That would void everything
+// that the key signs before the change is submitted.
 func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// Each page is opened right after a write is acknowledged, when the write is not yet published and the cache still holds the
-// previous version.
+// The test opens each page right after a write is acknowledged. At that point the write is not yet published, and the cache still
+// holds the previous version.
 func TestNodeExplorerShowsAcknowledgedWritesImmediately(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		const window = 10 * time.Second

@@ -91,7 +91,7 @@ func TestExplorerShowsConsistentOrganisationStatus(t *testing.T) {
 		const reason = "no &lt;b&gt;papers&lt;/b&gt;"
 		expect("Status Declined Reason "+reason, banner)
 
-		// The page shows a reason only next to the decision that it was given for.
+		// The page shows a decision's reason only next to that decision.
 		a.update(id, "--name", "Firm")
 		expect("Status Awaiting review Registry", banner, "Registry decision Declined", "Reason: "+reason+" Operation 0")
 		decide("active", "papers checked")

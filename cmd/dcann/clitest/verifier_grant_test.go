@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// dcann verify checks a grant against its passport's bundle. The test repeats the check after the signing key is retired and
-// removed.
+// "dcann verify" checks a grant against the bundle of the holder's passport. The test repeats the check after the signing key is
+// retired and removed.
 func TestVerifyGrantOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -61,7 +61,7 @@ func TestVerifyGrantOffline(t *testing.T) {
 		verify(huge).expect(program.ExitUsage, "huge.grant is too long for a grant", "!huge.grant: ")
 		verify(p.file("missing.json")).expect(program.ExitUsage, "missing.json", "!missing.json: open")
 
-		// With --at seal, a grant is checked as of the bundle's time, so it passes even though it has since expired.
+		// With "--at seal", a grant is checked as of the bundle's time, so it passes even though it has since expired.
 		p.clockOffset = 48 * time.Hour
 		verify("--at", "seal", bundle, file).expect(program.ExitOK, "has signed it", "its key may have been removed since")
 		p.clockOffset = 0

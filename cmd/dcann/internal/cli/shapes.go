@@ -33,10 +33,8 @@ type MonthFlag string
 
 func (m *MonthFlag) String() string { return string(*m) }
 
-// Type implements pflag.Value.
 func (*MonthFlag) Type() string { return "month" }
 
-// Set implements pflag.Value.
 func (m *MonthFlag) Set(typed string) error {
 	month, err := input.Month(typed)
 	*m = MonthFlag(month)

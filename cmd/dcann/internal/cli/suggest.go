@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// noCommand returns the error for the case that words[0] is not a subcommand of c.
+// noCommand returns the error that words[0] is not a subcommand of c.
 func noCommand(c *cobra.Command, words []string) error {
 	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], SuggestCommand(c, words))
 }

@@ -60,8 +60,8 @@ const descriptionAge = 10 * time.Second
 // Client returns a new client for --registry.
 func (n *Network) Client() (*client.Client, error) { return n.ClientWithConsistency("") }
 
-// ClientWithConsistency returns a new client for --registry whose reads have the consistency how. Empty means the registry's
-// default.
+// ClientWithConsistency returns a new client for --registry that reads with the given consistency. An empty value selects the
+// registry's default.
 func (n *Network) ClientWithConsistency(how wire.Consistency) (*client.Client, error) {
 	return n.ClientWith(client.Options{Timeout: n.session.Timeout, Retry: n.session.Retry, Consistency: how,
 		DescriptionAge: descriptionAge})
@@ -101,7 +101,7 @@ func isRemote(base string) bool {
 	return err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
 }
 
-// Describe fetches the registry's description of itself: its country, its policy, and what else is in force.
+// Describe fetches the registry's self-description, which includes its country and its policy.
 func (n *Network) Describe(ctx context.Context) (wire.Registry, error) {
 	c, err := n.Client()
 	if err != nil {

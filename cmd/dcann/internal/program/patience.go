@@ -35,7 +35,8 @@ func (n *Network) outages() *listretry.Tracker {
 	return n.windows
 }
 
-// RetryIf returns a retry policy that honours --retry. It retries the errors that again selects, or all errors if again is nil.
+// RetryIf returns a retry policy that honours --retry. The function again selects the errors to retry. If it is nil, all errors
+// are retried.
 func (s *Session) RetryIf(again func(error) (bool, time.Duration)) retry.Policy {
 	return retry.Policy{For: s.Retry, First: retryPause, If: again}
 }

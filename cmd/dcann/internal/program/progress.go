@@ -25,7 +25,7 @@ func (s *Session) Progress(what string) *Progress {
 	return p
 }
 
-// SetBytes reports that done of total bytes have been copied. total is 0 or less if it is unknown.
+// SetBytes records the number of bytes copied so far, and the total. total is 0 or less if it is unknown.
 func (p *Progress) SetBytes(done, total int64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
@@ -38,7 +38,7 @@ func (p *Progress) SetBytes(done, total int64) {
 	}
 }
 
-// Count reports that done items are finished. share is the finished fraction, from 0 to 1, or 0 if it is unknown.
+// Count records the number of finished items. share is the finished fraction, from 0 to 1, or 0 if it is unknown.
 func (p *Progress) Count(done int, share float64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return

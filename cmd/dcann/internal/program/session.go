@@ -106,7 +106,8 @@ func (s *Session) OnCommandLine(flag string) (typed bool) {
 	return typed
 }
 
-// RejectFlags returns a usage error if any of flags is on the command line. when completes the message "--flag has no effect …".
+// RejectFlags returns a usage error if any of flags is on the command line. The parameter when completes the message "--flag has
+// no effect …".
 func (s *Session) RejectFlags(when string, flags ...string) error {
 	for _, flag := range flags {
 		if s.OnCommandLine(flag) {

@@ -25,7 +25,7 @@ const smallSize = 64 << 10
 // dotBeforeThreeDigits matches a number such as 10.000, which an integer setting would read as ten thousand.
 var dotBeforeThreeDigits = regexp.MustCompile(`^\+?[1-9]\d{0,2}\.\d{3}$`)
 
-// AllowNever lets the named flags accept the word "never", which sets them to the value in off.
+// AllowNever lets the named flags accept the word "never", which sets them to the given "off" value.
 func AllowNever(flags *pflag.FlagSet, off string, names ...string) {
 	for _, name := range names {
 		annotate(flags.Lookup(name), neverAnnotation, off)

@@ -50,7 +50,8 @@ func printRows(table *tabwriter.Writer, rows [][]string) {
 	_ = table.Flush()
 }
 
-// PrintContent copies untrusted content to stdout. On a terminal, it escapes everything except line ends and tabs with Visible.
+// PrintContent copies untrusted content to stdout. On a terminal, it escapes the content with Visible, but keeps line ends and
+// tabs.
 func (s *Session) PrintContent(content io.Reader) error {
 	if !isTerminal(s.Stdout) {
 		_, err := io.Copy(s.Stdout, content)
@@ -74,10 +75,8 @@ func (s *Session) PrintContent(content io.Reader) error {
 	}
 }
 
-// StdoutIsTerminal reports whether stdout is a terminal.
 func (s *Session) StdoutIsTerminal() bool { return isTerminal(s.Stdout) }
 
-// StderrIsTerminal reports whether stderr is a terminal.
 func (s *Session) StderrIsTerminal() bool { return isTerminal(s.Stderr) }
 
 func isTerminal(stream any) bool {

@@ -38,8 +38,8 @@ type zoneRefresh struct {
 	reported atomic.Bool // a caller has received the result
 }
 
-// reusable reports whether another caller can share this refresh. If it ended without any zone, each later caller starts a new
-// attempt.
+// reusable reports whether another caller can share this refresh. If the refresh ended without any zone, each later caller starts
+// a new attempt.
 func (r *zoneRefresh) reusable() bool {
 	select {
 	case <-r.done:
@@ -63,8 +63,9 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 // StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
-// AwaitZone waits for a refresh in progress to end, and ignores its result. Writes call it, because they need the zone only for
-// their proof. It also stops the refresh from retrying: a zone outage must not delay the removal of a stolen key.
+// AwaitZone waits for a refresh in progress to end, and ignores its result. Commands that write call it, because they need the
+// zone only to verify their proof. It also stops the refresh from retrying: a zone outage must not delay the removal of a stolen
+// key.
 func (s *Session) AwaitZone(ctx context.Context) error {
 	s.zone.optional.Store(true)
 

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// The applications' hooks for dcann config and dcann backup show.
+// The applications' hooks for "dcann config" and "dcann backup show".
 var (
 	applicationKinds    = []settings.Kind{gatecmd.Kind, webwalletcmd.Wallet, attestorcmd.Kind, coalitioncmd.Kind, connectorcmd.Kind}
 	showGateBackup      = gatecmd.ShowBackup

@@ -83,7 +83,7 @@ func refuseBackup(server string) func(context.Context, *program.Session, io.Read
 	}
 }
 
-// noVaults is a GrantRevoker that only warns, so that dcann strand remove changes just the passport.
+// noVaults is a GrantRevoker that only warns, so that "dcann strand remove" changes just the passport.
 type noVaults struct{ session *program.Session }
 
 func newVaults() passportcmd.GrantRevoker { return new(noVaults) }

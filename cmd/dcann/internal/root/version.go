@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// release is the number of the newest entry in CHANGELOG.md. A build between two releases has the number of the next.
+// release is the version number of the newest entry in CHANGELOG.md. A build between two releases carries the next release's
+// number.
 const release = "0.22.0"
 
 // version is the version that a packager has set, or empty.
@@ -48,7 +49,7 @@ release's number.`,
 	}
 }
 
-// addVersionFlag makes dcann --version the same as dcann version. Cobra's own flag would ignore -o json.
+// addVersionFlag makes "dcann --version" the same as "dcann version". Cobra's own flag would ignore -o json.
 func addVersionFlag(root *cobra.Command, s *program.Session) {
 	asked := root.Flags().Bool("version", false, "print the version")
 	run := root.RunE

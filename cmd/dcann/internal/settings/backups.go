@@ -98,8 +98,8 @@ func (b BackupSettings) ServerOptions() s3.Options {
 const HeldAtStartPrefix = "the server will be held at its next start: "
 
 // PredictFailure returns an error if backups will fail for a server with this country and data directory. If the server has made
-// backups before, that is a hard error, because its timers may have been writing unencrypted files. Otherwise it is a Warning,
-// because no timer may exist yet.
+// backups before, the result is a hard error, because backup timers may have been writing unencrypted files. Otherwise the result
+// is a Warning, because no timer may exist yet.
 func (b BackupSettings) PredictFailure(country registry.Country, data string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoRecipient(value) }):

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/settingtag"
 )
 
-// Bind adds a flag for each setting of the struct that settings points to, or only for the named ones.
+// Bind adds a flag for each field of the struct that settings points to. If names are given, it adds only those flags.
 func Bind(flags *pflag.FlagSet, settings any, only ...string) {
 	for _, field := range settingtag.Fields(settings) {
 		if only == nil || slices.Contains(only, field.Name) {

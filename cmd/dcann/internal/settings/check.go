@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// Warning is a finding of dcann config check that does not make the file invalid.
+// Warning is a finding of "dcann config check" that does not make the file invalid.
 type Warning string
 
 func (w Warning) Error() string { return string(w) }
@@ -30,7 +30,8 @@ type CheckResult struct {
 	Settings []Setting `json:"settings,omitempty"` // empty if there are problems, since reading may have stopped early
 }
 
-// Check validates a configuration file as the kind of server that recognises most of its settings. On a tie, the first kind wins.
+// Check validates a configuration file for the kind of server that recognises most of the file's settings. On a tie, the first
+// kind wins.
 func Check(a *program.Session, kinds []Kind, path string) CheckResult {
 	result := CheckResult{File: path}
 	values, err := readFile(path)
@@ -107,8 +108,8 @@ func sameFile(a, b string) bool {
 }
 
 // fitOf scores how well a file matches a kind of server. The main factor is how many of the file's settings the kind recognises,
-// and the next is Kind.IdentifyingSettings. Settings that have the short environment variable break ties, so that a file with
-// "http" matches a node rather than a resolver.
+// and the next is Kind.IdentifyingSettings. Ties are broken by the settings that have a short environment variable
+// (Kind.HasShortEnvName), so that a file with "http" matches a node rather than a resolver.
 func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {

@@ -19,7 +19,6 @@ type Flags struct {
 	logFormat, logLevel string
 }
 
-// Add adds the flags to f.
 func (s *Flags) Add(f *pflag.FlagSet) {
 	f.StringVar(&s.file, "config", "", "YAML file keyed by flag name; paths are relative to it; flags and environment override it")
 	f.StringSliceVar(&s.proxies, "trusted-proxies", nil, "addresses or networks of proxies trusted to set X-Forwarded-For, such as 10.0.0.0/8")
@@ -27,8 +26,8 @@ func (s *Flags) Add(f *pflag.FlagSet) {
 	f.StringVar(&s.logLevel, "log-level", "info", "debug, info, warn or error")
 }
 
-// SetDefaultLog sets the default logger, which libraries use. Only a TestMain replaces it, so that several servers can share a
-// process.
+// SetDefaultLog sets the default logger, which libraries use. Only a TestMain replaces this function, so that several servers can
+// share a process.
 var SetDefaultLog = slog.SetDefault
 
 // logHandler returns a constructor for the slog handler that --log-level and --log-format select.

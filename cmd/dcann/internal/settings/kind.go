@@ -36,7 +36,8 @@ type Kind struct {
 	Ballast      int  // see server.Process
 	WaitsForDisk bool // see server.Process
 
-	// IdentifyingSettings distinguishes this kind from others with the same settings: each of its files has at least one of them.
+	// IdentifyingSettings distinguishes this kind from others with the same settings. Every configuration file of this kind has
+	// at least one of the listed settings.
 	IdentifyingSettings []string
 
 	// HasShortEnvName reports whether a setting can be set with DCANN_<SETTING> as well as DCANN_<NAME>_<SETTING>. If it is nil,
@@ -107,7 +108,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	a.AtEnd = lines.Close
 	s.Args = args
 	if err := s.read(); err != nil {
-		a.LogsJSON = false // print errors in the settings as text, like dcann config check
+		a.LogsJSON = false // print errors in the settings as text, as "dcann config check" does
 		return err
 	}
 	format, err := s.Common.logHandler()

@@ -83,7 +83,7 @@ func pathFrom(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// unexpanded matches a path up to the end of its first element that a shell would expand.
+// unexpanded matches a path's prefix, up to and including the first element that a shell would expand.
 var unexpanded = regexp.MustCompile(`^(?:~|(?:.*?/)??\$[A-Za-z_]|.*?\$\{\w+\})[^/]*`)
 
 // checkPaths rejects a path that contains ~ or a shell variable, because the server would create a new, empty directory with that

@@ -6,7 +6,7 @@ import "testing"
 func TestReplaceSetting(t *testing.T) {
 	t.Parallel()
 
-	// Each file maps to its content after the setting node is replaced, or to "" if that must fail.
+	// Each file maps to its expected content after the "node" setting is replaced, or to "" if the replacement must fail.
 	for saved, want := range map[string]string{
 		"# a\nnode:\n  - x\n  # b\n  - y\n\n# c\nnode-ca: z # d\n": "# a\nnode: new\n  # b\n\n# c\nnode-ca: z # d\n",
 		"node:\n- x\n\n- y\nname: n\n":                             "node: new\n\nname: n\n",

@@ -35,8 +35,9 @@ type Settings struct {
 	// The role may set these.
 	Marker   server.MarkerFile // see SetIdentity
 	Unit     Unit              // extra needs of the systemd unit, such as writable directories; set by Check
-	Warnings []string          // for dcann config check, about settings that are valid but unsafe
-	// Forecast returns the errors, or Warnings, that it expects at the next start. Only dcann config check calls it.
+	Warnings []string          // valid but unsafe settings, which "dcann config check" reports
+	// Forecast returns the errors or Warnings that the server is expected to hit at its next start. Only "dcann config check"
+	// calls it.
 	Forecast func(*Settings) []error
 
 	kind Kind
@@ -100,8 +101,8 @@ func (s *Settings) variable(name string) string {
 	return program.EnvName(s.kind.Name + "-" + name)
 }
 
-// IsClientSetting reports whether client commands also read a setting. As a Kind.HasShortEnvName, it limits a server's short
-// variables to those.
+// IsClientSetting reports whether client commands also read a setting. Used as Kind.HasShortEnvName, it gives only those settings
+// a short environment variable.
 func IsClientSetting(name string) bool {
 	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlags(), name)
 }

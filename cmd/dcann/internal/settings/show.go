@@ -17,7 +17,7 @@ type Setting struct {
 }
 
 // inForce lists the non-empty settings and their sources, after Configure has run. env and values are the environment and the
-// file contents that it read.
+// file contents that Configure read.
 func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]fileValue) (all []Setting) {
 	inFile := map[*pflag.Flag]bool{}
 	for name := range values {

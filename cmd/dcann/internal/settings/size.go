@@ -9,7 +9,6 @@ import (
 // Size is a pflag.Value for a number of bytes, such as 512MiB.
 type Size[T int64 | uint64] struct{ Bytes *T }
 
-// Set implements pflag.Value.
 func (s Size[T]) Set(text string) error {
 	n, err := input.Size(text)
 	if err == nil {
@@ -18,7 +17,6 @@ func (s Size[T]) Set(text string) error {
 	return err
 }
 
-// String implements pflag.Value.
 func (s Size[T]) String() string {
 	if s.Bytes == nil || *s.Bytes == 0 {
 		return "0" // pflag shows no default for 0
@@ -35,5 +33,4 @@ func (s Size[T]) String() string {
 	return strconv.FormatUint(uint64(n), 10) + unit
 }
 
-// Type implements pflag.Value.
 func (s Size[T]) Type() string { return "size" }

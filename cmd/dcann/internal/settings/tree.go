@@ -25,7 +25,6 @@ func (t *Tree) Set(text string) error { *t = Tree{text: text}; return nil }
 
 func (*Tree) String() string { return "" }
 
-// Type implements pflag.Value.
 func (*Tree) Type() string { return "YAML" }
 
 // Entry is one name and its value in a Tree.

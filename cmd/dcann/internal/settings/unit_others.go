@@ -20,7 +20,7 @@ var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/l
 	/var/backups/dcann /var/backups/dcann-connector /var/backups/dcann-gate`)
 
 // defaultUser returns the user named after the unit. If the node's user owns the data directory, it returns that user instead,
-// because the server could not start as any other.
+// because no other user could start the server.
 func (u Unit) defaultUser() string {
 	if info, err := os.Stat(u.Data); err == nil && fileowner.Name(fileowner.Of(info)) == nodeUnit {
 		return nodeUnit

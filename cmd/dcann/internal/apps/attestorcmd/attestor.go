@@ -44,7 +44,6 @@ const (
 	pathRelease  = "/v1/release"
 )
 
-// NewCommand returns dcann attestor.
 func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// readClientKey reads the key for private_key_jwt client authentication. It accepts a key from dcann key new, or an RSA key,
+// readClientKey reads the key for private_key_jwt client authentication. It accepts a key made by "dcann key new", or an RSA key,
 // which some identity providers require.
 func readClientKey(ring *keyring.Keyring, file string) (crypto.Signer, error) {
 	text, _ := program.ReadText(file, 16<<10) // ReadKey below reports read errors

@@ -29,7 +29,6 @@ const (
 	pathPublish = "/publish"
 )
 
-// NewCommand returns dcann coalition and its subcommands.
 func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
@@ -104,8 +103,8 @@ func warnIfFew(a *program.Session, n int) bool {
 	return n < compare.MinGroupSize
 }
 
-// askIfFew prompts before the period's only table is published with too few members. It polls the vaults first for a current
-// count.
+// askIfFew prompts for confirmation if the period's only table would be published with too few members. It first polls the vaults
+// for a current count.
 func askIfFew(ctx context.Context, a *program.Session, o *settings.AdminClient) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {

@@ -1,4 +1,4 @@
-// Package coalitioncmd implements dcann coalition. role.go has the server's settings and metrics, and commands.go the admin
+// Package coalitioncmd implements "dcann coalition". role.go has the server's settings and metrics. commands.go has the admin
 // commands.
 package coalitioncmd
 

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// warnOfCurrency warns if a promised payment is in an unknown currency. That is no error, because the built-in list can be
+// warnOfCurrency warns if a promised payment is in an unknown currency. This is not an error, because the built-in list can be
 // outdated.
 func warnOfCurrency(s *program.Session, c *grant.Consideration) {
 	if c == nil || len(c.Currency) != 3 { // signing refuses other lengths

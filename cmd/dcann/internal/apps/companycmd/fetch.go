@@ -19,7 +19,6 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// NewFetchCommand returns dcann fetch.
 func NewFetchCommand(s *program.Session) *cobra.Command {
 	return cli.Group("fetch", "access a holder's data under a grant",
 		`These commands locate the holder's vault through verified records, so they need a trust file or a

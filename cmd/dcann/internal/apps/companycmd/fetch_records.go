@@ -106,7 +106,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 	})
 }
 
-// maxAppended limits, in bytes, how much input dcann fetch append holds in memory.
+// maxAppended limits, in bytes, how much input "dcann fetch append" holds in memory.
 const maxAppended = 64 << 20
 
 // appendRecords implements dcann fetch append --shape.

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// NewOfferCommand returns dcann offer with the subcommands for companies.
+// NewOfferCommand returns the command "dcann offer", with the subcommands that companies use.
 func NewOfferCommand(s *program.Session) *cobra.Command {
 	return cli.Group("offer", "publish offers as a company, or find and accept them as a holder",
 		`An offer is a public request for data that says what the holder gets in return. A company serves its

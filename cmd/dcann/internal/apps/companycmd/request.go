@@ -23,7 +23,6 @@ type requestOptions struct {
 	valid     time.Duration
 }
 
-// NewRequestCommand returns dcann request.
 func NewRequestCommand(s *program.Session) *cobra.Command {
 	opts := &requestOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{

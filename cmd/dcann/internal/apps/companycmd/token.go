@@ -13,7 +13,6 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// NewTokenCommand returns dcann token.
 func NewTokenCommand(s *program.Session) *cobra.Command {
 	opts := newGrantOptions(s)
 	return opts.addVaultFlags(&cobra.Command{

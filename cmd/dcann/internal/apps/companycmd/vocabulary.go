@@ -27,7 +27,6 @@ type vocabularyOptions struct {
 	words   []string
 }
 
-// NewVocabularyCommand returns dcann vocabulary.
 func NewVocabularyCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "vocabulary [WORD…]",

@@ -18,7 +18,6 @@ import (
 var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddress: "127.0.0.1:7480", Grace: 10 * time.Second,
 	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewKeyVerified(new(role)) }}
 
-// NewCommand returns dcann connector.
 func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.Command(Kind, a, &cobra.Command{
 		Use:   "connector --config FILE",

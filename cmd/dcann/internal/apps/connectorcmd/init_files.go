@@ -27,7 +27,7 @@ var settingsTemplate string
 // noCompany is the placeholder line in newly generated settings, which is replaced once the company is registered.
 const noCompany = `company: ""`
 
-// datedScopes maps the scopes that init offers in addition to the standard OpenID Connect ones to their shapes.
+// datedScopes maps a scope to its shape. init offers these scopes in addition to the standard OpenID Connect ones.
 var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction",
 	"listening": "listening", "viewing": "viewing"}
 

@@ -75,7 +75,7 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 func TestConnectorOnSharedStoreIsOnHoldOnlyAfterRollback(t *testing.T) {
 	for _, row := range []struct {
 		name                string
-		lostOwn, lostOthers bool // whose latest backup the rollback undoes
+		lostOwn, lostOthers bool // the rollback undoes this connector's, or the other's, latest backup
 		isHeld              bool
 	}{
 		{name: "healthy"},

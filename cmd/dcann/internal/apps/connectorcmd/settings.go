@@ -203,8 +203,8 @@ func (r *role) addApplication(e settings.Entry) error {
 	return nil
 }
 
-// addSecret adds the settings NAME and NAME-file to f. The returned function reads the secrets from whichever is set: one per
-// line, and at most two.
+// addSecret adds the settings NAME and NAME-file to f. The returned function reads up to two secrets, one per line, from
+// whichever setting is set.
 func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text := f.String(name, "", "")
 	file := f.String(name+"-file", "", "")

@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// NewCommand returns dcann demo.
 func NewCommand(s *program.Session, dcann demo.CommandRunner) *cobra.Command {
 	var o demo.Options
 	c := &cobra.Command{

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/table"
 )
 
-// codeFile is the --out file of dcann gate invite with a list. It holds the only copy of the codes, so it is append-only.
+// codeFile is the --out file that "dcann gate invite" writes for a list of accounts. It holds the only copy of the codes, so it
+// is append-only.
 //
 // The command generates the codes' secrets itself, and saves each batch in a .pending file before sending it to the gate. If the
 // command is killed between the gate's commit and the append, the next run asks the gate which of those codes it issued.
@@ -37,7 +38,7 @@ type pendingBatch struct {
 
 var codeColumns = []string{"invitation", "valid_until"}
 
-// openCodeFile opens a new file, or the output of an earlier list with the same columns and encoding.
+// openCodeFile creates the output file, or reopens one that an earlier run wrote for a list with the same columns and encoding.
 func openCodeFile(path string, list *table.Table, isUTF8 bool) (*codeFile, error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// This file implements dcann gate invite with a list of accounts. It holds one batch in memory, and the whole list in a
+// This file implements "dcann gate invite" for a list of accounts. The command holds one batch in memory, and the whole list in a
 // listIndex. The gate detects repeated accounts, and accounts that an earlier run has invited.
 
 // account is one account in a list, read from one row or from several consecutive rows.
@@ -274,7 +274,7 @@ func (l *accountList) indexFolder(row table.Row) error {
 	return nil
 }
 
-// A batch ends with the account that reaches one of these limits.
+// A batch ends as soon as it reaches one of these limits.
 const (
 	batchAccounts = 250
 	batchBytes    = 256 << 10

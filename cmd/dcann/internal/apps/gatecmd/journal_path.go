@@ -54,8 +54,8 @@ func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// forecast returns warnings about the gate's next start: a missing journal, or else those of forecastHold. It does not open the
-// store, which a running gate has locked, so it cannot distinguish a used store from a freshly restored one.
+// forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls forecastHold. It
+// does not open the store, which a running gate has locked, so it cannot distinguish a used store from a freshly restored one.
 func (r *role) forecast(s *settings.Settings) []error {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)
@@ -93,8 +93,8 @@ func isAbsent(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// forecastHold warns if the journal is older than its backups, so that the gate would block backups and access under grants at
-// its next start.
+// forecastHold warns if the journal is older than its backups. At its next start, the gate would then block backups and all
+// access under grants.
 func (r *role) forecastHold(s *settings.Settings) []error {
 	why := admin.ForecastHold(r.adminEnv(s))
 	if why == "" || !r.acceptLoss.at.IsZero() {

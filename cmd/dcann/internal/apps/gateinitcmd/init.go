@@ -51,7 +51,6 @@ type firstSettings struct {
 	Trust           map[string]any // the settings that name the trusted registries
 }
 
-// NewCommand returns dcann gate init.
 func NewCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --dir DIR --name NAME --url URL [--upstream URL]",

@@ -20,7 +20,6 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NewCompareCommand returns dcann compare.
 func NewCompareCommand(s *program.Session) *cobra.Command {
 	return cli.Group("compare", "compare your answers with those of your peers",
 		`A coalition asks a few questions with fixed answer ranges. Your answer stays in your vault, where

@@ -17,7 +17,6 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// NewLinkCommand returns dcann link.
 func NewLinkCommand(s *program.Session) *cobra.Command {
 	return cli.Group("link", "link your passport to your existing identities",
 		`An identity link is a statement by an attestor, such as your bank or phone company, that your

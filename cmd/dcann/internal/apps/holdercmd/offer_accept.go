@@ -53,7 +53,6 @@ type offerShowOptions struct {
 	offer   string
 }
 
-// NewOfferShowCommand returns dcann offer show.
 func NewOfferShowCommand(s *program.Session) *cobra.Command {
 	opts := &offerShowOptions{session: s}
 	c := &cobra.Command{
@@ -101,7 +100,6 @@ type offerAcceptOptions struct {
 	offer   string
 }
 
-// NewOfferAcceptCommand returns dcann offer accept.
 func NewOfferAcceptCommand(s *program.Session) *cobra.Command {
 	opts := new(offerAcceptOptions)
 	c := &cobra.Command{

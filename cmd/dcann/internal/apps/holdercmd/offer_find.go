@@ -30,7 +30,7 @@ func walletHostFlag(c *cobra.Command) {
 		"`URL` of the wallet host that collects offers (DCANN_WALLET_URL)")
 }
 
-// listedOffers fetches all offers from the wallet host at --wallet-url. It sets the clock host to the wallet host's time.
+// listedOffers fetches all offers from the wallet host at --wallet-url. It records the wallet host's time in the parameter host.
 func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]offers.ListedOffer, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
 	if err := s.SetFromEnv(flag); err != nil {
@@ -115,7 +115,6 @@ type offerFindOptions struct {
 	limit int
 }
 
-// NewOfferFindCommand returns dcann offer find.
 func NewOfferFindCommand(s *program.Session) *cobra.Command {
 	opts := new(offerFindOptions)
 	c := &cobra.Command{

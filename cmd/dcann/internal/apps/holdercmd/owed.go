@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// NewOwedCommand returns dcann owed.
 func NewOwedCommand(s *program.Session) *cobra.Command {
 	return new(argsOptions).bind(s, &cobra.Command{
 		Use:   "owed [GRANT…]",

@@ -18,7 +18,6 @@ type passportCloseOptions struct {
 	abandon bool
 }
 
-// NewPassportCloseCommand returns dcann passport close.
 func NewPassportCloseCommand(s *program.Session) *cobra.Command {
 	opts := new(passportCloseOptions)
 	c := &cobra.Command{

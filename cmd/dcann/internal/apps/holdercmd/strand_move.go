@@ -24,7 +24,6 @@ type strandMoveOptions struct {
 	strands      []string
 }
 
-// NewStrandMoveCommand returns dcann strand move.
 func NewStrandMoveCommand(s *program.Session) *cobra.Command {
 	opts := new(strandMoveOptions)
 	c := &cobra.Command{
@@ -169,8 +168,8 @@ func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passpo
 	return errors.Join(err, unreached, p.Vaults.CheckStrandsComplete())
 }
 
-// warnOfMoves prints a warning for each unfinished move. The warning is incidental to other commands, which therefore ignore
-// unreachable vaults when they list the moves.
+// warnOfMoves prints a warning for each unfinished move. Its callers print this only as a side note, so they ignore unreachable
+// vaults when they list the moves.
 func warnOfMoves(s *program.Session, list []holder.UnfinishedMove) {
 	for _, u := range list {
 		s.Say("WARNING: %v", u.Problem())

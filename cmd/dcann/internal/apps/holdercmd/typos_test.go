@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/apps/coalition/compare"
 )
 
-// dcann compare answer takes a number in English or continental notation, or a range A..B.
+// "dcann compare answer" accepts a number in English or continental notation, or a range A..B.
 func TestCompareAnswerParsesTypedInput(t *testing.T) {
 	// Bucket 0 begins at -10, bucket 1 at 0, bucket 2 at 851, and bucket 3 at 2000.
 	q := &compare.Questions{Edges: compare.Edges{-10, 0, 851, 2000}}

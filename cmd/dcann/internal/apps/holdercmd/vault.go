@@ -21,7 +21,6 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// NewVaultCommand returns dcann vault.
 func NewVaultCommand(s *program.Session) *cobra.Command {
 	return cli.Group("vault", "store and manage your files at a provider",
 		`A vault stores each of your strands as a folder of files. Files are addressed as STRAND/NAME, such

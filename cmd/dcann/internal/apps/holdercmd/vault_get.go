@@ -159,7 +159,7 @@ func targetOf(out, name string) (string, outfile.IfExists, error) {
 	return filepath.Join(out, name), existing[name], nil
 }
 
-// downloads is the batch of files that dcann vault get fetches.
+// downloads is the batch of files that "dcann vault get" fetches.
 type downloads struct {
 	batch
 	vault       *vault.Session

@@ -13,7 +13,7 @@ import (
 )
 
 // A file system may treat different names as equal, because of case, Unicode normalisation, or long and short names. The rules
-// vary, so dcann vault get does not try to reproduce them. It replaces a file only if the directory lists the file under the
+// vary, so "dcann vault get" does not try to reproduce them. It replaces a file only if the directory lists the file under the
 // download's own name. If a file exists but is not listed under that name, the two names collide.
 
 const renameHint = "download this file separately, and give it another name with --out"

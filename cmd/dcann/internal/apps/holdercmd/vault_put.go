@@ -100,7 +100,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 	return u.finish("stored")
 }
 
-// uploads is the batch of files that dcann vault put sends.
+// uploads is the batch of files that "dcann vault put" sends.
 type uploads struct {
 	batch
 	strand      string
@@ -282,8 +282,8 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 
 	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
 
-	// Hashing a huge file takes minutes. Hash an oversized file only if the vault may already have it, from before its size limit
-	// was lowered.
+	// Hashing a huge file takes minutes, so hash an oversized file only if the vault may already have it. The vault could have
+	// stored it before the size limit was lowered.
 	if err := u.vault.Gate.CheckSize(up.Size); err != nil && up.Size != t.there.Size {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// maxPeek is the number of bytes of a stream that are buffered to check that it contains the stored records.
+// maxPeek is how many bytes of a stream are buffered, to check that an upload keeps the records already stored.
 const maxPeek = 64 << 20
 
 // checkKeepsRecords refuses an upload that would delete records from a monthly file.

@@ -15,7 +15,6 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NewWalletCommand returns dcann wallet.
 func NewWalletCommand(s *program.Session) *cobra.Command {
 	return cli.Group("wallet", "create, recover, export or serve a wallet",
 		`Your wallet directory (--wallet) holds one passport and this device's keys. Commands for that

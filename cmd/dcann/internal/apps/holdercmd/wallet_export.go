@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// walletExportView is the result of dcann wallet export and import.
+// walletExportView is the result of "dcann wallet export" and "dcann wallet import".
 type walletExportView struct {
 	File      string `json:"file"`
 	Wallet    string `json:"wallet"`

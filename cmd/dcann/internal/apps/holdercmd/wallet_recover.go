@@ -167,8 +167,8 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOpti
 	return err
 }
 
-// chooseUndo implements holder.RecoverOptions.Choose. It lists the passport's recent changes, and picks the first one to undo from --undo
-// or by prompting.
+// chooseUndo implements holder.RecoverOptions.Choose. It lists the passport's recent changes, and picks the first change to undo.
+// The choice comes from --undo, or else from a prompt.
 func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.UndoableChange) (holder.UndoChoice, error) {
 	s := opts.session
 	undo := opts.undo

@@ -19,7 +19,6 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NewWishCommand returns dcann wish.
 func NewWishCommand(s *program.Session) *cobra.Command {
 	return cli.Group("wish", "manage the wishes that offers are matched against",
 		`dcann offer find lists the offers that match your wishes. Wishes are stored in your wallet

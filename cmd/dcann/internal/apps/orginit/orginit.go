@@ -1,6 +1,6 @@
-// Package orginit implements the steps that dcann gate init and dcann connector init share: generating keys, choosing the trusted
-// registries and registering the organisation. The files go in the server's configuration directory. No step overwrites a file,
-// so every step can be rerun.
+// Package orginit implements the steps that "dcann gate init" and "dcann connector init" share: generating keys, choosing the
+// trusted registries and registering the organisation. The files go in the server's configuration directory. No step overwrites a
+// file, so every step can be rerun.
 package orginit
 
 import (
@@ -130,8 +130,8 @@ func Render(source string, values any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// TrustSettings returns the settings that make a server trust the same registries as this command. It adds the trust file or the
-// zone root that they name to files.
+// TrustSettings returns the settings that make a server trust the same registries as this command. Those settings name a trust
+// file or a zone root, whose content it adds to files.
 func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}

@@ -30,11 +30,11 @@ type Env struct {
 	*orgserver.Server
 }
 
-// New returns a settings.Role that opens own immediately.
+// New returns a settings.Role that opens the given role immediately.
 func New(own Role) settings.Role { return &role{Role: own} }
 
-// NewKeyVerified returns a settings.Role that opens own only once the organisation's verified record lists the server's signing
-// key. Errors from own.Load become usage errors.
+// NewKeyVerified returns a settings.Role that opens the given role only once the organisation's verified record lists the
+// server's signing key. Errors from own.Load become usage errors.
 func NewKeyVerified(own Role) settings.Role { return &role{Role: own, proved: true} }
 
 // Unwrap returns the Role that was passed to New or NewKeyVerified.
@@ -90,8 +90,8 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 	return s.Open(ctx, open)
 }
 
-// OpenRows opens the PostgreSQL database at the URL store (--store), or the embedded database at path if store is empty. Errors
-// omit the URL, which may contain a password.
+// OpenRows opens the PostgreSQL database whose URL is in store (--store). If store is empty, it opens the embedded database at
+// path. Errors omit the URL, which may contain a password.
 func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
 	if store == "" {
 		rows, err := boltdb.Open(path)

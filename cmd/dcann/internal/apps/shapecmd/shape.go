@@ -15,7 +15,6 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// NewCommand returns dcann shape.
 func NewCommand(s *program.Session) *cobra.Command {
 	return cli.Group("shape", "inspect record schemas (shapes), and validate files",
 		`A shape is the schema of one kind of record, such as a purchase. Files have one JSON record per

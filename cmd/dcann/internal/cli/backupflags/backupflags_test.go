@@ -76,7 +76,8 @@ func TestInvalidBackupFlagsFailBeforeContactingServer(t *testing.T) {
 	}
 }
 
-// A backup for two recipients opens with either key: here the binary form with the first, and the ASCII form with the second.
+// A backup for two recipients can be decrypted with either key. The test decrypts the binary form with the first key, and the
+// ASCII form with the second.
 func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 	first := newAgeIdentity(t)
 	second := newAgeIdentity(t)

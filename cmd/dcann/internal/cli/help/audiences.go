@@ -6,8 +6,8 @@ import "github.com/spf13/cobra"
 type audience struct {
 	name, singular string // the names for dcann help NAME
 	title          string // used in the heading of the command group
-	commands       string // commands that dcann --help describes, in the order of use
-	byName         string // further commands, which dcann --help lists only by name
+	commands       string // commands that "dcann --help" describes, in the order of use
+	byName         string // further commands, which "dcann --help" lists only by name
 	steps          string // the help page; indented lines are shell commands
 }
 

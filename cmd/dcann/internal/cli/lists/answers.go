@@ -73,7 +73,8 @@ func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report fun
 	})
 }
 
-// MapInOrder calls one for up to atOnce items concurrently, and reports the results in input order. It stops at the first error.
+// MapInOrder calls the function one for each item, with at most atOnce calls running concurrently. It reports the results in
+// input order, and stops at the first error.
 func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (Answer, error),
 	report func(Answer) error) error {
 	var work sync.WaitGroup

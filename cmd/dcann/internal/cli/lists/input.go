@@ -86,8 +86,8 @@ func newItem(row table.Row, column int) Item {
 	return Item{Row: row, Text: text, ID: id, Err: err, column: column}
 }
 
-// Reader iterates over the items in a command's arguments, which are identifiers or list files. Line numbers run on across
-// arguments, and an identifier argument counts as one line.
+// Reader iterates over the items in a command's arguments, which are identifiers or list files. Line numbering continues from one
+// argument to the next, and an identifier argument counts as one line.
 type Reader struct {
 	session *program.Session
 	column  string
@@ -165,8 +165,8 @@ func (l *Reader) begin() (err error) {
 	return nil
 }
 
-// sayLayout reports the title and header lines that were skipped, because a first row without an identifier can be mistaken for a
-// title.
+// sayLayout reports the title and header lines that were skipped. The user needs to know, because a first row without an
+// identifier can be mistaken for a title.
 func (l *Reader) sayLayout() {
 	if title := l.Table.Title; len(title) > 0 {
 		skipped := fmt.Sprintf("line %d was", title[0].Line)
@@ -254,7 +254,6 @@ func (l *Reader) lines() int {
 	return l.offset + int(float64(l.Table.LinesAhead())*float64(l.size)/float64(l.read))
 }
 
-// Close closes the file that is being read.
 func (l *Reader) Close() {
 	if l.file != nil {
 		_ = l.file.Close() // opened read-only

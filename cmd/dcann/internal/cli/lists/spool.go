@@ -62,7 +62,6 @@ func (s *spool) next() (Item, error) {
 	return newItem(saved.Row, saved.Column), nil
 }
 
-// close discards the items.
 func (s *spool) close() {
 	if s.file != nil {
 		_ = s.file.Close()

@@ -29,8 +29,8 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// SignerFor returns a grant.Signer for key, with the key ID under which the organisation own lists it. It fails unless key is a
-// current signing key of an active organisation.
+// SignerFor returns a grant.Signer for key, with the ID that the key has in own, the organisation's record. It fails unless key
+// is a current signing key of an active organisation.
 func SignerFor(own *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if own.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", own.ID, own.Status)
@@ -103,8 +103,9 @@ func (p *Prover) nodesFor(file *proof.Trust) []string {
 	return strings.Split(p.session.Registry, ",")
 }
 
-// followZone refreshes the root zone. Meanwhile it uses the cached zone to open connections to the countries of the records in
-// first. For a list, that request also waits for the next checkpoint. The request names no record, and its response is ignored.
+// followZone refreshes the root zone. Meanwhile it uses the cached zone to open a connection to each country that holds one of
+// the records in the parameter first. It does so with a request that names no record, and ignores the response. For a list, that
+// request also waits for the next checkpoint.
 func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.StoredZone()
@@ -155,8 +156,8 @@ func newProver(ctx context.Context, p *Prover, backoff bool, first []registry.ID
 	return p, nil
 }
 
-// Resolve returns a verified record, even if its status is gone. It waits until this record's latest changes are published, but
-// not for other records' changes. If no node responds, it retries for up to limit.
+// Resolve returns a verified record, even one whose status is "gone". It waits until this record's latest changes are published,
+// but not for other records' changes. If no node responds, it retries for up to limit.
 func (p *Prover) Resolve(ctx context.Context, id registry.ID, limit time.Duration) (*resolver.Result, error) {
 	var late atomic.Bool
 	q := resolver.Query{Hint: p.Hint, Linearizable: true, Late: func(registry.Country) { late.Store(true) }}

@@ -36,7 +36,6 @@ func FindTrust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	return t, err
 }
 
-// ReadTrust reads and parses a trust file.
 func ReadTrust(path string) (wallet.Trusted, error) {
 	text, err := program.ReadTrust(path)
 	if err != nil {
@@ -89,7 +88,7 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 		}
 	}
 
-	// A passport that left this country and returned may have left under a log key that has since been retired.
+	// A passport may have left this country and returned. The log key that signed its departure may since have been retired.
 	for _, log := range z.Find(b.Country()).Logs {
 		if log.Ended && len(b.Record.Closings) > 1 {
 			t.Text = append(t.Text, proof.FormerLogLine(log.Key)...)

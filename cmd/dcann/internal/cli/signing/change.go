@@ -52,7 +52,8 @@ func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	return ShowChanged(c.Session, result)
 }
 
-// Update is like Apply, for an update operation. edit modifies a copy of the current record, which must be of the given kind.
+// Update is like Apply, but submits an update operation. edit modifies a copy of the current record, which must be of the given
+// kind.
 func (c *Change) Update(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
 	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
@@ -134,7 +135,7 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 	return c.Approve(ctx, e)
 }
 
-// writeUnsigned writes the operation that next drafts to a file for dcann sign, and sends nothing.
+// writeUnsigned drafts an operation with next, and writes it to a file for "dcann sign". It sends nothing.
 func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 	s := c.Session
 	id, err := program.ParseID(c.Record)
@@ -152,7 +153,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 		return err
 	}
 	at := Context{Client: node, IssuedAt: s.NowUnix(), Inventory: Inventory(ctx, s, node, history)}
-	if at.Key, err = jws.GenerateKey(jws.Ed25519); err != nil { // a placeholder: dcann sign replaces its signature
+	if at.Key, err = jws.GenerateKey(jws.Ed25519); err != nil { // a placeholder key: "dcann sign" replaces its signature
 		return err
 	}
 	if err := FetchPrivateStrands(ctx, s, node, at.Inventory, ""); err != nil {

@@ -75,8 +75,8 @@ func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []st
 const StrandYesHelp = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
 // CheckProvider rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped provider.
-// With --yes it only warns, because the provider may register later. A provider in a country that the registry cannot redirect to
-// is not checked.
+// With --yes it only warns, because the provider may register later. It skips the check if the registry cannot redirect to the
+// provider's country.
 func (p *Prompt) CheckProvider(ctx context.Context, at Context, id registry.ID) error {
 	var problem string
 	r, err := at.Record(ctx, id)

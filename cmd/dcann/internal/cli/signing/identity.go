@@ -28,8 +28,8 @@ func IsAccredited(ctx context.Context, c *client.Client, id registry.ID) (bool, 
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// WarnOfOutage calls Warn if next would return an accredited organisation to pending status, and reports whether it warned.
-// gentler is advice on avoiding the outage.
+// WarnOfOutage calls Warn if next would return an accredited organisation to pending status, and reports whether it warned. The
+// parameter gentler holds advice on avoiding the outage.
 func (p *Prompt) WarnOfOutage(ctx context.Context, c *client.Client, history *registry.Replay, next registry.Content,
 	gentler string) (bool, error) {
 	if !ChangesIdentity(history, next) {

@@ -41,10 +41,8 @@ func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, a
 	return nil
 }
 
-// RotationHelp is the help of --rotation.
 const RotationHelp = "rotation keys, strongest first: key files, or Multikeys (z6Mk…) of keys stored elsewhere"
 
-// KeyHelp is the help of --key.
 const KeyHelp = "rotation key file to sign with"
 
 // KeyEdit is a change to a record's keys. Its fields are applied in the order of their declaration.

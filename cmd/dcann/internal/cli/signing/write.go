@@ -112,7 +112,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 	}
 
 	if err == nil {
-		_ = walletdir.NoteSent(s.Wallet, s.Registry, l) // best effort: only dcann passport list reads this
+		_ = walletdir.NoteSent(s.Wallet, s.Registry, l) // best effort: only "dcann passport list" reads this
 	}
 	return l, result, err
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// ReusedIDWarning is the format of the warning that a key ID chosen by the user once named another key. Its argument is the ID.
+// ReusedIDWarning warns that the key ID which the user chose once named another key. It is a format string whose argument is the
+// ID.
 const ReusedIDWarning = "WARNING: the id %s has named another key before. A program that has cached that key refuses the new one, " +
 	"and accepts the old one. Leave the id out to get an unused one"
 
@@ -25,7 +26,6 @@ type Change struct {
 	Add     []Key // an empty ID is replaced by one that the organisation has never used
 }
 
-// Key is a public key with an id.
 type Key struct {
 	ID  string
 	Key jws.Multikey
@@ -46,7 +46,7 @@ func (c Change) Apply(r *registry.Record, past []registry.Accepted, iat int64) (
 	return e.notes, err
 }
 
-// ReusedIDs returns the IDs in c.Add that named a different key in the earlier operations, past.
+// ReusedIDs returns the IDs in c.Add that named a different key in one of the past operations.
 func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
 	for _, k := range c.Add {
 		if wallet.TakenKeyIDs(past, k.Key)[k.ID] {
@@ -163,7 +163,8 @@ func remedy(r *registry.Record) string {
 
 func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
-		// Never reuse even this key's own earlier ID: that would revalidate the signatures that its removal invalidated.
+		// Never reuse an ID, even one that this same key had before. That would revalidate the signatures that the key's removal
+		// invalidated.
 		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {

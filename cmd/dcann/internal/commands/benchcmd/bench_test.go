@@ -204,7 +204,7 @@ func TestOverdueRequestLatencyStartsAtDueTime(t *testing.T) {
 	})
 }
 
-// In the identifier file, zero bytes are left by a batch that never finished. bench fill must resume there.
+// A batch that never finished leaves zero bytes in the identifier file. "bench fill" must resume there.
 func TestFillResumesAtFirstUnfinishedBatch(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "ids")

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// bench fill writes to its identifier file, so it must reject a file with any other content.
+// "bench fill" writes to its identifier file, so it must reject a file with any other content.
 func TestFillResumeRejectsFileWithOtherContent(t *testing.T) {
 	id := string(testProvider) + "\n"
 	gap := strings.Repeat("\x00", lineLen)

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// gapReport is the output of dcann bench gap: a cluster's write downtime and read errors during a fault.
+// gapReport is the output of "dcann bench gap": a cluster's write downtime and read errors during a fault.
 type gapReport struct {
 	Seconds     float64        `json:"seconds"`
 	Writes      int            `json:"writes"`     // acknowledged
@@ -47,7 +47,7 @@ func (r *gapReport) text(w io.Writer) {
 	}
 }
 
-// gap is one run of dcann bench gap.
+// gap holds the state of one run of "dcann bench gap".
 type gap struct {
 	writeTo, readFrom   []host
 	writers             int
@@ -146,7 +146,7 @@ func (g *gap) run(ctx context.Context) *gapReport {
 	return g.report(time.Since(start), tries, int(unfinished.Load()), reads)
 }
 
-// write creates passports sequentially until the duration is over or the context whole is cancelled. It reports whether its last
+// write creates passports sequentially until the duration is over or the context is cancelled. It reports whether its last
 // operation was acknowledged.
 func (g *gap) write(whole context.Context, writer int, start time.Time, tries map[string]int) bool {
 	ctx, cancel := context.WithDeadline(whole, start.Add(g.duration))

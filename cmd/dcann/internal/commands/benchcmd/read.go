@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// readFlags are the flags of resolve and batch.
+// readFlags are the flags of "bench resolve" and "bench batch".
 type readFlags struct {
 	loadFlags
 	ids  string

@@ -98,7 +98,7 @@ func (f *loadFlags) spread(ctx context.Context, targets []host, queue *writeQueu
 	return sumReports(parts)
 }
 
-// sumReports merges the results of concurrent loads. The merged duration is the longest of theirs.
+// sumReports merges the results of concurrent loads. The merged result has the longest of their durations.
 func sumReports(parts []*result) *result {
 	total := newResult()
 	for _, p := range parts {

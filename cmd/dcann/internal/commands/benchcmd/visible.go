@@ -65,7 +65,7 @@ func (r *visibleReport) text(w io.Writer) {
 // pollEvery is the interval between polls of a node. It limits the precision of the measurements.
 const pollEvery = time.Millisecond
 
-// visibility is one run of dcann bench visible.
+// visibility holds the state of one run of "dcann bench visible".
 type visibility struct {
 	nodes    []host
 	sender   *client.Client

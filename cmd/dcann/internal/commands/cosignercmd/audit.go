@@ -21,7 +21,6 @@ import (
 var Auditor = settings.Kind{Name: "auditor", CommandName: "audit", DefaultAddress: "127.0.0.1:7420", FewConnections: true, IdentifyingSettings: []string{"key", "url"},
 	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.Role { return new(auditorRole) }}
 
-// NewAuditCommand returns dcann audit.
 func NewAuditCommand(s *program.Session) *cobra.Command {
 	return serving.Command(Auditor, s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",

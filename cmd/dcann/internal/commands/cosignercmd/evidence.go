@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// NewEvidenceCommand returns dcann evidence.
 func NewEvidenceCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "evidence FILE",

@@ -40,7 +40,6 @@ func (r *witnessRole) Open(ctx context.Context, env *settings.Env) (*server.Part
 	return cosigner.OpenWitness(ctx, r.cosignerEnv(env))
 }
 
-// NewWitnessCommand returns dcann witness.
 func NewWitnessCommand(s *program.Session) *cobra.Command {
 	c := serving.Command(Witness, s, &cobra.Command{
 		Use:   "witness --data DIR --key KEY --name NAME",

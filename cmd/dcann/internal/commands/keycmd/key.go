@@ -13,7 +13,6 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// NewCommand returns dcann key.
 func NewCommand(s *program.Session) *cobra.Command {
 	return cli.Group("key", "generate and inspect keys",
 		`A key is an Ed25519 or ECDSA P-256 key file. Its public key is written as a Multikey (z6Mk… or

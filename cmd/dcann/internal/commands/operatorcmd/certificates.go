@@ -71,8 +71,8 @@ func showLoadedCertificates(ctx context.Context, op *admin) error {
 		return err
 	}
 
-	// An unresponsive member still gets a row, so that this table cannot match the --dir table of a directory that lacks the
-	// member.
+	// An unresponsive member still gets a row. Otherwise this table could look identical to the one that --dir prints for a
+	// directory which lacks that member.
 	loaded := certificates{}
 	var silent []string
 	for _, member := range o.Nodes {

@@ -1,6 +1,6 @@
 package operatorcmd
 
-// This file implements dcann cluster check --without. It uses only the cluster overview, so it also works with nodes that have
+// This file implements "dcann cluster check --without". It uses only the cluster overview, so it also works with nodes that have
 // not been upgraded yet.
 
 import (

@@ -203,8 +203,8 @@ func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error 
 	return showPlan(a, addition.Cluster, plan, addition.VoterConfigFile())
 }
 
-// showPlan prints what was written, and the commands to run next. asked is the configuration file that those commands pass as
-// --config.
+// showPlan prints what was written, and the commands to run next. The parameter asked is the configuration file that those
+// commands pass as --config.
 func showPlan(a *program.Session, d *provision.Cluster, plan []provision.Node, asked string) error {
 	type written struct {
 		Name    string `json:"name"`

@@ -1,6 +1,6 @@
 package operatorcmd
 
-// This file stops dcann policy next from dropping or promoting an accreditation key that the operator merely forgot to list.
+// This file stops "dcann policy next" from dropping or promoting an accreditation key that the operator merely forgot to list.
 
 import (
 	"slices"
@@ -23,8 +23,8 @@ func (n *namedKeys) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&n.promote, "promote", nil, "restricted keys to give all rights: key files or Multikeys")
 }
 
-// apply withdraws and promotes the named keys in next, unless --accreditation or --service has replaced the whole list. It fails
-// if next then drops or promotes any other key, or leaves a named key unchanged.
+// apply withdraws and promotes the named keys in the next policy, unless --accreditation or --service has replaced the whole
+// list. It fails if that policy then drops or promotes any other key, or leaves a named key unchanged.
 func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *registry.Policy) error {
 	withdraw, _, err := a.Keyring().RotationKeys(n.withdraw)
 	if err != nil {
@@ -79,8 +79,8 @@ func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multike
 		"if --withdraw or --promote names it")
 }
 
-// sayKeyChanges prints each key that next removes, each key whose restriction begins or ends, and each service key that has no
-// effect.
+// sayKeyChanges prints each key that the next policy removes, each key whose restriction begins or ends, and each service key
+// that has no effect.
 func sayKeyChanges(a *program.Session, current, next *registry.Policy) {
 	for _, loss := range keyLosses(current, next) {
 		a.Say("%s", loss)

@@ -51,8 +51,8 @@ type shownPolicy struct {
 	Signer jws.Multikey `json:"signer"`
 }
 
-// parsePolicy parses a policy of any version, and verifies its signature with the key named in its header. That proves that the
-// key was authorised only for a first policy.
+// parsePolicy parses a policy of any version, and verifies its signature with the key named in its header. For any policy but the
+// first, this does not prove that the key was authorised.
 func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 	msg, err := jws.Parse(text, registry.MaxStatement)
 	if err != nil {

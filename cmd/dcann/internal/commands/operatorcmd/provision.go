@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/node/provision"
 )
 
-// provisionEnv returns the environment for package provision, in which it reads a node's settings as dcann serve does.
+// provisionEnv returns the environment that lets package provision read a node's settings as "dcann serve" does.
 func provisionEnv(s *program.Session) provision.Env {
 	return provision.Env{
 		Now:             s.Now,

@@ -58,7 +58,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 }
 
 // lastStaleBackup returns another node's stale backup, if it is newer than every non-stale backup. The name of a stale backup has
-// no Raft index, so it cannot be compared with the survivor.
+// no Raft index, so the backup cannot be compared with the surviving node's state.
 func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup, found bool) {
 	for _, b := range slices.Backward(files.Backups) {
 		if b.Condition != backups.Stale {
@@ -71,8 +71,9 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 	return backups.Backup{}, false
 }
 
-// timelineAhead returns a backup timeline with entries that the survivor lacks. As in Raft, a higher term is ahead even with a
-// lower index. It skips the ancestors of the survivor's timeline, and any timeline whose backups predate that timeline's.
+// timelineAhead returns a backup timeline with entries that the surviving node lacks. As in Raft, a higher term is ahead even
+// with a lower index. It skips the ancestors of the survivor's timeline, and any timeline whose backups are older than those of
+// the survivor's timeline.
 func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
 	own := restore.CurrentTimelineID(survivor.Timelines)
 	lineage := restore.Lineage(survivor.Timelines)
@@ -81,7 +82,8 @@ func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ back
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)
 		further := t.Index > survivor.Index || t.Term > survivor.Term
 
-		// A node that crashed soon after a restore may not know its own timeline yet. Terms then decide, if the files record one.
+		// A node that crashed soon after a restore may not know its own timeline yet. In that case compare Raft terms, if the
+		// backup files record one.
 		incomparable := t.ID != own && t.ID != "" && t.Term == 0 && len(lineage) > 0
 		if !replaced && (further || incomparable) {
 			return t, true

@@ -36,7 +36,6 @@ type restoreOptions struct {
 	trust      restore.Trust
 }
 
-// NewRestoreCommand returns dcann restore.
 func NewRestoreCommand(a *program.Session) *cobra.Command {
 	var o restoreOptions
 	c := &cobra.Command{
@@ -104,8 +103,8 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 	return runRestore(c.Context(), a, o, config)
 }
 
-// complete validates the flags, and returns the node's settings. They are zero for a plan or a test restore without a node's
-// configuration file.
+// complete validates the flags, and returns the node's settings. The settings are zero if a plan or a test restore runs without a
+// node's configuration file.
 func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []string) (config node.Config, err error) {
 	if err := o.Begin(a); err != nil {
 		return config, err

@@ -1,6 +1,6 @@
 package operatorcmd
 
-// This file finds the checkpoint keys that dcann restore trusts.
+// This file finds the checkpoint keys that "dcann restore" trusts.
 
 import (
 	"context"

@@ -31,8 +31,8 @@ r1    a:3      nonvoter  -     -        -    -        -                    -    
 	}
 }
 
-// With a leader, the status omits the term, which can be a random 19-digit number, and shows a dash for an empty address. A node
-// that has been down since before the election shows "none" as its contact, because the leader cannot know when it was last up.
+// With a leader, the status omits the term, which can be a random 19-digit number, and shows a dash for an empty address. If a
+// node has been down since before the election, its last contact is "none", because the leader cannot know when it was last up.
 func TestLeaderStatusOmitsTermAndShowsUncontactedMember(t *testing.T) {
 	t.Parallel()
 	now := int64(0)
@@ -68,7 +68,7 @@ func TestStatusVersionCombinesReleaseAndBuild(t *testing.T) {
 	}
 }
 
-// Only the leader signs checkpoints, so proofs stop only if the leader is the node that cannot sign: n1.
+// Only the leader, n1, signs checkpoints. A node that cannot sign therefore stops proofs only if it is the leader.
 func TestStatusReportsStoppedProofsIfLeaderCannotSign(t *testing.T) {
 	t.Parallel()
 	unhealthy := map[string][]wire.HealthFault{"n1": {{Ability: wire.AbilitySign}}, "n2": {{Ability: wire.AbilityStore}}}
@@ -81,7 +81,7 @@ func TestStatusReportsStoppedProofsIfLeaderCannotSign(t *testing.T) {
 	}
 }
 
-// Each case modifies a healthy cluster of two voters and a replica. It lists the expected exit code of cluster status --check,
+// Each case modifies a healthy cluster of two voters and a replica. It lists the expected exit code of "cluster status --check",
 // and the number of voters that votersOf returns, where 0 means an error.
 func TestStatusCheckExitCodeAndVoterList(t *testing.T) {
 	t.Parallel()

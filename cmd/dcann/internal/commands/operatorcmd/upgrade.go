@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxContactAge is how recently the leader must have heard from a member to trust its reported version. A member that is down may
-// come back with another release.
+// maxContactAge limits how long ago the leader may have heard from a member. After that, the member's reported version is not
+// trusted, because a member that is down may come back with another release.
 const maxContactAge = 3 * time.Second
 
 // contactTimeout is how long the command waits for the leader to hear from all members.

@@ -1,7 +1,7 @@
 package orgcmd
 
-// This file extracts the record version (head) that a reviewer saw from a dcann org queue row, which a spreadsheet may have
-// altered.
+// This file determines which version (head) of a record a reviewer saw. It reads that from a row printed by "dcann org queue",
+// which a spreadsheet may have altered.
 
 import (
 	"regexp"
@@ -20,8 +20,8 @@ var opIDPattern = regexp.MustCompile(`(dcann(?::|%3a)[a-z]{2}(?::|%3a))?(bciq[a-
 // reviewedHeads returns the operation IDs in row that identify the reviewed version of the record. Each must equal the current
 // head. lost reports that the row should contain an ID but does not.
 //
-// If there is no head column, it returns every operation ID in the row. Requiring only one to match would be unsafe: the
-// applicant controls the contact cell, and could put there the ID of a change that it has signed in advance.
+// If there is no head column, it returns every operation ID in the row. Requiring only one to match would be unsafe: an applicant
+// could sign a change in advance, and put its ID in the contact cell, which the applicant controls.
 func reviewedHeads(columns []string, row table.Row) (heads []string, lost bool) {
 	if i := headColumn(columns, row); i >= 0 {
 		heads = opIDsIn(row.Cell(i))

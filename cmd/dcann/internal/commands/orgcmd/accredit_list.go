@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// applicant is a row of a list for dcann org accredit.
+// applicant is one row of the list that "dcann org accredit" reads.
 type applicant struct {
 	accreditation.Outcome          // Result is set once the row is finished
 	heads                 []string // see reviewedHeads

@@ -16,7 +16,6 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// NewOrgCommand returns dcann org.
 func NewOrgCommand(s *program.Session) *cobra.Command {
 	deactivate := recordcmd.NewEndCommand(s, &cobra.Command{
 		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",

@@ -87,8 +87,9 @@ type statusSearch struct {
 	inPolicy bool // a policy has listed the key
 }
 
-// foundKey reports whether the log shows the key to be an accreditation key. A signed status is enough evidence: an upgraded
-// registry's log lacks the policies that ended before the log began, but includes the statuses signed under them.
+// foundKey reports whether the log shows that the key is an accreditation key. A status signed by the key is enough evidence. An
+// upgraded registry's log lacks the policies that ended before the log began, but includes the statuses signed under those
+// policies.
 func (q *statusSearch) foundKey() bool { return q.inPolicy || len(q.found) > 0 }
 
 func (q *statusSearch) add(e wire.Event) (err error) {

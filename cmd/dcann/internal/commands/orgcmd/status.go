@@ -28,7 +28,7 @@ import (
 // decisions are the values of --status.
 var decisions = slices.Concat(statuses, []string{string(accreditation.Declined)})
 
-// statusOptions are the options of dcann org status, which dcann org accredit shares.
+// statusOptions are the options that "dcann org status" and "dcann org accredit" share.
 type statusOptions struct {
 	session                 *program.Session
 	prompt                  signing.Prompt

@@ -19,7 +19,6 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// NewStrandAcceptCommand returns dcann strand accept.
 func NewStrandAcceptCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use: "accept --key FILE [--id NAME | --strand STRAND] (--path PATH | --path-column NAME | --any-path) " +
@@ -44,7 +43,6 @@ statement is sent to the passport's registry, with proof of the provider's recor
 	}, true)
 }
 
-// NewStrandWithdrawCommand returns dcann strand withdraw.
 func NewStrandWithdrawCommand(s *program.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "withdraw --key FILE [--id NAME | --strand STRAND] [--provider DID] (DID… | LIST | -)",
@@ -59,7 +57,7 @@ For several passports or a list, the command asks first.
 	}, false)
 }
 
-// acceptOptions are the options of dcann strand accept and withdraw.
+// acceptOptions are the options of "dcann strand accept" and "dcann strand withdraw".
 type acceptOptions struct {
 	session *program.Session
 	args    []string // identifiers and lists
@@ -165,7 +163,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	return s.ShowName(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
 }
 
-// acceptResult is the output of dcann strand accept or withdraw for a single passport.
+// acceptResult is the output of "dcann strand accept" or "dcann strand withdraw" for a single passport.
 type acceptResult struct {
 	client.Result
 	Path string `json:"path,omitzero"` // the strand's path, if known

@@ -47,8 +47,8 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, er
 	return lists.FailedAnswer(it.Text, err), nil
 }
 
-// strandLimit returns the quota error in err if it is the per-strand limit, recognisable because it includes the passport's head.
-// It returns nil for the per-address rate limit and for all other errors.
+// strandLimit returns the quota error in err if it reports the per-strand limit. Only that error includes the passport's head.
+// For the per-address rate limit and all other errors, strandLimit returns nil.
 func strandLimit(err error) error {
 	if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Quota && e.Head != "" {
 		return e
@@ -107,8 +107,8 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 
 func (s *accepting) checksPaths() bool { return s.opts.hasPath || s.opts.hasPathColumn }
 
-// inForce reports whether last matches content and was signed with the command's key, which the provider still uses. last may be
-// nil. If in doubt it returns false, so that the registry decides.
+// inForce reports whether the last statement, which may be nil, matches content and was signed with the command's key, and
+// whether the provider still uses that key. If in doubt it returns false, so that the registry decides.
 func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, content registry.AcceptanceContent) bool {
 	if last == nil || last.Accepted != *content.Accepted {
 		return false

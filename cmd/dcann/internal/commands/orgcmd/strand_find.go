@@ -71,8 +71,8 @@ func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (re
 		cmp.Or(input.DidYouMean(ref.name, names), ": if the strand is not public, give its disclosure with --strand"))
 }
 
-// checkPath returns an error unless the strand's path equals given, the path that the provider assigned. Leading and trailing
-// slashes in given are ignored.
+// checkPath returns an error unless the strand has the given path, which the provider assigned. Leading and trailing slashes in
+// the given path are ignored.
 func checkPath(strand registry.Disclosure, given string) error {
 	given = strings.Trim(table.CellValue(given), "/")
 	switch {

@@ -68,8 +68,8 @@ func activeBundle(ctx context.Context, c *client.Client, id registry.ID) (*proof
 		return bundle, nil
 	}
 
-	// After a passport moves, its old country still serves a bundle, with outdated statements. Request the history, because that
-	// error names the new country.
+	// After a passport moves, its old country still serves a bundle, with outdated statements. Request the history too: for a
+	// moved passport, that request fails with an error that names the new country.
 	if _, err := c.History(ctx, id, nil, 1); err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
 package orgcmd
 
-// This file probes a provider's new first endpoint before dcann org update signs it. Clients use no other endpoint, so a typo
-// there takes all customers offline.
+// This file probes a provider's new first endpoint before "dcann org update" signs the change. Clients use no other endpoint, so
+// a typo there takes all customers offline.
 
 import (
 	"context"

@@ -11,8 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/dpv"
 )
 
-// parseUse reads PURPOSE+…:CLASS+…,BOUND=VALUE,…. It completes terms that come without the address of their
-// vocabulary.
+// parseUse parses PURPOSE+…:CLASS+…,BOUND=VALUE,…. It expands each short term to a full IRI.
 func parseUse(s string) (registry.Purpose, error) {
 	parts := strings.Split(s, ",")
 	purposes, classes, ok := strings.Cut(strings.TrimSpace(parts[0]), ":")

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// signDecisions implements dcann sign for a file of accreditation decisions.
+// signDecisions implements "dcann sign" for a file of accreditation decisions.
 func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	s := opts.prompt.Session
 	f, err := accreditation.ParseDecisionFile(opts.file, text)
@@ -75,7 +75,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	return program.WriteJSON(s.Stdout, f)
 }
 
-// submitDecisions implements dcann submit for a file that signDecisions wrote.
+// submitDecisions implements "dcann submit" for a file that signDecisions wrote.
 func submitDecisions(ctx context.Context, s *program.Session, file string, text []byte) error {
 	f, err := accreditation.ParseDecisionFile(file, text)
 	if err != nil {

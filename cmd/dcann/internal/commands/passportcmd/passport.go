@@ -9,7 +9,6 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// NewPassportCommand returns dcann passport.
 func NewPassportCommand(s *program.Session) *cobra.Command {
 	c := cli.Group("passport", "create, update and recover a data passport",
 		`A passport is an identifier that you control with a list of rotation keys, strongest first. Any of

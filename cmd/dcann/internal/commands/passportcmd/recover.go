@@ -98,7 +98,8 @@ func undoable(change *signing.Change, at signing.Context) ([]registry.EffectiveO
 	return wallet.Undoable(history, at.Key, now)
 }
 
-// onlyUndoable returns the sole operation in able. If there are several, its error lists them for the user to choose from.
+// onlyUndoable returns the only operation that can be undone. If there are several, its error lists them for the user to choose
+// from.
 func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) (registry.OpID, error) {
 	switch len(able) {
 	case 0:

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// showOptions are the options of passport show and strand list.
+// showOptions are the options of "passport show" and "strand list".
 type showOptions struct {
 	session         *program.Session
 	record, keyFile string

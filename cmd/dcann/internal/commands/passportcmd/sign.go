@@ -57,7 +57,6 @@ func (o *signOptions) sendingAt(now time.Time) time.Time {
 	return now.Add(o.sendIn)
 }
 
-// NewSignCommand returns dcann sign.
 func NewSignCommand(s *program.Session) *cobra.Command {
 	opts := &signOptions{prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{

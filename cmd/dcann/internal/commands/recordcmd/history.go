@@ -32,7 +32,8 @@ type historyOptions struct {
 	keyFile string
 }
 
-// NewHistoryCommand returns dcann passport history or dcann org history. of is "passport" or "org".
+// NewHistoryCommand returns the command "dcann passport history" or "dcann org history". Its last argument is "passport" or
+// "org".
 func NewHistoryCommand(s *program.Session, of string) *cobra.Command {
 	opts := &historyOptions{session: s}
 	c := &cobra.Command{

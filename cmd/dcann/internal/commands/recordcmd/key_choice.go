@@ -32,7 +32,8 @@ func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
 
 func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
-// Edit applies --rotation and --remove to r, the next version of the record in history, and then adds the keys in add.
+// Edit applies --rotation and --remove to r, and then adds the given keys. r is the next version of the record whose past is in
+// history.
 func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *registry.Record, add ...signing.KeyAddition) error {
 	rotation, _, err := s.Keyring().RotationKeys(c.Rotation)
 	if err != nil {
@@ -64,8 +65,8 @@ func (c *KeyChoice) EditRecovery(s *program.Session, history *registry.Replay, d
 	return c.Require(s, d.Record, signers, listed)
 }
 
-// Require returns an error if r keeps possibly compromised keys and --keep-keys was not given. Those keys are the rotation keys
-// in signers, and the keys in listed that can still sign in r.
+// Require returns an error if r keeps possibly compromised keys and --keep-keys was not given. A key is possibly compromised if
+// it is a rotation key in signers, or if it is in the parameter listed and can still sign in r.
 func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
 	if c.Keep {
 		SayRemainingKeys(s, listed, r)

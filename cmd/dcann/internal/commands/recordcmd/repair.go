@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// NewRepairCommand returns dcann passport repair or dcann org repair. of is "passport" or "org".
+// NewRepairCommand returns the command "dcann passport repair" or "dcann org repair". Its last argument is "passport" or "org".
 func NewRepairCommand(s *program.Session, of string) *cobra.Command {
 	change := signing.NewChange(s)
 	var choice KeyChoice
@@ -116,8 +116,8 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	return s.ReportDone(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
 }
 
-// checkRepaired returns an error if nothing is left to sign but the restore has not been fully repaired. That can happen after a
-// recovery or dcann passport check --accept, which both set the old proof aside.
+// checkRepaired returns an error if nothing is left to sign, but the losses from the restore are not fully repaired. That can
+// happen after a recovery or after "dcann passport check --accept", because both set the old proof aside.
 func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if err := revivedSheet(s, id, t); err != nil {
 		return err
@@ -125,8 +125,8 @@ func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	return s.Wallet.CheckAcceptedLoss(id, t.Answer)
 }
 
-// revivedSheet returns an error if the restore brought back a strongest rotation key (recovery sheet) that the lost changes had
-// replaced.
+// revivedSheet returns an error if the restore brought back an old recovery sheet (the strongest rotation key), which the lost
+// changes had replaced.
 func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
 		return nil

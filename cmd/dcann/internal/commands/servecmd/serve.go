@@ -27,7 +27,6 @@ import (
 var NodeKind = settings.Kind{Name: "node", CommandName: "serve", Watchdog: 30 * time.Second, Ballast: 64 << 20, WaitsForDisk: true,
 	NewStandalone: func() settings.Standalone { return new(nodeRole) }}
 
-// NewCommand returns dcann serve.
 func NewCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "serve --data DIR",
@@ -110,7 +109,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 }
 
 // forecast checks the node's files before a start. It also warns if a voter's data is older than its backups, or if an empty node
-// will wait for its operator although no setting asks for that.
+// will wait for its operator even though it is not configured to wait.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
 	all := append(c.CheckFiles(), s.Backups.PredictFailure(c.RegistryCountry(), c.Data))

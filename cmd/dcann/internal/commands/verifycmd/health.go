@@ -25,7 +25,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// NewHealthCommand returns dcann health.
 func NewHealthCommand(s *program.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "health [URL…]",

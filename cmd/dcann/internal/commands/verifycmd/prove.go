@@ -20,7 +20,6 @@ type proveOptions struct {
 	id, version string
 }
 
-// NewProveCommand returns dcann prove.
 func NewProveCommand(s *program.Session) *cobra.Command {
 	opts := &proveOptions{session: s}
 	c := &cobra.Command{

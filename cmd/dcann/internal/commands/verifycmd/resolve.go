@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// resolveFlags are the flags that dcann resolve and dcann watch share.
+// resolveFlags are the flags that "dcann resolve" and "dcann watch" share.
 type resolveFlags struct {
 	lists.Flags
 	unverified bool
@@ -61,7 +61,6 @@ type resolveOptions struct {
 	document, keepGoing bool
 }
 
-// NewResolveCommand returns dcann resolve.
 func NewResolveCommand(s *program.Session) *cobra.Command {
 	opts := &resolveOptions{session: s}
 	c := &cobra.Command{

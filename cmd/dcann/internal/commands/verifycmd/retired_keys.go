@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// unlistedSigner describes the signing key whose absence from the trust file made verification fail, or returns "" if the failure
-// has another cause. The result is only for the error message. An old date in the bundle is no reason to trust the key, because a
-// thief of the key can choose the date.
+// unlistedSigner describes the signing key if verification failed because the trust file does not list that key. For any other
+// failure it returns "". The result is only for the error message. An old date in the bundle is no reason to trust the key,
+// because whoever steals the key can choose the date.
 func unlistedSigner(b *proof.Bundle, trust *proof.Trust, refusal error) string {
 	checkpoint, err := b.Checkpoint()
 	if err != nil {

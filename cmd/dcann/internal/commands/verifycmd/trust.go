@@ -32,7 +32,6 @@ type trustOptions struct {
 	origin, from string
 }
 
-// NewTrustCommand returns dcann trust.
 func NewTrustCommand(s *program.Session) *cobra.Command {
 	opts := &trustOptions{session: s}
 	c := &cobra.Command{
@@ -242,9 +241,9 @@ func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logD
 	return logDescription{keys: []string{key}, witnesses: about.Witnesses, checkpoint: present.Note}, err
 }
 
-// unconfirmedLog returns the newest log that the nodes report, when no leader can prove it. At least one node must report that no
-// restore is pending, and none may report a pending restore. It queries all nodes, because a node from before a restore may still
-// be running.
+// unconfirmedLog returns the newest log that the nodes report, for use when no leader can confirm the log. It requires that no
+// node reports a pending restore, and that at least one states that there is none. It queries all nodes, because a node from
+// before a restore may still be running.
 func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (logDescription, error) {
 	urls := strings.Split(s.Registry, ",")
 	descriptions := make([]wire.Registry, len(urls))

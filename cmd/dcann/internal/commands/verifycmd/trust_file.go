@@ -55,7 +55,7 @@ func replaceLogs(old string, keys []string) (string, error) {
 	return text.String(), err
 }
 
-// replaceQuorum replaces the quorum line of old, a valid trust file without witnesses, with lines.
+// replaceQuorum replaces the quorum line in old with the given lines. old must be a valid trust file without witnesses.
 func replaceQuorum(old, lines string) (string, error) {
 	var text strings.Builder
 	for line := range strings.Lines(old) {

@@ -93,9 +93,9 @@ type quorums struct {
 	statedNames map[string]string // the registry's witness names, by key
 }
 
-// ownIsWeaker reports whether some set of witnesses is a quorum in the operator's file, but not in the registry's. It tries the
-// witnesses chosen so far with each subset of rest. The two files may name a witness differently, so the chosen witnesses are in
-// ownSigned under the operator's names, and in statedSigned under the registry's.
+// ownIsWeaker reports whether some set of witnesses is a quorum in the operator's file, but not in the registry's. It combines
+// the witnesses chosen so far with each subset of rest. The two files may name a witness differently, so ownSigned holds the
+// chosen witnesses under the operator's names, and statedSigned holds them under the registry's.
 func (q quorums) ownIsWeaker(rest []proof.Witness, ownSigned, statedSigned map[string]bool) bool {
 	if q.stated.IsQuorum(statedSigned) {
 		return false

@@ -30,7 +30,6 @@ type verifyOptions struct {
 	at      string
 }
 
-// NewVerifyCommand returns dcann verify.
 func NewVerifyCommand(s *program.Session) *cobra.Command {
 	opts := &verifyOptions{session: s}
 	c := &cobra.Command{
@@ -215,7 +214,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 	return verified{answer, b}, nil
 }
 
-// verified is a bundle with what it proves.
+// verified holds a bundle and the facts that it proves.
 type verified struct {
 	*proof.Answer
 	bundle *proof.Bundle
@@ -256,7 +255,6 @@ func readArgument(s *program.Session, arg string) ([]byte, error) {
 	return s.ReadBundleOrGrant(s.Command.Context(), arg)
 }
 
-// parseBundleOrGrant returns either a bundle or a grant.
 func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 	if plain, err := input.JSON(text); err == nil { // on error, let the parsers below report the problem
 		text = plain

@@ -32,7 +32,6 @@ type watchOptions struct {
 	every   time.Duration
 }
 
-// NewWatchCommand returns dcann watch.
 func NewWatchCommand(s *program.Session) *cobra.Command {
 	opts := &watchOptions{session: s}
 	c := &cobra.Command{

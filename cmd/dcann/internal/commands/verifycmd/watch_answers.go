@@ -157,7 +157,6 @@ func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver
 	return answers, err
 }
 
-// printChanges prints the changes of one identifier.
 func printChanges(s *program.Session, e watch.Event) error {
 	if s.Output == "json" {
 		return lists.PrintJSONLine(s.Stdout, struct {

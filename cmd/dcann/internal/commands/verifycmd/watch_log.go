@@ -60,7 +60,7 @@ type logOutput struct {
 	printed uint64 // first log position not printed by this run or the one that it resumes
 }
 
-// parted tells the user to discard the changes printed after last, if any, because the registry's log has lost them.
+// parted tells the user to discard any changes printed after the given cursor, because the registry's log has lost them.
 func (o *logOutput) parted(last wire.Cursor, why error) {
 	if o.printed <= last.Next {
 		return

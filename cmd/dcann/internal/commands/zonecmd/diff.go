@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/federation/board"
 )
 
-// showProposal prints the changes that p makes to the zone base, and who must still sign. base is nil for the first proposal.
-// path is the proposal's file.
+// showProposal prints how p differs from the base zone, and who must still sign. base is nil for the first proposal. path is the
+// proposal's file.
 func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, path string) error {
 	changes := append(p.Changes(base), p.Warnings(base)...)
 	missing := p.MissingSignatures(base)
@@ -30,8 +30,8 @@ func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, 
 	})
 }
 
-// publishCommand returns the command that publishes the proposal at path. That is dcann country pack for the first proposal in a
-// directory created by dcann country init, which is recognised by the keeper's settings file.
+// publishCommand returns the command that publishes the proposal at path. For the first proposal in a directory made by "dcann
+// country init", that command is "dcann country pack". Such a directory is recognised by the keeper's settings file.
 func publishCommand(base *federation.Zone, path string) string {
 	dir := filepath.Dir(path)
 	for _, pattern := range []string{"etc/dcann/zone.env", "*/etc/dcann/zone.env"} {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/federation/board"
 )
 
-// A member of the zone's board signs what the diff of a proposal shows, so a change of any field must change the diff. The
-// test finds the fields by reflection, so it also covers new ones.
+// Members of the zone's board rely on a proposal's diff when they sign, so a change to any field must show in the diff. The test
+// finds the fields by reflection, so it also covers new ones.
 func TestProposalDiffShowsEveryField(t *testing.T) {
 	t.Parallel()
 	p := &board.Proposal{Board: &board.Board{}}

@@ -1,6 +1,6 @@
 package zonecmd
 
-// This file defines the dcann zone entry flags that add keys to the zone or drop them from it.
+// This file defines the flags of "dcann zone entry" that add keys to the zone or drop them from it.
 
 import (
 	"slices"

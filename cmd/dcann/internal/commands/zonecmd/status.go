@@ -246,8 +246,8 @@ only for the earlier history of moved passports.`,
 	return c
 }
 
-// formerLogLines returns trust file lines for the logs in which a passport may have earlier history, and which the trust file of
-// country home omits: other countries' logs and ended logs.
+// formerLogLines returns trust file lines for the logs that the home country's trust file omits: other countries' logs, and ended
+// logs. A passport may have earlier history in any of them.
 func formerLogLines(z *federation.Zone, home registry.Country) string {
 	var lines strings.Builder
 	for _, c := range z.Countries.Countries {

@@ -23,7 +23,6 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// NewCommand returns dcann zone.
 func NewCommand(s *program.Session, read board.ReadNodeFunc) *cobra.Command {
 	return cli.Group("zone", "manage the root zone, the signed list of countries",
 		`The root zone lists the network's countries, their registries' addresses and their signing keys. It
@@ -205,8 +204,8 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 	return c
 }
 
-// readCopies reads separately signed copies of a proposal, and returns the first with all their signatures merged. Signatures
-// made for a different proposal do not count towards the threshold.
+// readCopies reads separately signed copies of a proposal, and returns the first copy with the signatures of all copies merged
+// into it. Signatures made for a different proposal do not count towards the threshold.
 func readCopies(paths []string) (p *board.Proposal, err error) {
 	if len(paths) == 0 {
 		return nil, errtag.Usagef("dcann zone publish expects the file of a proposal")

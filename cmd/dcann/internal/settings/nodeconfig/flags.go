@@ -18,8 +18,7 @@ import (
 // real.
 var Clock clock.Clocks
 
-// Settings are the flags of dcann serve: the settings of node.Config, and how the process logs and reports
-// that it is ready.
+// Settings are the flags of "dcann serve". They set node.Config, and control how the process logs and how it reports readiness.
 type Settings struct {
 	settings.Flags
 	Config    node.Config
@@ -30,7 +29,6 @@ type Settings struct {
 	Backups   settings.BackupSettings
 }
 
-// Add adds all settings to f.
 func (s *Settings) Add(f *pflag.FlagSet) {
 	s.Flags.Add(f)
 	settings.AddPassphrase(f)

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// ConfigOf returns the configuration that dcann serve --config would use with this file and environment.
+// ConfigOf returns the configuration that "dcann serve --config" would use with this file and environment.
 func ConfigOf(a *program.Session, file string) (node.Config, error) {
 	config, _, err := SettingsOf(a, file)
 	return config, err
