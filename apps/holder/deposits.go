@@ -31,7 +31,7 @@ type depositNote struct {
 	Sent  time.Time `json:"sent"`
 }
 
-// inFlight is how long after it was sent a grant may still reach its gate. The request's access token expires sooner than that.
+// inFlight is the longest time that a grant may take to reach its gate. The request's access token expires before then.
 const inFlight = 15 * time.Minute
 
 func (ds *deposits) path(name string) string {

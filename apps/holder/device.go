@@ -30,9 +30,9 @@ type Device struct {
 	Transport func(organisation registry.ID) (http.RoundTripper, error)
 
 	// Send signs the draft that next returns and submits it, like wallet.Wallet.Send. If an earlier call left an unconfirmed
-	// operation, Send resubmits that operation instead. It sends to Owner.Registry, which changes when the passport moves. about
-	// is the record to change, or empty for a create operation. taken is called once the registry has accepted the operation,
-	// before the outbox is cleared.
+	// operation, Send resubmits that operation instead. It sends to Owner.Registry, which changes when the passport moves. The
+	// argument about identifies the record to change, and is empty for a create operation. The callback taken runs once the
+	// registry has accepted the operation, before the outbox is cleared.
 	Send func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
 		taken func(registry.ID) error) error
 
@@ -64,7 +64,7 @@ type Device struct {
 	// be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
 	RevokeOnly bool
 
-	replacesKeys bool // set by a recovery that removes all other devices, which may extend a history truncated by a restore
+	replacesKeys bool // set by a recovery that removes all other devices; such a recovery may extend a history that a restore truncated
 }
 
 // Passport is an opened passport. Each component calls only the components listed above it.

@@ -97,10 +97,10 @@ type export struct {
 	optional bool // no later step, such as a deletion, depends on the copy
 }
 
-// Export writes a copy of all strands to path. It continues after an unreachable vault or a corrupt file. If the
-// existing copy at path has data that a vault seems to have lost, the new copy is saved under another name. In these
-// cases, Export returns both a result and an error. It discards the new copy, and returns no result, if that copy is
-// incomplete and has only a subset of the existing one.
+// Export writes a copy of all strands to path. It continues after an unreachable vault or a corrupt file. If the existing copy at
+// path has data that a vault seems to have lost, the new copy is saved under another name. In all these cases, Export returns
+// both a result and an error. If the new copy is incomplete and is a subset of the existing one, Export discards it and returns
+// no result.
 func (ex *Exports) Export(ctx context.Context, path string) (*CopySummary, error) {
 	e, err := ex.begin(path)
 	if err != nil {

@@ -86,9 +86,9 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 	return err
 }
 
-// deletedSince returns a function that reports whether the holder has deleted or overwritten a file from an older copy, which was
-// exported at time made. The function checks the deletions that this device has recorded, and looks for the file's version in the
-// trash at the strand's vaults.
+// deletedSince returns a function that reports whether the holder has deleted or overwritten a file since an older copy was
+// exported. made is the time of that export. The function checks the deletions that this device has recorded, and looks for the
+// file's version in the trash at the strand's vaults.
 func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 	newer *copyfile.Index) func(*copyfile.Strand, copyfile.File) bool {
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // without the note, the older copy is kept, which is safe
@@ -124,8 +124,8 @@ func fileKey(s registry.Strand, name string) string {
 // maxNotedDeletions limits the size of copy.json.
 const maxNotedDeletions = 5000
 
-// noteDeletion records a file's deletion for the next export, since a vault forgets a deletion after four days, or
-// immediately. It ignores errors: without the note, the export only keeps an older copy unnecessarily.
+// noteDeletion records a file's deletion for the next export, since a vault remembers a deletion for only four days, if at all.
+// It ignores errors: without the note, the export only keeps an older copy unnecessarily.
 func noteDeletion(dev *Device, s registry.Strand, name string) {
 	note, err := readCopyNote(dev.Wallet.Dir)
 	if err != nil || note.Last == nil {

@@ -65,7 +65,7 @@ func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words 
 	return found, err
 }
 
-// These limit mergeFormer, because a vault's claim about the previous vault is unverified.
+// Limits for mergeFormer, which follows each vault's unverified claim about the previous vault.
 const (
 	maxFormer          = 32
 	formerVaultTimeout = 10 * time.Second
@@ -127,8 +127,8 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 	return found, nil
 }
 
-// companiesNamed returns the companies whose name is word. It returns nil if word also matches a company identifier or a grant
-// ID, so that a company cannot impersonate either by choosing it as its name.
+// companiesNamed returns the companies whose name equals word. It returns nil if word also matches a company identifier or a
+// grant ID, so that a company cannot mislead the holder by using such an ID as its name.
 func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
 	for _, g := range all {
 		if word == string(g.Grantee) || len(word) >= minName && strings.HasPrefix(string(g.Name), word) {

@@ -203,8 +203,8 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// takeListed returns the grant for an entry in a vault's listing, and saves the grant or its ending receipt if new.
-// known holds the store's grants at that vault. ok is as for parseListed.
+// takeListed returns the grant for an entry in a vault's listing, and saves the grant or its ending receipt if they are new.
+// known holds the saved grants for that vault. ok has the same meaning as in parseListed.
 func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[grant.Name]*Grant) (g *Grant, ok bool) {
 	g = known[held.Name]
 	if g == nil || g.Text != held.Grant {

@@ -57,7 +57,7 @@ func (fp *formerFolders) leave(s registry.Strand) error {
 	return walletdir.Write(fp.path(), leftFile{walletdir.Version, fp.left})
 }
 
-// toEnd reports whether this device must end a grant because it has moved the grant's strands away.
+// toEnd reports whether this device must end a grant because the device has moved the grant's strands to another vault.
 func (fp *formerFolders) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
 
 // behind reports whether a finished move or a recovery has left a grant without any strand. An honest gate then denies all

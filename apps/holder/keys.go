@@ -29,8 +29,8 @@ func (dev *Device) readKeys(n walletdir.KeyNames) (k keys, err error) {
 	return k, nil
 }
 
-// list adds the keys to record r, unless r already contains them. past holds the operations before r. The rotation key is added
-// with the lowest rank.
+// list adds the keys to record r, unless r already contains them. past holds the operations that precede r. The rotation key is
+// added with the lowest rank.
 func (k keys) list(r *registry.Record, past []registry.Accepted) error {
 	if rotation := k.rotation.Public().Multikey(); !r.Entitled(rotation) {
 		r.Rotation = append(r.Rotation, rotation)

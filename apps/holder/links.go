@@ -181,8 +181,8 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinksVault) (
 		vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "application/" + grant.TypAttestation})
 }
 
-// Obtain has the holder log in at an attestor, and stores the identity link that it issues. kind may be empty if the attestor
-// offers only one kind. Obtain passes the login URL to open, and wait is the timeout for the login.
+// Obtain lets the holder log in at an attestor, and stores the identity link that the attestor issues. kind may be empty if the
+// attestor offers only one kind. The callback open receives the login URL, and wait is the timeout for the login.
 func (ls *Links) Obtain(ctx context.Context, id registry.ID, kind grant.LinkKind, at LinksVault, wait time.Duration,
 	open func(name, url string)) (*Link, error) {
 	p, err := ls.parties.party(ctx, id)
@@ -231,7 +231,7 @@ func (ls *Links) Obtain(ctx context.Context, id registry.ID, kind grant.LinkKind
 	return ls.Add(ctx, a, at)
 }
 
-// Remove deletes the link that word names. word is a link's name, or a kind of which the holder has exactly one link.
+// Remove deletes an identity link. word is the link's name, or its kind if the holder has only one link of that kind.
 func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 	list, err := ls.List(ctx)
 	if err != nil {

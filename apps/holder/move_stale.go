@@ -56,9 +56,10 @@ func (c *copier) drop(ctx context.Context, name string) error {
 	return c.target.Delete(ctx, c.target.path, name)
 }
 
-// spare keeps a target file that the source no longer lists. there is the file's digest, and versions are its deleted
-// versions at the source. The holder may have overwritten the file before deleting it, so spare updates it to the last
-// deleted version. If the source cannot provide that version, spare renames the copy, since it may be out of date.
+// spare keeps a target file that the source no longer lists. The argument there is the file's digest at the target, and versions
+// lists its deleted versions at the source. The holder may have overwritten the file before deleting it, so spare updates the
+// target file to the last deleted version. If the source cannot provide that version, spare renames the target file, since it may
+// be out of date.
 func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, versions []vault.Deleted) (changed bool, err error) {
 	unsure := hasNoTrash(c.source.Session)
 	if slices.ContainsFunc(versions, func(d vault.Deleted) bool { return d.SHA256 == there }) {

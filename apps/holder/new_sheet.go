@@ -21,7 +21,8 @@ type NewSheet struct {
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
 
-	// Abandon allows this sheet even if a registry restore has lost an earlier replacement that used a different sheet.
+	// Abandon accepts this sheet even if the holder had already switched to another new sheet, and a registry restore has lost
+	// that change.
 	Abandon bool
 
 	paper   sheet.Sheet
@@ -60,8 +61,9 @@ func (n *NewSheet) open(rec *record) (err error) {
 	return n.checkUnused(rec)
 }
 
-// checkUnused rejects one of the passport's earlier sheets, which a mix-up of file names would reinstate. It accepts the current
-// sheet, so that the command can be repeated, and a sheet that a registry restore has lost.
+// checkUnused rejects a sheet that the passport has used before, so that a mix-up of file names cannot reinstate an old sheet. It
+// accepts the current sheet, so that the command can be repeated. It also accepts a sheet that a registry restore has dropped
+// from the passport.
 func (n *NewSheet) checkUnused(rec *record) error {
 	key := n.multikey()
 	if rec.current.Rotation[0] == key {
@@ -194,8 +196,8 @@ func (dev *Device) ReplaceLostSheet(ctx context.Context, next *NewSheet) (*Sheet
 	return done, dev.noteNewSheet("")
 }
 
-// noteNewSheet saves the key of an unfinished sheet replacement in owner.json. That is the only way to distinguish a repeated
-// command from one that was mistakenly given the file of the sheet being replaced.
+// noteNewSheet saves the key of an unfinished sheet replacement in owner.json. Without that key, a repeated command would look
+// the same as a command in which the user passed the old sheet's file by mistake.
 func (dev *Device) noteNewSheet(key jws.Multikey) error {
 	stored, err := walletdir.ReadOwner(dev.Wallet.Dir) // reread, because this command's --registry flag may have changed dev.Owner
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// receiptAfter returns the receipt with the number seq, which names the receipt prev as its predecessor.
+// receiptAfter returns a receipt with sequence number seq, whose predecessor is receipt number prev.
 func receiptAfter(prev, seq uint64, event grant.Event) *grant.Receipt {
 	return &grant.Receipt{
 		Name:           grant.Name(fmt.Sprint(seq)),

@@ -25,7 +25,7 @@ type RecoverOptions struct {
 	// Key returns the key to sign with. among lists every rotation key that the passport ever had.
 	Key func(among []jws.Multikey) (jws.PrivateKey, error)
 
-	// Choose decides which of the recent changes to undo. Changes before those become final. Choose is not called if nothing can
+	// Choose decides which of the recent changes to undo. All earlier changes become final. Choose is not called if nothing can
 	// be undone.
 	Choose func([]UndoableChange) (UndoChoice, error)
 
@@ -309,8 +309,8 @@ func (re *Recovery) ReviewGrants(ctx context.Context, ask bool) ([]*Grant, error
 	return left, unreached
 }
 
-// CanReissue reports whether the passport still lists a grant's strands at the grant's vault. That is false after a recovery has
-// undone their move to that vault, which would then reject a successor.
+// CanReissue reports whether the passport still lists a grant's strands at the grant's vault. It does not if a recovery has
+// undone the strands' move to that vault. The vault would then reject a successor.
 func (re *Recovery) CanReissue(g *Grant) bool {
 	if re.record.unsure != nil { // only the vault can tell
 		return true

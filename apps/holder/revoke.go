@@ -135,7 +135,7 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	var err error
 	if g.end() == nil && !g.dropped || g.atGate() {
 		g.revoking = true
-		_ = rv.store.write(g) // a full disk must not stop a revocation
+		_ = rv.store.write(g) // a full disk must not block a revocation
 		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
 	}
 

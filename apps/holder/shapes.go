@@ -21,7 +21,7 @@ var nouns = map[string][2]string{
 	"listening": {"play of music", "plays of music"}, "viewing": {"viewing", "viewings"},
 }
 
-// tally counts the records of one shape that a grant would expose.
+// tally counts the records of one shape (record type) that a grant would expose.
 type tally struct {
 	records, bad int
 	unread       int                        // the number of files that could not be read
@@ -29,7 +29,7 @@ type tally struct {
 	appended     map[[sha256.Size]byte]bool // hashes of appended records, to skip duplicates from a company's retried append
 }
 
-// wouldGive describes the records that a grant with p's shapes would currently expose in the strands at these paths.
+// wouldGive describes the records that a grant with permission p would currently expose in the strands at these paths.
 func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Permission) ([]string, error) {
 	if len(p.Shapes) == 0 || !p.Allows(grant.Read) {
 		return nil, nil

@@ -28,7 +28,7 @@ func (cs *Consent) asksEarlier(g *Grant, ask grant.Ask) bool {
 	return len(ask.Shapes) > 0 && asked != nil && ask.Since < *asked
 }
 
-// added returns the strands, at any vault, with a requested data class that the holder did not have when approving g.
+// added returns the requested strands, at any vault, that have a data class which is new since the holder approved g.
 func (cs *Consent) added(g *Grant, ask grant.Ask) []registry.Strand {
 	var decided []string
 	for _, d := range cs.record.strandsAt(cs.originalGrant(g).grant.Iat) {

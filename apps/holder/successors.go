@@ -41,7 +41,7 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 		return nil, err
 	}
 	c := old.grant.Successor(s.Gate.Now())
-	if c.Iat >= old.grant.Exp { // an expired grant can only finish a renewal that began before it expired
+	if c.Iat >= old.grant.Exp { // after a grant has expired, only a renewal that began earlier can be finished
 		there, err := su.grants.successorsAt(ctx, old.Provider, old)
 		if err != nil || len(there) == 0 {
 			return nil, cmp.Or(err, expiredError(old))

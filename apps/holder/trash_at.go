@@ -73,8 +73,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel UndeleteSe
 	return chosen
 }
 
-// versionAt returns the last version stored at or before the time at. versions must have been deleted after that time.
-// If the gate does not report Stored, it returns the first version.
+// versionAt returns the last version that was stored at or before the given time. All the versions must have been deleted after
+// that time. If the gate does not report Stored, versionAt returns the first version.
 func versionAt(at time.Time, versions []TrashItem) (best TrashItem, ok bool) {
 	for _, d := range versions {
 		if !d.Stored.After(at) && (!ok || d.Stored.After(best.Stored)) {

@@ -26,7 +26,7 @@ const (
 	// other domain. FetchTimeout bounds the number in flight.
 	pace = 20 * time.Millisecond
 
-	outage     = time.Hour        // how long the last valid offers stay listed after a refresh was due
+	outage     = time.Hour        // how long the last valid offers stay listed once their refresh is overdue
 	retryAfter = 30 * time.Second // retry delay after a country's companies could not be listed
 )
 

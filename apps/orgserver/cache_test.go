@@ -27,8 +27,8 @@ func TestCachePersistsOnlyEvidence(t *testing.T) {
 	}
 }
 
-// Every read needs the provider's record. That record must not be evicted while three times the cache's capacity in passports is
-// inserted.
+// Every read needs the provider's record, so it must not be evicted. The test inserts three times as many passports as the cache
+// can hold.
 func TestCacheDoesNotEvictFrequentlyUsedRecord(t *testing.T) {
 	c := newCache(nil)
 	put := func(i int) (k resolver.Key) {

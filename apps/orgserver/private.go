@@ -51,8 +51,8 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error
 // slowOpening is how long openWithProbes waits before it starts the temporary probe listener.
 const slowOpening = 250 * time.Millisecond
 
-// listenPrivately binds the admin socket and the monitoring address, and adds the jobs that serve them to own. It returns the
-// bound addresses in the format of the ready file.
+// listenPrivately binds the admin socket and the monitoring address. It adds the jobs that serve them to the given Parts, and
+// returns the bound addresses in the format of the ready file.
 func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {

@@ -89,8 +89,8 @@ func (s *Shop) Handler() http.Handler {
 	return httpservice.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
-// fail shows an error page. It also ends the session if the device that signed in, or that signed the grant, was removed from the
-// passport.
+// fail shows an error page. It also ends the session if the passport no longer lists the device that signed in, or the device
+// that signed the grant.
 func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	if errors.Is(p.Err, grant.KeyGone) {
 		s.endSession(w, r)
@@ -180,7 +180,7 @@ func (s *Shop) sendToWallet(w http.ResponseWriter, cookie string, request *grant
 	w.Header().Set("Location", link)
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(http.StatusSeeOther)
-	fmt.Fprintln(w, link) // for customers who approve with dcann grant approve
+	fmt.Fprintln(w, link) // for customers who approve with "dcann grant approve"
 }
 
 // back handles the wallet's response. It removes the request from the session, so the response cannot be replayed.

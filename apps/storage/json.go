@@ -17,7 +17,6 @@ func GetJSON(r Reader, key string, v any) (found bool, _ error) {
 	return err == nil, err
 }
 
-// PutJSON stores v as JSON.
 func PutJSON(t Tx, key string, v any) error {
 	text, err := json.Marshal(v)
 	if err != nil {

@@ -65,9 +65,9 @@ type Rows interface {
 // writes.
 type Reconnector interface {
 	// Generation returns a counter that increases whenever the database server may have changed, so that the gate can check for
-	// lost writes. It increases with each new connection, and when a different server responds behind a connection pooler. It
-	// increases before a read from the new server returns, and before an Update or Snapshot on that server calls its function. A
-	// call costs one atomic load.
+	// lost writes. The counter increases with each new connection, and when a different server responds behind a connection
+	// pooler. The increase happens before a read from the new server returns, and before an Update or Snapshot on that server
+	// calls its function. Calling Generation costs one atomic load.
 	Generation() uint64
 }
 

@@ -58,7 +58,6 @@ func (t *Txn) Decode(key string, value []byte, v any) bool {
 	return t.err == nil
 }
 
-// Put encodes v, and stores it.
 func (t *Txn) Put(key string, v any) {
 	value, err := t.Codec.Encode(key, v)
 	t.Fail(err)
@@ -80,8 +79,8 @@ type KeyValue[V any] struct {
 	Value V
 }
 
-// Scan returns at most n rows with the prefix. It starts after the key prefix + after. It stops before the key prefix + end,
-// unless end is empty.
+// Scan returns at most n rows with the prefix, whose keys are greater than prefix+after. If end is not empty, the keys must also
+// be less than prefix+end.
 func Scan[V any](t *Txn, prefix, after, end string, n int) (all []KeyValue[V]) {
 	if t.err != nil {
 		return nil

@@ -26,8 +26,8 @@ func (h *Host) publishOffers(list offers.List) {
 	h.offers.Store(newFile(offers.Path, mediaTypes[".json"], text))
 }
 
-// listOffers serves the same list to every visitor. It rejects query strings, so that clients never come to send search terms to
-// the host.
+// listOffers serves the same list to every visitor. It rejects query strings, so that no client gets into the habit of sending
+// search terms to the host.
 func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.RawQuery != "" {
 		return registry.Errorf(registry.Invalid, "%s accepts no query: fetch the whole list, and filter it yourself", offers.Path)

@@ -62,7 +62,7 @@ func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
 	return h.listAll(w, r, "attestors", h.attestors, "")
 }
 
-// listAll serves the merged lists of all countries, in the JSON member whose name is member. The member "unreachable" names the
+// listAll serves the merged lists of all countries, under the given JSON member name. A second member, "unreachable", names the
 // countries whose lists are incomplete.
 func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
 	countries := h.resolver.Countries(r.Context())

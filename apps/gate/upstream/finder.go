@@ -23,7 +23,6 @@ type Finder struct {
 	listings memo[[]Item]
 }
 
-// NewFinder returns a Finder with an empty cache.
 func (v *Client) NewFinder() *Finder { return &Finder{vault: v} }
 
 // Has is like Client.Has, but takes a path relative to the root.

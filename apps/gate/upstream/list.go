@@ -61,8 +61,8 @@ func (v *Client) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	return v.ListSubfolder(ctx, strings.TrimSuffix(dir, "/")+"/", "")
 }
 
-// ListSubfolder is like ListAll, but lists the subfolder name of dir, or dir itself if name is empty. Both end in a slash. A
-// missing subfolder is reported as empty only if its parent does not list it. Otherwise the error is ErrLostFolder.
+// ListSubfolder is like ListAll, but lists the named subfolder of dir, or dir itself if name is empty. Both dir and name end in a
+// slash. A missing subfolder is reported as empty only if its parent does not list it. Otherwise the error is ErrLostFolder.
 func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
 	if err := CheckPath(dir); err != nil {

@@ -50,8 +50,8 @@ func swapCase(c rune) rune {
 	return unicode.ToUpper(c)
 }
 
-// errName returns the client's error for an unusable name. does is a verb for what the upstream does with the name, such as
-// "refuses".
+// errName returns the client's error for an unusable name. The argument does is a verb, such as "refuses", that describes how the
+// upstream treats the name.
 func errName(name, does string) error {
 	return grant.Errorf(vault.Invalid, "the server behind this vault %s the name %.80q: choose another", does, name)
 }

@@ -43,9 +43,9 @@ func (v *Client) checkRoot(ctx context.Context) error {
 	}
 	discard(resp)
 
-	// A 404 for the root has two meanings. On a server that has folders, the root is missing. Such a server is WebDAV if
-	// PROPFIND got a 404 too, or Solid if it sends a Link header, which Solid does even for an absent resource. Any other
-	// server is a plain HTTP store, for which that 404 is normal.
+	// A 404 for the root has two meanings. On a WebDAV or Solid server, it means that the root is missing. A WebDAV server
+	// returns 404 to the PROPFIND too, and a Solid server sends a Link header even for an absent resource. Any other server is a
+	// plain HTTP store, for which the 404 is normal.
 	solid := resp.Header.Get("Link") != ""
 	switch status := resp.StatusCode; {
 	case isAbsent(status) && (isAbsent(davStatus) || solid):

@@ -154,9 +154,9 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// reserved reports whether a file with this name could change the upstream's access control, as Solid's .acl files and
-// Apache's .htaccess do. It also matches other spellings that a server would take for such a name. Windows ignores case,
-// trailing dots and spaces, and the suffix "::$DATA". Solid servers store the resource "x" in a file such as "x$.ttl".
+// reserved reports whether a file with this name could change the upstream's access control, as Solid's .acl files and Apache's
+// .htaccess do. It also matches other spellings that a server would treat as such a name. Windows ignores case, trailing dots and
+// spaces, and the suffix "::$DATA". Solid servers store the resource "x" in a file such as "x$.ttl".
 func reserved(name string) bool {
 	name = strings.ToLower(strings.TrimRight(name, ". "))
 	if name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") {

@@ -184,8 +184,8 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	return err
 }
 
-// checkWrite checks that the server can store a file under this name, and that the precondition check passes. at lists the
-// segments of the name that do not exist yet. old is nil unless the file exists and check is set.
+// checkWrite checks that the server can store a file under this name, and that the precondition, check, passes. The result at
+// lists the segments of the name that do not exist yet. The result old is nil unless the file exists and check is set.
 func (f folder) checkWrite(ctx context.Context, name string, check func(*File) error) (at lookup, old *File, _ error) {
 	at, err := f.find(ctx, name)
 	if err != nil {
@@ -290,8 +290,8 @@ type writeState struct {
 	locks map[string]chan struct{} // each channel is closed when its lock is released
 }
 
-// lock serialises the writes in dir whose names have the same first segment. It ignores differences such as case, because
-// the server may treat "Notes/a" and "notes/b" as being in one folder.
+// lock serialises the writes in dir whose file names have the same first segment. It ignores differences such as letter case,
+// because the server may put "Notes/a" and "notes/b" in the same folder.
 func (w *writeState) lock(ctx context.Context, dir, name string) (unlock func(), _ error) {
 	first, _, _ := strings.Cut(name, "/")
 	key := dir + fold(first)

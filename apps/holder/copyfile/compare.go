@@ -10,7 +10,7 @@ import (
 // missing.
 type Difference struct {
 	What string
-	Lost bool // there is evidence of data loss; if false, the holder may have deleted it without a trace
+	Lost bool // there is evidence of data loss; if false, the holder may have deleted the item without a trace
 }
 
 // worse returns the more serious of two differences, preferring l in a tie. Data loss is the most serious.
@@ -21,9 +21,9 @@ func (l Difference) worse(other Difference) Difference {
 	return cmp.Or(l, other)
 }
 
-// DataMissingFrom compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). deleted
-// reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing strand always counts as
-// a loss, since the holder may have removed it because its vault is gone.
+// MissingFrom compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). The
+// callback deleted reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing strand
+// always counts as a loss, since the holder may have removed it because its vault is gone.
 func (x *Index) MissingFrom(older *Index, deleted func(*Strand, File) bool) (lack Difference) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
@@ -79,8 +79,8 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Diff
 	return lack
 }
 
-// succeeds reports whether the gate stored f later than was, another version of the same file. It ignores an upstream server's
-// timestamps, because a restore resets them.
+// succeeds reports whether the gate stored f later than the argument, which is another version of the same file. It ignores an
+// upstream server's timestamps, because a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)
@@ -103,7 +103,7 @@ func compareAge(a, b File) int {
 	return a.Stored.Compare(b.Stored)
 }
 
-// DataMissingFrom is like Index.DataMissingFrom, but also compares the receipts.
+// MissingFrom is like Index.MissingFrom, but also compares the receipts.
 func (r *Reader) MissingFrom(older *Reader, deleted func(*Strand, File) bool) Difference {
 	if lack := r.Index.MissingFrom(&older.Index, deleted); lack != (Difference{}) {
 		return lack
@@ -124,7 +124,7 @@ func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
 	for _, s := range other.Strands {
 		files := cmp.Or(r.Strand(s.ID), new(Strand)).filesByName()
 		if slices.ContainsFunc(s.Files, func(f File) bool { return files[f.Name].SHA256 != f.SHA256 }) {
-			return false // DataMissingFrom would accept a later version of the file
+			return false // MissingFrom would accept a later version of the file
 		}
 	}
 	return r.MissingFrom(other, func(*Strand, File) bool { return false }) == Difference{} && r.verify(ctx) == nil

@@ -137,8 +137,8 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 	return nil
 }
 
-// readJSON decodes the named entry, and stores the result in into. v must point to the version field of into. Checking the
-// declared size against limit is enough, because package zip never reads more.
+// readJSON decodes the named entry into a value, whose version field v must point to. Checking the entry's declared size against
+// limit is enough, because package zip never reads more than that size.
 func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	e := r.entries[r.root+name]
 	if e == nil {

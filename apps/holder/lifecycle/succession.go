@@ -35,9 +35,9 @@ const (
 	Stop    Step = "stop"    // the holder made a conflicting change on another device: revoke the old grant, unless it has ended
 )
 
-// NextStep returns the next step in replacing a grant with the successor want. end is the receipt that ended the old grant, or
-// nil. successors lists the successors that already exist, from an interrupted attempt or another device. After Done or Stop,
-// revoke the grants that StraySuccessors returns.
+// NextStep returns the next step in replacing a grant with a successor whose content is want. end is the receipt that ended the
+// old grant, or nil. successors lists the successors that already exist, from an interrupted attempt or another device. After
+// Done or Stop, revoke the grants that StraySuccessors returns.
 func NextStep(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (Step, grant.Name) {
 	if end != nil {
 		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == end.Successor && s.is(want) }) {

@@ -210,7 +210,7 @@ func completeWord(typed string) string {
 	return ""
 }
 
-// Key returns the sheet's private key, whose public key must be in among. If it is not, Key tries every BIP-39 word in each
+// Key returns the sheet's private key, provided that among contains its public key. Otherwise Key tries every BIP-39 word in each
 // position, so that the error can name the wrong word. The error's kind is Invalid.
 func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 	fits := func(words []string) bool {

@@ -35,8 +35,8 @@ func TestStoreSatisfiesRowsContract(t *testing.T) {
 	})
 }
 
-// updateInOneGroup starts an Update with the function first, and blocks it until n Updates with the function later are queued
-// behind it. It returns the errors of all Updates.
+// updateInOneGroup starts one Update that runs the function first. It blocks that Update until n more are queued behind it, each
+// of which runs the function later. It returns the errors of all Updates.
 func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
 	results := make(chan error, n)
 	errs = append(errs, s.Update(t.Context(), func(tx storage.Tx) error {

@@ -24,8 +24,8 @@ import (
 // bbolt rebuilds it by walking all pages in use.
 
 const (
-	// maxFreelist is the length, in pages, of the longest freelist that a commit writes. At this length, a small commit writes
-	// about four times as many bytes as usual. Only Close writes a longer freelist.
+	// maxFreelist is the most free pages that the freelist may list for a commit to write it. At this length, a small commit
+	// writes about four times as many bytes as usual. Only Close writes a longer freelist.
 	maxFreelist = 8192
 
 	// shortFreelist replaces maxFreelist during a Snapshot and on a full disk. A Snapshot pins every copy of the freelist, so a

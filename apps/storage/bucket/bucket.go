@@ -31,8 +31,8 @@ type Options struct {
 	// InstanceCredentials allows falling back to the role of this machine, container or pod, which requires a request to the
 	// cloud's metadata service.
 	InstanceCredentials bool `flag:"bucket-instance-role" help:"if no credentials are set, get this machine's from the cloud metadata service"`
-	// TempDir is where an upload buffers its current part of up to 8 MiB, when other uploads use all 64 MiB of the memory
-	// buffers. The default is os.TempDir.
+	// TempDir is where an upload buffers its current part (up to 8 MiB) when other uploads occupy all 64 MiB of memory buffers.
+	// The default is os.TempDir.
 	TempDir string
 }
 
@@ -84,7 +84,6 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// connect creates the S3 client.
 func (s *Store) connect(o Options) (err error) {
 	s.client, err = s3.Connect(s3.Options{Endpoint: o.Endpoint, Region: o.Region, InstanceCredentials: o.InstanceCredentials,
 		Setting: "bucket", Owner: "the gate"})

@@ -31,7 +31,7 @@ func Postgres(t testing.TB) (database func(testing.TB) string) {
 	}
 }
 
-// CopyDatabase copies the database at the URL from into the empty database at the URL to, with pg_dump and psql.
+// CopyDatabase copies one database into another, empty one, with pg_dump and psql. from and to are their URLs.
 func CopyDatabase(t testing.TB, from, to string) {
 	t.Helper()
 	client := newServer(t) // never started; used only to run the client programs

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// start runs a server until the test ends, and returns once ready succeeds. At cleanup it sends the signal stop, which lets the
-// server stop its workers and free their shared resources.
+// start runs a server until the test ends, and returns once ready succeeds. At cleanup it sends the given stop signal, so that
+// the server can stop its workers and free their shared resources.
 func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) *proc.Process {
 	t.Helper()
 	p := proc.Start(t, cmd)

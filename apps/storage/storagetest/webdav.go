@@ -83,7 +83,7 @@ func SabreWebDAV(t testing.TB) (base string) {
 		fastcgi_request_buffering off; fastcgi_pass unix:DIR/fpm.sock;`)
 }
 
-// RcloneWebDAV starts rclone serve webdav with case-insensitive file names, as on macOS and Windows.
+// RcloneWebDAV starts "rclone serve webdav" with case-insensitive file names, as on macOS and Windows.
 func RcloneWebDAV(t testing.TB) (base string) {
 	t.Helper()
 	d := newDAV(t)

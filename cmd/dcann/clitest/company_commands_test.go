@@ -91,7 +91,7 @@ func TestAttestFailsUntilAttestorIsAccredited(t *testing.T) {
 	attest().expect(program.ExitOK)
 }
 
-// checkSettings runs dcann config check on the common settings of an organisation's server, plus the YAML in own.
+// checkSettings runs "dcann config check" on the common settings of an organisation's server, plus the role's own YAML settings.
 func checkSettings(t *testing.T, role, own string) commandResult {
 	text := fmt.Sprintf("%s: %s\nsign-key: %s\ntrust: %s\ndata: %s\n%s", role, unregisteredID, keyFileOf(t, testkit.Key()),
 		privateFile(t, "log "+rogue.New().VerifierKey()+" https://registry.example\nquorum none\n"), t.TempDir(), own)
@@ -146,7 +146,7 @@ func TestConfigCheckRejectsUnknownMemberInQuestionsFile(t *testing.T) {
 	}
 }
 
-// runAgainstCoalition runs a dcann coalition subcommand against a fake admin socket, which always responds with answer.
+// runAgainstCoalition runs a subcommand of "dcann coalition" against a fake admin socket, which always responds with answer.
 func runAgainstCoalition(t *testing.T, command string, answer any) commandResult {
 	dir := testkit.SocketDir(t)
 	admin := "unix:" + filepath.Join(dir, "s")

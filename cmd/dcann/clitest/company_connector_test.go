@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// connector init registers a company and writes its settings, and can be repeated to update the registration. The last
+// "dcann connector init" registers a company and writes its settings, and can be repeated to update the registration. The last
 // arguments of expectOutput are patterns that the output must match.
 func TestConnectorInit(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestConnectorInit(t *testing.T) {
 		expectOutput(t, env, other+f.file("d")+" --url https://id.shop.example", program.ExitOK, "has accredited")
 		expectOutput(t, env, other+f.file("e")+" --url https://other.example", program.ExitUsage, "not on the company's domain")
 
-		// Each case makes one replacement in the generated config file. config check must then report the given error.
+		// Each case makes one replacement in the generated config file. "dcann config check" must then report the given error.
 		for _, c := range []struct{ old, new, complaint string }{
 			{"  profile: {}", "  profile: {monhts: 1}", `scopes: profile: there is no setting "monhts" \(line \d+\).*months`},
 			{"  profile: {}", "  profile: {}\n  profile: {}", "appears twice"},

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The test follows one grant from the company's side: it requests the grant, reads, appends, follows a move to another vault, and
-// gives the grant up. addHolder stores "shoes" in 2026.json, and fetchArgs builds the shop's command line for a subcommand of
-// dcann fetch.
+// The test follows one grant from the company's side. The company requests the grant, reads, appends, follows a move to another
+// vault, and gives the grant up. addHolder stores "shoes" in 2026.json, and fetchArgs builds the shop's command line for a
+// subcommand of "dcann fetch".
 func TestCompanyRequestsGrantReadsAndFollowsVaultMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -31,7 +31,7 @@ func TestCompanyRequestsGrantReadsAndFollowsVaultMove(t *testing.T) {
 		order := shop.file("order.json")
 		writeText(t, order, "hat")
 
-		// dcann fetch grant succeeds only if the wallet's response approves this very request.
+		// "dcann fetch grant" succeeds only if the wallet's response approves this very request.
 		link := shop.mustRun(d.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
 		shop.expectExit(program.ExitRefused, "access-denied", d.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
@@ -62,7 +62,7 @@ func TestCompanyRequestsGrantReadsAndFollowsVaultMove(t *testing.T) {
 		shop.expectExit(program.ExitRefused, "outside-grant", d.fetchArgs("get", file, second.url+"s/x/2026.json")...)
 		alice.expectStdout("hat", "vault", "get", "purchases/"+shop.mustRun(d.fetchArgs("append", file, order)...))
 
-		// The output of dcann token works with any HTTP client.
+		// The output of "dcann token" works with any HTTP client.
 		r, err := http.NewRequest(http.MethodGet, urls[0], nil)
 		d.check(err)
 		r.Header.Set("Authorization", "Bearer "+shop.mustRun(append([]string{"token"}, d.shopArgs(file)...)...))
@@ -120,7 +120,7 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 		d := newDeployment(t)
 		shop := d.orgAdmin
 
-		// Each expected error text maps to the flags of dcann request that cause it.
+		// The map key is the expected error text, and the value is the "dcann request" flags that cause the error.
 		for text, flags := range map[string][]string{
 			`--life "3M": expected`:              {"--life", "3M"},
 			"expected P1D to P397D":              {"--life", "P398D"},

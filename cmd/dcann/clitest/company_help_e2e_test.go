@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// TestCommandsInCompanyHelpWorkInNonTestCountry types the commands of dcann help companies into a shell. The test adds only what the
-// operator and a customer do, and the registry's URL.
+// TestCommandsInCompanyHelpWorkInNonTestCountry runs the commands that "dcann help companies" shows, in a shell. The test adds
+// only the registry's URL, and the steps of the operator and a customer.
 func TestCommandsInCompanyHelpWorkInNonTestCountry(t *testing.T) {
 	t.Parallel()
 	if !runInNetworkNamespace(t, "127.0.0.1 localhost org.example\n") {

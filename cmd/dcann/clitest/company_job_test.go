@@ -66,7 +66,7 @@ func TestProveVerifiesProofOnlyIfTrustFlagIsGiven(t *testing.T) {
 		}
 		expectOutput(t, nil, "prove --trust "+p.writeFile("url.txt", withURL.String())+" "+id, program.ExitOK, id)
 
-		// prove ignores DCANN_TRUST, which may have been set for other commands.
+		// "dcann prove" ignores DCANN_TRUST, which may have been set for other commands.
 		p.env = []string{"DCANN_TRUST=" + foreign}
 		p.runLine("prove %s", id)
 	})

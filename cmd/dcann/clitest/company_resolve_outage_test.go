@@ -21,7 +21,7 @@ import (
 type outageList struct {
 	flags      []string
 	own, mixed string // one ID per line: the passports of xz, alone or mixed with 60 of xa
-	abroad     string // own, mixed with 60 passports of xz whose provider is in xa
+	abroad     string // the passports in own, mixed with 60 passports of xz whose provider is in xa
 }
 
 // newOutageList starts the nodes of both countries. fault sees each request to xz first, with its sequence number, and returns
@@ -62,7 +62,7 @@ func neverRespond(r *http.Request) bool {
 	return true
 }
 
-// want runs dcann resolve on list, and checks the exit code, the number of resolved rows and the elapsed time.
+// want runs "dcann resolve" on list, and checks the exit code, the number of resolved rows and the elapsed time.
 func (l outageList) want(t *testing.T, list string, code, rows int, limit time.Duration, flags ...string) {
 	t.Helper()
 	var out, messages bytes.Buffer

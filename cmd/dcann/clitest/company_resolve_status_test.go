@@ -61,7 +61,7 @@ func TestUnaccreditedOrganisationIsNeverShownAsActive(t *testing.T) {
 	})
 }
 
-// Even with --unverified, resolve must pass on a resolver's warnings: for one identifier, for several, and in CSV.
+// Even with --unverified, "dcann resolve" must pass on a resolver's warnings: for one identifier, for several, and in CSV.
 func TestResolveUnverifiedShowsResolverWarnings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

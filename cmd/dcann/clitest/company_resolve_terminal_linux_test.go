@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Without a trust file, resolve warns that the response is unverified, but only if its output is a terminal.
+// Without a trust file, "dcann resolve" warns that the response is unverified, but only if its output is a terminal.
 func TestResolveWithoutTrustFileWarnsOnlyInTerminal(t *testing.T) {
 	terminal, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// resolveList runs dcann resolve with list on stdin.
+// resolveList runs "dcann resolve" with list on stdin.
 func resolveList(t *testing.T, url, list string, flags ...string) (code int, stdout, stderr string) {
 	var out, log bytes.Buffer
 	args := append([]string{"resolve", "-"}, flags...)
@@ -107,7 +107,7 @@ func TestResolveListSummarisesFailures(t *testing.T) {
 		"one is rate-limited": {[]registry.Kind{registry.Quota, registry.NotFound}, program.ExitUnavailable,
 			"quota: %s: 2 not-found, 1 quota"},
 	} {
-		// Lookups 1 and 3 are refused with the last of the case's kinds, and lookup 2 with the first.
+		// Lookups 1 and 3 fail with the last error kind in tt.kinds, and lookup 2 fails with the first.
 		url := listServer(t, func(n int, id string) wire.ResolveLine { return refusedLine(tt.kinds[n%len(tt.kinds)], id) })
 		want := fmt.Sprintf(tt.want, "3 of 3 identifiers were not resolved")
 		code, _, stderr := resolveList(t, url, strings.Repeat(string(registry.NewID("xz", registry.OpIDOf([32]byte{})))+"\n", 3))

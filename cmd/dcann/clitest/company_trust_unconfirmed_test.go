@@ -36,8 +36,8 @@ func describedNode(t *testing.T, description func() string, reads http.HandlerFu
 	return node.URL
 }
 
-// The fake nodes report which log they serve, but no leader confirms it. dcann trust and dcann zone entry may print that log only
-// if no node has a pending restore. trust_after_restore.txtar tests this on a real cluster.
+// The fake nodes report which log they serve, but no leader confirms it. "dcann trust" and "dcann zone entry" may print that log
+// only if no node has a pending restore. trust_after_restore.txtar tests this on a real cluster.
 func TestTrustWithoutLeaderFailsIfRestoreIsPending(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
@@ -102,7 +102,7 @@ func TestTrustWithoutLeaderFailsIfRestoreIsPending(t *testing.T) {
 	})
 }
 
-// dcann trust --from FILE queries the URL in FILE, unless --registry or DCANN_REGISTRY names another. In that case it still
+// "dcann trust --from FILE" queries the URL in FILE, unless --registry or DCANN_REGISTRY names another. In that case it still
 // checks the file's URL, and warns if that URL does not serve the log.
 func TestTrustFromFlagDefaultsToURLInTrustFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

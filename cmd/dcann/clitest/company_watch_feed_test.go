@@ -50,8 +50,8 @@ func newWatchedCountry(t *testing.T, code registry.Country) *watchedCountry {
 	return c
 }
 
-// watchScene is the fixture for dcann watch: a company whose customers' passports are in one country, and whose customers'
-// provider is in another.
+// watchScene is the fixture for "dcann watch". A company's customers have their passports in one country, and their provider in
+// another.
 type watchScene struct {
 	*person
 	home, abroad *watchedCountry
@@ -60,8 +60,8 @@ type watchScene struct {
 	watch        backgroundCommand
 }
 
-// enoughToFollow is a customer count at which dcann watch follows a registry's log instead of polling, even after a few customers
-// are removed.
+// enoughToFollow is a number of customers that is large enough for "dcann watch" to follow a registry's log instead of polling,
+// even after a few customers are removed.
 const enoughToFollow = 105
 
 func newWatchScene(t *testing.T, customers int) *watchScene {
@@ -127,7 +127,7 @@ func (s *watchScene) startTable() {
 	s.expectUsable("the first results", len(s.customers), "grant-1")
 }
 
-// usable replays the output of dcann watch so far, like the example consumer in the manual. It returns the records that are
+// usable replays the output of "dcann watch" so far, like the example consumer in the manual. It returns the records that are
 // currently fresh enough to use.
 func (s *watchScene) usable() map[registry.ID]string {
 	type line struct {
@@ -166,7 +166,7 @@ func (s *watchScene) usable() map[registry.ID]string {
 	return records
 }
 
-// expectUsable checks that exactly want usable records contain text.
+// expectUsable checks that the number of usable records that contain text equals want.
 func (s *watchScene) expectUsable(when string, want int, text string) {
 	s.t.Helper()
 	got := 0
@@ -180,7 +180,7 @@ func (s *watchScene) expectUsable(when string, want int, text string) {
 	}
 }
 
-// expectRemovedKey removes a customer's key, waits for the duration after, and checks that dcann watch has reported the new
+// expectRemovedKey removes a customer's key, waits for the given duration, and checks that "dcann watch" has reported the new
 // record.
 func (s *watchScene) expectRemovedKey(when string, id registry.ID, after time.Duration) {
 	s.t.Helper()
@@ -369,7 +369,7 @@ func TestWatchLosesNoChangeWhenInterrupted(t *testing.T) {
 	})
 }
 
-// checkWatchLosesNoChange removes keys between and during runs of dcann watch, and checks that each removal is reported.
+// checkWatchLosesNoChange removes keys between and during runs of "dcann watch", and checks that each removal is reported.
 // runAndKill performs one interrupted run, and returns its output.
 func checkWatchLosesNoChange(t *testing.T, runAndKill func(s *watchScene, random *rand.Rand, meanwhile func()) string) {
 	t.Logf("SEED=%d", testkit.FaultSeed())

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// dcann watch keeps separate state for each list. A list on stdin has no file name to identify it, but editing the list must
-// still not cause a passport change to be missed.
+// "dcann watch" keeps separate state for each list. A list on stdin has no file name to identify it. Even so, the command must
+// not miss a passport change when that list is edited.
 func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
@@ -32,7 +32,7 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 			p.mustRun("passport", "update", "--yes", "--key", p.file("a.pem"), flag, value, alice)
 		}
 
-		// watch runs dcann watch once, with typed as its arguments and piped as the lines of stdin.
+		// watch runs "dcann watch" once. typed holds the command's arguments, and piped holds the lines of its stdin.
 		watch := func(typed string, piped ...string) commandResult {
 			var stdout, stderr strings.Builder
 			args := []string{"watch", "--unverified", "--until-now", "--registry", address, "--wallet", p.file("company")}
@@ -77,8 +77,9 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 	})
 }
 
-// dcann watch DID prints the same entries as a read of the whole log, but fetches only the entries near the record's own. That
-// reveals the identifiers to the registry, so the command does it only for a few identifiers and a long log.
+// "dcann watch DID" prints the same entries as a read of the whole log, but fetches only the record's entries and their
+// neighbours. That reveals the identifiers to the registry, so the command takes this shortcut only for a few identifiers and a
+// long log.
 func TestWatchOfFewRecordsDoesNotReadWholeLongLog(t *testing.T) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
@@ -153,7 +154,7 @@ func TestWatchOfFewRecordsDoesNotReadWholeLongLog(t *testing.T) {
 	}
 }
 
-// A restored registry starts a new log, which the old trust file does not list. dcann watch reports each problem once, and
+// A restored registry starts a new log, which the old trust file does not list. "dcann watch" reports each problem once, and
 // recovers without a restart when the file is updated.
 func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -23,7 +23,7 @@ var nonHolderCommands = []string{
 	"wallet serve systemd-unit",
 }
 
-// holderCommands returns the commands that the help lists for holders, and those of dcann strand.
+// holderCommands returns the commands that the help lists for holders, and the subcommands of "dcann strand".
 func holderCommands() (names []string) {
 	all := documentedCommands()
 	groups := help.Groups(all[0])
@@ -55,7 +55,7 @@ func readOnlyAction(args ...string) func(*proxyFixture) action {
 	return func(f *proxyFixture) action { return f.anyCustomer().action(args...) }
 }
 
-// thenPrints makes the action verify its effect by running the command args, and looking for text in the output.
+// thenPrints sets the action's check: the command line in args must print text.
 func (a action) thenPrints(text string, args ...string) action {
 	return a.verifiedBy(func() bool { return strings.Contains(a.user.mustRun(args...), text) })
 }

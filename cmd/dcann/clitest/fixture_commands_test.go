@@ -68,7 +68,7 @@ func (p *person) resultOf(format string, args ...any) commandResult {
 	return commandResult{p.t, code, stdout, stderr}
 }
 
-// nodeFlagsFor returns dcann cluster init flags that declare one node for each digit in numbers.
+// nodeFlagsFor returns the flags for "dcann cluster init" that declare one node for each digit in numbers.
 func nodeFlagsFor(flag, numbers string) (flags string) {
 	for _, n := range numbers {
 		flags += " " + flag + strings.ReplaceAll(" n#=127.0.0.1:750#,127.0.0.1:740#", "#", string(n))

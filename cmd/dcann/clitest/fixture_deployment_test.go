@@ -264,7 +264,7 @@ func (d *deployment) shopArgs(args ...string) []string {
 	return slices.Concat([]string{"--trust", trust, "--key", d.orgAdmin.file("Corner Shop sign")}, args)
 }
 
-// requestArgs returns the arguments of the dcann request command with which the shop requests access to purchases.
+// requestArgs returns the "dcann request" command line with which the shop requests access to purchases.
 func (d *deployment) requestArgs(flags ...string) []string {
 	defaults := []string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back", string(d.shop.ID)}

@@ -31,7 +31,7 @@ func smallDisk(t *testing.T, mib int) string {
 	return dir
 }
 
-// fillDisk writes a filler file in dir until the free space is down to left bytes, and returns the file's path.
+// fillDisk writes a filler file in dir until only the given number of bytes is free, and returns the file's path.
 func fillDisk(t *testing.T, dir string, left int64) string {
 	t.Helper()
 	path := filepath.Join(dir, "filler")

@@ -31,7 +31,7 @@ func newEmigrant(t *testing.T, countries ...string) *emigrant {
 		e.urls[country] = "http://" + freeAddress(t)
 	}
 	e.person = newPerson(t, e.urls["xa"])
-	e.dir = testkit.SocketDir(t) // a short path, since cluster init checks the admin sockets' paths
+	e.dir = testkit.SocketDir(t) // a short path, since "cluster init" checks the admin sockets' paths
 	for _, key := range []string{"board", "online", "safe", "phone", "next", "thief"} {
 		e.runLine("key new --out ./%s", key)
 	}
@@ -112,12 +112,12 @@ func (e *emigrant) restore(country string) {
 	time.Sleep(5 * time.Second) // virtual time, in which all nodes refresh the zone
 }
 
-// in returns the arguments that run a dcann passport subcommand against a country's registry.
+// in returns the arguments that run a subcommand of "dcann passport" against a country's registry.
 func (e *emigrant) in(country, command string) []string {
 	return e.words("passport %s --registry %s %s", command, e.urls[country], e.id)
 }
 
-// do runs a dcann passport subcommand that must succeed, with --yes to skip confirmation prompts.
+// do runs a subcommand of "dcann passport" that must succeed. It adds --yes to skip confirmation prompts.
 func (e *emigrant) do(country, command string) string {
 	e.t.Helper()
 	if !strings.HasPrefix(command, "check") {
@@ -142,8 +142,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the record that a restore brought back. Its history is then longer than the history that ended in
-// the lost move.
+// eraseRestoredRecord erases the record that a restore brought back. That makes the record's history longer than the lost
+// history, which ended in a move.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

@@ -39,7 +39,7 @@ func fillEveryField[T any](t *testing.T, values fieldValues) filledValue[T] {
 	return filled
 }
 
-// expectNoticed checks that the comparison differs detects a change in each field, except for the ignored fields.
+// expectNoticed checks that the given comparison function detects a change in each field, except for the ignored fields.
 func (f filledValue[T]) expectNoticed(t *testing.T, where string, differs func(T) bool, ignored ...string) {
 	t.Helper()
 	if differs(f.value) {

@@ -14,8 +14,8 @@ import (
 // This file has a working command line for each command whose help lists --trust, --timeout or --retry. The tests in
 // program_guard_flags_e2e_test.go run them against another registry's trust file, an unresponsive server and a closed port.
 
-// guardLines holds the command lines of the commands that no actionTable covers. guardFixture defines their variables. Any
-// address other than the registry's is written $server, or $admin for an admin socket.
+// guardLines holds a command line for each command that no actionTable covers. guardFixture defines the variables in these lines.
+// $server stands for any address other than the registry's, and $admin for an admin socket.
 var guardLines = map[string]string{
 	"attest":                "attest --attestor $attestor --sign-key $attestorKey --kind passport --claim family_name=Berg $bob",
 	"attestor release":      "attestor release --admin $admin --yes customer",

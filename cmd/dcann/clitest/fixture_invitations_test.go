@@ -38,7 +38,7 @@ func (s *storage) addFolder(folder string) string {
 	return folder
 }
 
-// readCodes parses the CSV output of dcann gate invite, and returns the invitation codes by account. It fails the test if an
+// readCodes parses the CSV output of "dcann gate invite", and returns the invitation codes by account. It fails the test if an
 // account has several rows.
 func readCodes(t *testing.T, path string, separator rune) map[string]string {
 	t.Helper()
@@ -55,8 +55,8 @@ func readCodes(t *testing.T, path string, separator rune) map[string]string {
 	return codes
 }
 
-// liveProvider is an accredited provider in a test country. Its gate was set up with dcann gate init, and runs in front of its
-// existing storage.
+// liveProvider is an accredited provider in a test country. Its gate was set up with "dcann gate init", and runs in front of the
+// provider's existing storage.
 type liveProvider struct {
 	*person
 	storage      *storage

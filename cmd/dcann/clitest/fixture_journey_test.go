@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// runJourney plays one random sequence of moves, key changes, backups and restores. The fault seed and run determine the
-// sequence.
+// runJourney plays one random sequence of moves, key changes, backups and restores. The sequence is determined by the fault seed
+// and the run number.
 func runJourney(t *testing.T, run uint64) {
 	inVirtualTime(t, func(t *testing.T) {
 		t.Logf("SEED=%d, run %d", testkit.FaultSeed(), run)
@@ -106,7 +106,7 @@ func (j *journey) noteChange(isArrival bool) {
 	}
 }
 
-// backUpDuringTransfer begins a move, and backs up the old country before it closes the passport.
+// backUpDuringTransfer begins a move, and backs up the old country's registry before that registry closes the passport.
 func (j *journey) backUpDuringTransfer(to string) {
 	j.t.Logf("%s is backed up during a transfer", j.home())
 	j.expectExit(3, "step 1 of 4 is done", j.in(j.home(), "move --yes --key ./safe --wait 0 --to "+to)...)
@@ -138,8 +138,9 @@ func (j *journey) changeKey() {
 	j.addReader()
 }
 
-// isBeyondRepair reports whether restoring country would lose a change that the holder cannot repair. That is an arrival from a
-// country to which the passport has since returned, or a closing in country if the passport has since returned there.
+// isBeyondRepair reports whether restoring country would lose a change that the holder cannot repair. There are two such changes:
+//   - the passport's arrival from another country, if the passport has since returned to that other country;
+//   - the passport's closing in the restored country, if the passport has since returned there.
 func (j *journey) isBeyondRepair(country string) bool {
 	lost := j.unsaved[country]
 	if lost.isClosing {

@@ -73,7 +73,7 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 // it does not reveal the secret in the clerk page's link.
 var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
 
-// startClerkPage runs dcann org desk, and returns the clerk page's link.
+// startClerkPage runs "dcann org desk", and returns the clerk page's link.
 func startClerkPage(t testing.TB, registry, dir, address string, flags ...string) (link string, stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan string)

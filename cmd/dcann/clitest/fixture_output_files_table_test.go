@@ -54,7 +54,7 @@ func keepsLines(_ *writerFixture, was, now string) bool {
 	return strings.HasPrefix(now, was) && strings.HasSuffix(now, "\n")
 }
 
-// keepsAnswer reports whether the state file of dcann watch still has an entry for Alice's passport.
+// keepsAnswer reports whether the state file of "dcann watch" still has an entry for Alice's passport.
 func keepsAnswer(f *writerFixture, _, now string) bool {
 	state, err := recorddiff.Open(f.alice.writeFile("state", now))
 	if err != nil {

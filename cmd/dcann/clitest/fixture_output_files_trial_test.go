@@ -112,8 +112,8 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver resets $leaver, the holder that passport close acts on. If the command has deleted that holder's files, the next
-// run gets a new holder.
+// replaceLeaver resets $leaver, the holder whose passport "dcann passport close" closes. If the command has deleted that holder's
+// files, the next run gets a new holder.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
 		return

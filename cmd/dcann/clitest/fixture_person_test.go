@@ -110,7 +110,7 @@ func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 		t.Fatal(err)
 	}
 
-	p := &person{t: t, dir: testkit.SocketDir(t)} // a short path, because cluster init checks the admin sockets' paths
+	p := &person{t: t, dir: testkit.SocketDir(t)} // a short path, because "cluster init" checks the admin sockets' paths
 	backend := httputil.NewSingleHostReverseProxy(to)
 	p.registryProxy = newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if handle := p.postInterceptor.Load(); handle != nil && r.Method == http.MethodPost {
@@ -272,8 +272,8 @@ func (p *person) secondDevice(d *deployment) *person {
 	return other
 }
 
-// retryUntilSuccess repeats a command as long as it exits with ExitUnavailable, and returns its stdout. The test fails if the
-// command succeeds after fewer than atLeast such failures.
+// retryUntilSuccess repeats a command as long as it exits with ExitUnavailable, and returns its stdout. atLeast is the minimum
+// number of such failures that the test expects.
 func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 	p.t.Helper()
 	for interrupted := range 20 {

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// nodeProcess is dcann serve in a process of its own. Its data directory remains after it ends.
+// nodeProcess runs "dcann serve" in a separate process. The data directory outlives the process.
 type nodeProcess struct {
 	*proc.Process
 	t      *testing.T
@@ -79,8 +79,8 @@ type acknowledged struct {
 	seq uint64
 }
 
-// writePassport creates a passport, and then updates it the given number of times. It passes every acknowledged operation to
-// each, and stops at the first error.
+// writePassport creates a passport, and then updates it the given number of times. It passes every acknowledged operation to the
+// callback, and stops at the first error.
 func writePassport(ctx context.Context, c *client.Client, changes int, each func(acknowledged)) error {
 	key := testkit.Key()
 	content := registry.Content{Act: registry.Create, Country: "xz"}

@@ -97,7 +97,7 @@ var holderActions = actionTable{
 		link := f.requestLink()
 		before := c.liveGrants(f.first)
 
-		// An approval has taken effect, but its response was lost. deny must end that grant.
+		// An approval has taken effect, but its response was lost. "grant deny" must end that grant.
 		f.try(c.action("grant", "approve", "--yes", link), faultproxy.Rule{Fault: faultproxy.Named("lost"), Match: isDeposit})
 		return c.action("grant", "deny", link).verifiedBy(func() bool { return slices.Equal(c.liveGrants(f.first), before) })
 	},
@@ -244,7 +244,7 @@ func (c *customer) addUndepositedGrant() string {
 	return string(g.Name)
 }
 
-// fetchAction prepares a dcann fetch subcommand, which the shop runs with a new grant.
+// fetchAction prepares a subcommand of "dcann fetch", which the shop runs with a new grant.
 func fetchAction(what string, args ...string) func(*proxyFixture) action {
 	return func(f *proxyFixture) action {
 		_, file := f.anyCustomer().grantToShop()

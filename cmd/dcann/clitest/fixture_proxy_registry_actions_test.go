@@ -10,8 +10,8 @@ import (
 // The two actions in this file (see program_proxy_faults_test.go) take effect at the registry, so they must succeed despite any
 // fault at a gate. Their output must then warn about the steps that the gate has not confirmed.
 
-// removeStrandAction prepares a strand remove. The command must remove the strand, and its grant must end no later than the next
-// command.
+// removeStrandAction prepares "dcann strand remove". The command must remove the strand, and the strand's grant must end no later
+// than the next command.
 func removeStrandAction(f *proxyFixture) action {
 	c := f.newCustomer()
 	name, _ := c.grantToShop()
@@ -26,8 +26,8 @@ func removeStrandAction(f *proxyFixture) action {
 	return a
 }
 
-// recoverWalletAction prepares a wallet recover. The command must list the holder's grant on the new device, and the gate must
-// then reject the old device's key.
+// recoverWalletAction prepares "dcann wallet recover". The command must list the holder's grant on the new device, and the gate
+// must then reject the old device's key.
 func recoverWalletAction(f *proxyFixture) action {
 	c := f.newCustomer()
 	device := newPerson(f.t, f.address)

@@ -195,7 +195,8 @@ func (f *proxyFixture) countMembers() (n int) {
 	return n
 }
 
-// telecom returns the identifier of an attestor that uses dcann demo login as its identity provider. It starts both on first use.
+// telecom returns the identifier of an attestor that uses "dcann demo login" as its identity provider. It starts both servers on
+// first use.
 func (f *proxyFixture) telecom() string {
 	if f.telecomID != "" {
 		return f.telecomID

@@ -111,7 +111,7 @@ type callSite [64]uintptr
 // try runs an action once, with rule set on the proxy.
 func (f *proxyFixture) try(a action, rule faultproxy.Rule) outcome { return f.tryAt(a, rule, nil) }
 
-// tryAt is like try. If only is not nil, it applies rule only to the requests from that call site.
+// tryAt is like try. If a call site is given, rule applies only to the requests from that site.
 func (f *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) outcome {
 	var mu sync.Mutex
 	var site callSite

@@ -40,8 +40,8 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 }
 
 // expectExport exports the vault to copy.zip, and checks the exit code. want is the expected content of purchases/2026.json in
-// copy.zip. beside is that file's expected content in each extra archive that the command must write. expectExport then removes
-// the extra archives.
+// copy.zip. The remaining arguments give that file's expected content in each extra archive that the command must write.
+// expectExport then removes the extra archives.
 func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	d.t.Helper()
 	const entry = "purchases/2026.json"
@@ -64,8 +64,8 @@ func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	time.Sleep(time.Second)
 }
 
-// checkUndeleteAfterRollback moves a strand, rolls the new vault back to just before its nth write of that move, and
-// expects vault undelete to recover all files. It returns false if the move has fewer writes.
+// checkUndeleteAfterRollback moves a strand, rolls the new vault back to just before the move's nth write there, and expects
+// "vault undelete" to recover all files. It returns false if the move has fewer writes.
 func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 	d := newTwoDevices(t)
 	snapshot, restore := d.withSnapshots(d.newVault)

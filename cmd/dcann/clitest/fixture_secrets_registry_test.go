@@ -54,8 +54,8 @@ func (o *soleOperator) saveProof(name string) {
 	o.writeFile(name+".trust.txt", textOf(o.file("trust.txt")))
 }
 
-// leakOfSigner builds the leak for a checkpoint key or a witness key. After the remedy, a proof saved earlier must still verify
-// with the trust file that was saved with it.
+// leakOfSigner builds the test case for a leaked checkpoint key or witness key. After the remedy, a proof saved earlier must
+// still verify with the trust file that was saved with it.
 func (o *soleOperator) leakOfSigner(kind string, remedy func()) leak {
 	o.saveProof("old")
 	return leak{

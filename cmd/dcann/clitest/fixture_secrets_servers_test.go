@@ -114,7 +114,8 @@ func leakBackupKey(t *testing.T) leak {
 	}
 }
 
-// runningConnector is a running dcann connector, configured by connector init in the subdirectory c of orgAdmin's directory.
+// runningConnector is a running connector. "dcann connector init" has written its configuration to the subdirectory c of
+// orgAdmin's directory.
 type runningConnector struct {
 	*deployment
 	issuer, api, admin string
@@ -132,7 +133,7 @@ const connectorCallback = "http://localhost:3000/callback"
 
 func startConnector(t *testing.T) *runningConnector { return newDeployment(t).startConnector("") }
 
-// startConnector runs connector init with the extra flags, accredits the company, and starts the connector.
+// startConnector runs "dcann connector init" with the extra flags, accredits the company, and starts the connector.
 func (d *deployment) startConnector(flags string) *runningConnector {
 	t := d.t
 	short := testkit.SocketDir(t)

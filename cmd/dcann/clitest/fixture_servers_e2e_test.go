@@ -35,7 +35,7 @@ type serverCase struct {
 	ignoredEnv    string // environment variables that it must ignore, without the DCANN_ prefix
 	probePrefix   string // the path prefix of /livez and /readyz
 	organisation  string // the identifier of the organisation that runs it, if any
-	detectedAs    string // the kind that dcann config check reports, if the settings also fit another server
+	detectedAs    string // the kind that "dcann config check" reports, if the settings also fit another server
 
 	dir string
 }
@@ -86,7 +86,8 @@ func serverCases(t *testing.T, f serverFixture) []serverCase {
 
 func (s serverCase) file(name string) string { return filepath.Join(s.dir, name) }
 
-// checkSettings checks that dcann config check accepts the server's config file, and that http and listen are aliases.
+// checkSettings checks that "dcann config check" accepts the server's config file, and that the settings "http" and "listen" are
+// aliases.
 func (s serverCase) checkSettings(t *testing.T) {
 	line := s.command + " --config " + s.file("server.yaml")
 	expectOutput(t, nil, "config check "+s.file("server.yaml"), program.ExitOK, "good for an? "+cmp.Or(s.detectedAs, s.name)+"$")

@@ -63,8 +63,8 @@ func (d *deployment) useUpstream(v *testVault, handle interceptor) string {
 	return root
 }
 
-// beforeRequest calls do once, before the gate handles the first request that has the given method and whose path contains
-// segments as whole path segments.
+// beforeRequest runs a callback once, just before the gate handles the first matching request. A request matches if it has the
+// given method, and its path contains the given segments in full.
 func (v *testVault) beforeRequest(method, segments string, do func()) {
 	var once sync.Once
 	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
@@ -78,8 +78,8 @@ func (v *testVault) beforeRequest(method, segments string, do func()) {
 	})
 }
 
-// tamperWithFiles finds every file under root whose content equals content, and overwrites it with the string with. If that
-// string is empty, it removes the file.
+// tamperWithFiles finds every file under root that has the given content, and overwrites it with the replacement string. If the
+// replacement is empty, it removes the file.
 func (d *deployment) tamperWithFiles(root, content, with string) {
 	d.check(filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
 		if text, _ := os.ReadFile(path); string(text) != content {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// vault add must suggest repeating the command only if a retry could help.
+// "vault add" must suggest repeating the command only if a retry could help.
 func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -78,7 +78,7 @@ func TestVaultAddReportsMissingGate(t *testing.T) {
 	})
 }
 
-// If wallet init fails after it has created the passport, it must say that the recovery sheet is still missing.
+// If "wallet init" fails after it has created the passport, it must say that the recovery sheet is still missing.
 func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -168,8 +168,8 @@ func BenchmarkGrantList(b *testing.B) {
 	b.ReportMetric(reference, "reference-MiB")
 }
 
-// BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline is rclone copy against rclone
-// serve webdav. The upload's baseline adds one fsync per file, because rclone does none. Both ratios should be at most 1.
+// BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline is "rclone copy" against "rclone
+// serve webdav". The upload's baseline adds one fsync per file, because rclone does none. Both ratios should be at most 1.
 func BenchmarkFolder(b *testing.B) {
 	testkit.Tool(b, "rclone")
 	h := newHolderBench(b)

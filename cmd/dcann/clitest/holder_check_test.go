@@ -44,8 +44,8 @@ func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 	})
 }
 
-// When a provider removes the key that signed a strand's acceptance, both org update and verify must report that the acceptance
-// is void.
+// When a provider removes the key that signed a strand's acceptance, both "dcann org update" and "dcann verify" must report that
+// the acceptance is void.
 func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -63,7 +63,7 @@ func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 			t.Errorf("org update printed %s: expected %q", output, want)
 		}
 
-		// passport check saves the proof of each record in the wallet, and verify reads those files offline.
+		// "dcann passport check" saves the proof of each record in the wallet, and "dcann verify" reads those files offline.
 		verify := []string{"verify"}
 		for _, record := range []registry.ID{registry.ID(vault), registry.ID(id)} {
 			p.mustRun("--retry", "2m", "passport", "check", string(record))

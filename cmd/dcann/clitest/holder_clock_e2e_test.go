@@ -45,8 +45,8 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 	}
 }
 
-// tryWithClock runs an action with a clock that is off by offset. A small offset must not matter. With a large one, the
-// command may fail with a message that contains words, but must still send its revocations.
+// tryWithClock runs an action with a clock that is off by offset. A small offset must not matter. With a large one, the command
+// may fail with a message that contains the given words, but must still send its revocations.
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 
@@ -70,7 +70,7 @@ func (f *proxyFixture) tryWithClock(command string, a action, offset time.Durati
 	isRevocation := func(request string) bool { return strings.HasPrefix(request, "DELETE /"+vault.PathGrants) }
 	isOtherWrite := func(request string) bool { return isWrite(request) && !isRevocation(request) }
 
-	// grant approve fetches the gate's public metadata concurrently with its proofs, so it may send that request before it
+	// "grant approve" fetches the gate's public metadata and the proofs concurrently, so it may contact the gate before it
 	// rejects the proofs.
 	if command == "grant approve" {
 		got.requests = slices.DeleteFunc(got.requests, func(request string) bool { return request == "GET "+vault.WellKnown })

@@ -113,8 +113,8 @@ func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
 	})
 }
 
-// replayingRegistry starts a proxy for the registry that replays the first proof of each record forever. It sets the Date header
-// of every response back by behind.
+// replayingRegistry starts a proxy for the registry that replays the first proof of each record forever. It backdates the Date
+// header of every response by the given duration.
 func (d *deployment) replayingRegistry(behind time.Duration) (address string) {
 	to, err := url.Parse(d.address)
 	d.check(err)

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file tests vault export, and strand move --from-copy, which takes the files from an export when the old vault is down.
-// holder_copy_test.go has the cases that run without the e2e tag.
+// This file tests "vault export" and "strand move --from-copy". The latter takes the files from an export when the old vault is
+// down. holder_copy_test.go has the cases that run without the e2e tag.
 //
 // In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
 // lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
@@ -68,7 +68,8 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
-		// The move will not name the first grant. It names the other two, one of which is revoked after the export.
+		// The move's --grant flag will omit the first grant, and name the other two. One of those two is revoked after the
+		// export.
 		unnamed := d.grant
 		kept := d.approve(d.laptop)
 		revoked := d.approve(d.laptop)
@@ -107,7 +108,7 @@ func TestSecondMoveFromCopyDoesNotReviveRevokedGrant(t *testing.T) {
 	})
 }
 
-// The holder removes a strand because its vault is down during a revocation. vault undelete must restore the files, but not the
+// The holder removes a strand because its vault is down during a revocation. "vault undelete" must restore the files, but not the
 // grant.
 func TestStrandUndeleteDoesNotReviveRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -173,7 +174,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 	})
 }
 
-// Even with --abandon, passport close must delete nothing while a reachable vault fails to list or send a file.
+// Even with --abandon, "passport close" must delete nothing while a reachable vault fails to list or send a file.
 func TestPassportCloseDeletesNothingOnTransientVaultError(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

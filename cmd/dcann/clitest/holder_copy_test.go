@@ -15,7 +15,7 @@ import (
 // lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. expectShopReads takes the content that the shop must
 // get, or the expected error reason. expectGrants takes the statuses of all grants, in alphabetical order.
 
-// strand move --from-copy takes the files from an export, and transfers only the grants that --grant names.
+// "strand move --from-copy" takes the files from an export, and transfers only the grants that --grant names.
 func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -71,7 +71,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 	})
 }
 
-// passport close must save every file in an export before it deletes the holder's folders at all vaults.
+// "passport close" must save every file in an export before it deletes the holder's folders at all vaults.
 func TestPassportCloseExportsAndDeletesAllFolders(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -80,21 +80,21 @@ func TestPassportCloseExportsAndDeletesAllFolders(t *testing.T) {
 		path := d.phone.file("last.zip")
 		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
-		// passport close needs --yes (omitted by closeArgs[:4]), and a response from every vault.
+		// "passport close" needs --yes (omitted by closeArgs[:4]), and a response from every vault.
 		d.phone.expectExit(program.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
 		d.expectShopReads(d.grant, "shoes")
 		d.newVault.intercept(nil)
 
-		// passport close stops if a file is uploaded during its export.
+		// "passport close" stops if a file is uploaded during its export.
 		d.oldVault.beforeRequest(http.MethodGet, "/z", func() {
 			d.laptop.mustRun("vault", "add", "purchases", "--class", purchases) // unfreezes the folder
 			d.laptop.upload("purchases/late", "late")
 		})
 		d.phone.expectExit(program.ExitUnavailable, "purchases/late has changed since the copy", closeArgs...)
 
-		// passport close can be retried after each lost response.
+		// "passport close" can be retried after each lost response.
 		d.oldVault.intercept(dropEachResponseOnce())
 		d.phone.interceptPosts(dropEachResponseOnce())
 		d.phone.retryUntilSuccess(2, closeArgs...)

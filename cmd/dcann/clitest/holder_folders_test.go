@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// vault put and vault get copy whole directories, skip unchanged files, and continue after a bad file.
+// "vault put" and "vault get" copy whole directories, skip unchanged files, and continue after a bad file.
 func TestFolderUploadAndDownload(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

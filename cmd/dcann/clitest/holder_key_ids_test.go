@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// expectKey checks that dcann resolve lists the key want in the record id. after names the preceding step, for the failure
-// message.
+// expectKey checks that "dcann resolve" lists the wanted key in the record with this id. The argument after names the preceding
+// step, for the failure message.
 func expectKey(p *person, after, id, want string) {
 	p.t.Helper()
 	if out := p.mustRun("resolve", id); !strings.Contains(out, " "+want) {

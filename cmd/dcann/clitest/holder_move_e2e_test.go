@@ -18,8 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file tests strand move and vault undelete. A move copies a strand's files to a folder at the new vault, swaps the vault in
-// the passport, reissues the grants, and deletes the old folder. holder_move_test.go has the cases that run without the e2e tag.
+// This file tests "strand move" and "vault undelete". A move copies a strand's files to a folder at the new vault, swaps the
+// vault in the passport, reissues the grants, and deletes the old folder. holder_move_test.go has the cases that run without the
+// e2e tag.
 //
 // In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
 // lets Corner Shop read it. d.moveArgs() moves that strand to d.newVault. addHolder stores the same file. expectShopReads takes
@@ -167,8 +168,8 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	})
 }
 
-// The new vault has no versions from before the move, so vault undelete --at with an earlier time restores each file's oldest
-// version.
+// The new vault has no versions from before the move. Given an earlier time, "vault undelete --at" therefore restores each file's
+// oldest version.
 func TestUndeleteToTimeBeforeMoveRestoresOldestVersions(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file tests strand move when a vault loses or corrupts files. A move must never delete the last good copy of a file.
+// This file tests "strand move" when a vault loses or corrupts files. A move must never delete the last good copy of a file.
 // holder_move_loss_test.go has the cases that run without the e2e tag.
 //
 // In the twoDevices fixture, a holder with a laptop and a phone has "shoes" in purchases/2026.json at d.oldVault, and d.grant
@@ -144,7 +144,7 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.useWebDAVUpstream(d.newVault) // like any vault after four days, it keeps no record of a deletion
+		d.useWebDAVUpstream(d.newVault) // this vault keeps no record of a deletion; other vaults keep one for four days
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 

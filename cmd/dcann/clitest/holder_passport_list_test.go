@@ -170,7 +170,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 		return h.file("saved")
 	}
 
-	// sign refuses a file that is from a newer release, truncated or forged.
+	// "dcann sign" refuses a file that is truncated, forged, or from a newer release.
 	h.expectExit(program.ExitRefused, "format version 2", sign("safe", save(strings.Replace(string(text), `"v": 1`, `"v": 2`, 1)))...)
 	h.expectExit(program.ExitUsage, "not a prepared change, or is incomplete", sign("safe", save(string(text[:len(text)/2])))...)
 	forged := regexp.MustCompile(`("operation": "[^"]*\.)[\w-]{8}`).ReplaceAllString(string(text), "${1}AAAAAAAA")
@@ -184,7 +184,7 @@ func testOfflineSigning(t *testing.T, h keyHolder) {
 	h.expectExit(program.ExitOK, `strand purchases at "Vault One" (`+h.vault+`) removed`,
 		sign("safe", change, "--out", h.file("signed"))...)
 
-	// After a lost response, submit can be repeated, even with a file that an editor has wrapped.
+	// After a lost response, "dcann submit" can be repeated, even with a file that an editor has wrapped.
 	h.interceptPosts(dropResponse)
 	h.expectExit(program.ExitUnavailable, "type the same command again", "submit", h.file("signed"))
 	h.interceptPosts(nil)

@@ -81,7 +81,8 @@ func TestMoveCanBeRepeatedAfterBothCountriesRestore(t *testing.T) {
 		e.restore("xa")
 		e.restore("xb")
 
-		// The wallet does not record a repeated transfer as its own change, so the holder must confirm it with check --accept.
+		// The wallet does not record a repeated transfer as its own change, so the holder must confirm it with "passport check
+		// --accept".
 		e.expectExit(program.ExitOK, "dcann passport check --accept", e.in("xa", "move --yes --key ./safe --to xb")...)
 		e.do("xb", "check --accept")
 		e.expectFound("xb")
@@ -201,8 +202,8 @@ func TestWeakerKeyCanRepairMoveBackLostInRestore(t *testing.T) {
 	})
 }
 
-// A restore of xa loses the passport's return there, and so revives a removed key. A thief uses that key to move the passport to
-// xc, which was never restored. A resolver that saw the lost history must still reject the record.
+// A restore of xa loses the passport's move back to xa, and so revives a removed key. A thief uses that key to move the passport
+// to xc, which was never restored. A resolver that saw the lost history must still reject the record.
 func TestResolverRejectsMoveSignedByKeyRevivedInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file tests vault export, vault undelete and passport close when a vault has lost files or is changed concurrently.
+// This file tests "vault export", "vault undelete" and "passport close" when a vault has lost files or is changed concurrently.
 // holder_rollback_test.go has the cases that run without the e2e tag.
 //
 // The holder starts with "shoes" in purchases/2026.json. expectExport takes the content that this file must have in the main
@@ -115,18 +115,18 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 	})
 }
 
-// An upload during passport close must either be refused, or be in the final export.
+// An upload during "passport close" must either be refused, or be in the final export.
 func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		closeArgs := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
 		put := []string{"vault", "put", "purchases", d.phone.writeFile("late", "late")}
 
-		// A close that fails while it exports leaves the strand writable.
+		// If "passport close" fails during the export, the strand stays writable.
 		d.oldVault.failRequests(http.MethodGet, "/2026.json")
 		d.laptop.expectExit(program.ExitUnavailable, "nothing is deleted", closeArgs...)
 		d.phone.upload("purchases/between", "between")
 
-		// A close that fails while it deletes leaves the strand frozen, until the holder cancels it.
+		// If "passport close" fails during the deletion, the strand stays frozen until the holder cancels the closing.
 		d.oldVault.failRequests(http.MethodDelete, vault.PathPlaces)
 		d.laptop.expectExit(program.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
 		d.oldVault.intercept(nil)
@@ -142,7 +142,7 @@ func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 	})
 }
 
-// undelete swaps a file with its previous version. A retry after a lost response must not swap it back.
+// "vault undelete" swaps a file with its previous version. A retry after a lost response must not swap it back.
 func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		undelete := []string{"vault", "undelete", "purchases/2026.json"}
@@ -169,7 +169,8 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	})
 }
 
-// At a gate that keeps no old versions, undelete would destroy the current file, so the holder must delete that file first.
+// At a gate that keeps no old versions, "vault undelete" would destroy the current file, so the holder must delete that file
+// first.
 func TestUndeleteDoesNotOverwriteFileAtGateWithoutTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// passport recover picks the operation to undo by itself if there is exactly one. If there are several, it lists them.
+// "passport recover" picks the operation to undo by itself if there is exactly one. If there are several, it lists them.
 func TestPassportRecoverPicksOperationToUndoOnlyIfUnambiguous(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

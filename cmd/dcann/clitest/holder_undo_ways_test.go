@@ -21,8 +21,8 @@ type undoWay struct {
 	name   string
 	source string // the Go file that builds the undo operation
 
-	// undo undoes the operation op on a new device, whose directory contains the files sheet and safe.pem. It first runs the
-	// command as a user would who has not considered which keys to keep, and then follows the program's advice.
+	// undo undoes the operation op on a new device, whose directory contains the files "sheet" and "safe.pem". It first runs the
+	// command without saying which keys to keep, as a hasty user would, and then follows the program's advice.
 	undo func(p *person, id, op string, wasThief bool)
 }
 
@@ -55,8 +55,8 @@ var undoWays = []undoWay{
 	}},
 }
 
-// repairSource is the Go file that builds the undo operation for passport repair and org repair. Those commands need a restore,
-// so they have a separate test.
+// repairSource is the Go file that builds the undo operation for "passport repair" and "org repair". Those commands need a
+// restore, so they have a separate test.
 const repairSource = "cmd/dcann/internal/commands/recordcmd/repair.go"
 
 // chooseKeys checks that a command refused to sign because it cannot tell which keys to keep. It returns the suggested command
@@ -100,7 +100,7 @@ func TestEveryUndoCommandRemovesKeysOfStolenDevice(t *testing.T) {
 				if record := stolen.history(id).InForce(); len(record.Keys) > 2 || len(record.Rotation) > 2 {
 					t.Errorf("the passport has %+v: expected at most the sheet and the new device", record)
 				}
-				if strings.HasPrefix(way.name, "passport") { // passport recover does not notify the vaults
+				if strings.HasPrefix(way.name, "passport") { // "passport recover" does not notify the vaults
 					time.Sleep(resolver.DefaultRefresh + 5*time.Second)
 				}
 				if !strings.Contains(way.name, "terminal") { // at the terminal, the holder revoked the grant

@@ -62,7 +62,7 @@ func TestInterruptedWalletInitResumesWithSamePassport(t *testing.T) {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
 		}
 
-		// wallet init refuses to run on a wallet that is already set up, or that a newer release has written.
+		// "wallet init" refuses to run on a wallet that is already set up, or that a newer release has written.
 		p.expectExit(program.ExitUsage, "has a passport already", "wallet", "init")
 		if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
 			t.Fatal(err)
@@ -166,7 +166,7 @@ func TestApproveRejectsInvalidRequests(t *testing.T) {
 		p.expectExit(program.ExitOK, "no grant in force: --all", "grant", "list")
 		p.expectGrants()
 
-		// A suspended company gets no new grant, and grant list --check flags its existing grant.
+		// A suspended company gets no new grant, and "grant list --check" flags its existing grant.
 		d.approve(p)
 		d.setStatus(d.shop.ID, "suspended")
 		p.expectExit(program.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", d.requestLink())
@@ -291,7 +291,7 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 		p.expectGrants("key-gone", "key-gone")
 		d.expectShopReads(g, "key-gone")
 
-		// undelete first brings back the thief's version. --version selects the original, from the list's first row.
+		// "vault undelete" first brings back the thief's version. --version selects the original, from the list's first row.
 		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
 		oldest := strings.Fields(versions[1])
 		p.mustRun("vault", "undelete", "purchases")

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// org accredit signs only if the applicant's domain lists its identifier, and only what the operator was shown.
+// "org accredit" signs only if the applicant's domain lists the applicant's identifier. It signs only the details that the
+// operator was shown.
 func TestOrgAccreditChecksDomainAndSignsOnlyReviewedRecord(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, key := devNode(t)
@@ -39,8 +40,8 @@ func TestOrgAccreditChecksDomainAndSignsOnlyReviewedRecord(t *testing.T) {
 			return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
 		}
 
-		// accredit runs org accredit while h serves the applicant's domain. It checks the exit code, that stderr contains each
-		// string in output, and that org show then prints status.
+		// accredit runs "org accredit" while h serves the applicant's domain. It checks the exit code, that stderr contains each
+		// string in output, and that "org show" then prints status.
 		accredit := func(h http.HandlerFunc, flags string, code int, status string, output ...string) {
 			t.Helper()
 			answer.Store(&h)
@@ -80,7 +81,7 @@ func TestOrgAccreditChecksDomainAndSignsOnlyReviewedRecord(t *testing.T) {
 		accredit(meanwhile("--name", "Bank"), "--yes --same-owner", program.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
 			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "conflict")
 
-		// A use that is added during the domain check does not stop the command, but is not accredited.
+		// If the applicant adds a data use during the domain check, the command continues, but does not accredit that use.
 		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", program.ExitOK, "Advertising:Interest (not accredited)",
 			`"Bank"  <- CHANGED, was "Shop"`, "the epoch rises to 2")
 	})

@@ -37,7 +37,7 @@ func TestEncryptedChangeFilesReplayFromEveryRetainedBackup(t *testing.T) {
 			changeFiles = append(changeFiles, n.writeAndBackUpChanges().File)
 		}
 
-		// The first round is pruned. The other files are encrypted, and the node has recorded the time of the last.
+		// The first round's files are pruned. The other files are encrypted, and the node has recorded the time of the last one.
 		want := slices.Concat(changeFiles[1:], fullBackups[1:])
 		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
 			t.Errorf("the directory has %q: expected %q", got, want)
@@ -62,7 +62,7 @@ func TestEncryptedChangeFilesReplayFromEveryRetainedBackup(t *testing.T) {
 	})
 }
 
-// restore --until may stop in the middle of a change file, and must give the state that the node had at that time.
+// "restore --until" may stop in the middle of a change file, and must produce the state that the node had at that time.
 func TestRestoreUntilCanStopInsideChangeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The cluster is at version 1, and both nodes support version 2, so cluster upgrade must request version 2.
+// The cluster is at version 1, and both nodes support version 2, so "cluster upgrade" must request version 2.
 func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()

@@ -200,7 +200,7 @@ func mountWithInodes(t *testing.T, dir string, count int) {
 	})
 }
 
-// useInodes creates dir, and fills it with empty files until only left inodes are free.
+// useInodes creates dir, and fills it with empty files until only the given number of inodes is free.
 func useInodes(t *testing.T, dir string, left uint64) {
 	t.Helper()
 	if err := os.Mkdir(dir, 0o700); err != nil {

@@ -25,7 +25,7 @@ func TestClerkPageDecisionCanBeSignedAndSubmitted(t *testing.T) {
 			t.Errorf("the link has changed to %s: expected %s", again, link)
 		}
 
-		// The clerk page's CSV export includes undecided rows, so org accredit must not accept it as a list of approvals.
+		// The clerk page's CSV export includes undecided rows, so "org accredit" must not accept it as a list of approvals.
 		csv := a.writeFile("queue.csv", browse(t, link+"queue.csv", nil, 200, "Buyer"))
 		a.expect(program.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"), csv)
 
@@ -41,8 +41,8 @@ func TestClerkPageDecisionCanBeSignedAndSubmitted(t *testing.T) {
 		a.expect(program.ExitUsage, "add --yes", "sign", "--key", a.key, "--out", a.file("sold.signed"), sold)
 		a.expect(program.ExitOK, "epoch rises to 2", "sign", "--yes", "--key", a.key, "--out", a.file("sold.signed"), sold)
 
-		// Submit the wrong file by mistake. The clerk page's alert shows a command that ends the grants which the sold company
-		// has kept.
+		// Submit the wrong file by mistake, so that the sold company keeps its grants. The clerk page then shows an alert with a
+		// command that ends them.
 		a.mustRun("sign", "--yes", "--key", a.key, "--out", a.file("kept.signed"), kept)
 		a.mustRun("submit", a.file("kept.signed"))
 		_, command, _ := strings.Cut(browse(t, link, nil, 200, "--epoch 2"), "<code>dcann ")

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/root"
 )
 
-// dcann health succeeds only if the server reports that it is ready, and prints the server's response.
+// "dcann health" succeeds only if the server reports that it is ready, and prints the server's response.
 func TestHealthSucceedsOnlyIfServerIsReady(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Int32
@@ -53,7 +53,7 @@ func TestHealthSucceedsOnlyIfServerIsReady(t *testing.T) {
 	})
 }
 
-// Given several URLs, as arguments or in DCANN_REGISTRY, dcann health prints a row for each node, and fails if any node is not
+// Given several URLs, as arguments or in DCANN_REGISTRY, "dcann health" prints a row for each node, and fails if any node is not
 // ready.
 func TestHealthPrintsRowPerNodeAndFailsIfAnyIsUnready(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// accreditedProvider is a registeredProvider that has been accredited. domain serves a file that lists the provider, but is not
-// yet in the provider's record.
+// accreditedProvider is a registeredProvider that has been accredited. The field domain is a domain whose file lists the
+// provider, but which the provider's record does not name yet.
 type accreditedProvider struct {
 	registeredProvider
 	domain string
@@ -25,8 +25,8 @@ func newAccreditedProvider(t *testing.T) accreditedProvider {
 	return p
 }
 
-// handIn prepares an org update with flags, and signs it for submission after delay. It writes the signed update to ./NAME, to be
-// handed in to the operator.
+// handIn prepares an "org update" with the given flags, and signs it for submission after delay. It writes the signed update to
+// ./NAME, to be handed in to the operator.
 func (p accreditedProvider) handIn(name, delay, flags string) {
 	p.t.Helper()
 	p.runLine("org update DID --unsigned ./"+name+".json "+flags).expect(program.ExitOK, "to stay accredited")
@@ -52,7 +52,7 @@ func TestHandedInOrgUpdateIsSubmittedTogetherWithItsApproval(t *testing.T) {
 		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
 		p.handIn("update", "2m", "--name Harb0ur --role provider,attestor --domain "+p.domain)
 
-		// org accredit checks the updated details. The file has a BOM and a line break, as if it had been emailed.
+		// "org accredit" checks the updated details. The file has a BOM and a line break, as if it had been emailed.
 		text := textOf(p.file("update"))
 		p.writeFile("mailed", "\ufeff"+text[:70]+"\r\n"+text[70:])
 		p.runLine("org accredit --same-owner --unsigned ./decision ./mailed").expect(program.ExitOK, `"Harb0ur"  <- CHANGED, was "Vault"`,
@@ -72,8 +72,8 @@ func TestHandedInOrgUpdateIsSubmittedTogetherWithItsApproval(t *testing.T) {
 	})
 }
 
-// Another machine signed the update, and the operator submitted it. The organisation's wallet therefore does not recognise it,
-// and org check must print the command that confirms it.
+// Another machine signed the update, and the operator submitted it. The organisation's wallet therefore does not recognise the
+// update, and "org check" must print the command that confirms it.
 func TestOrgCheckExplainsHowToConfirmUpdateSubmittedByOperator(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)

@@ -32,7 +32,7 @@ func TestPolicyNextReportsWhenItRestrictsOrPromotesKey(t *testing.T) {
 	})
 }
 
-// Each refusal suggests two commands: one that leaves the existing keys unchanged, and one that drops or promotes them as the
+// Each refusal suggests two commands. The first leaves the existing keys unchanged. The second drops or promotes them, as the
 // given flags imply.
 func TestPolicyNextDropsAndPromotesOnlyNamedKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -41,8 +41,8 @@ func TestPolicyNextDropsAndPromotesOnlyNamedKeys(t *testing.T) {
 		p.runLine("policy new --country xa --key ./main --accreditation ./spare,./daily --service ./daily --out ./1.jwt")
 		p.serveLine("serve --data ./data --policy ./1.jwt --min-free 1MiB --admin off --http %s", address)
 
-		// rights runs a policy next command, and returns the names of the new policy's accreditation keys. A restricted key's
-		// name ends in "?".
+		// rights runs "policy next", and returns the names of the new policy's accreditation keys. A restricted key's name ends
+		// in "?".
 		rights := func(args ...string) (keys string) {
 			p.mustRun(args...)
 			signed := rogue.Must(registry.ParseSignedPolicy([]byte(strings.TrimSpace(textOf(p.file("2.jwt"))))))

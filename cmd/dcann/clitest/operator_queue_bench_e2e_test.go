@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// BenchmarkQueue opens a queue of b.N applications whose domains never respond (use -benchtime 10000x). The command's time
-// includes the second that it waits for them. The baseline is dcann org list, which checks no domains.
+// BenchmarkQueue opens a queue of b.N applications whose domains never respond (use -benchtime 10000x). The measured time
+// includes the one second that the command waits for the domains. The baseline is "dcann org list", which checks no domains.
 func BenchmarkQueue(b *testing.B) {
 	l := newListBench(b)
 	c, err := client.New(l.address, client.Options{Retry: time.Minute})

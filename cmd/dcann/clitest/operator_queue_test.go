@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node/accreditation"
 )
 
-// org queue lists everything that awaits accreditation, each with its warnings: new companies, changed names and new uses.
+// "org queue" lists everything that awaits accreditation, each with its warnings: new companies, changed names and new uses.
 func TestOrgQueueListsPendingApplicationsWithWarnings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)

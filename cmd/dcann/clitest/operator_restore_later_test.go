@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. However the copies
-// are named on the command line, the restore must fail until the operator chooses to include or ignore those writes.
+// The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. No matter how the
+// command line names the copies, the restore must fail until the operator chooses to include or ignore those writes.
 func TestRestoreFromCopiesFailsIfBackupDirHasLaterWrites(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -70,7 +70,7 @@ func TestRestoreFromCopiesFailsIfBackupDirHasLaterWrites(t *testing.T) {
 			restore(backupDir, named).expect(program.ExitRefused, "name "+backupDir+" in place of this backup")
 		}
 
-		// Another timeline may be a test copy's, so the refusal names the flag that leaves it out.
+		// The other timeline may belong to a test copy of the registry, so the refusal names the flag that excludes it.
 		restore(withOtherTimeline, named).expect(program.ExitRefused, "if a test copy wrote it, add --timeline "+timeline)
 		restore(withOtherTimeline, named, "--timeline", timeline).expect(program.ExitOK, "!later changes")
 		restore(withChanges, named).expect(program.ExitRefused, "!test copy")

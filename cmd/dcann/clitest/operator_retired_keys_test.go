@@ -74,7 +74,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 			t.Errorf("got the entry %s, want only the key %s, and the first key dropped", got, next)
 		}
 
-		// zone entry warns about the new key until the cluster directory contains its public key.
+		// "zone entry" warns about the new key until the cluster directory contains its public key.
 		p.resultOf(entry).expect(program.ExitOK, "WARNING: policy 2 added the accreditation key "+next+" at "+time.Now().UTC().Format(time.DateOnly))
 		p.writeFile("D/second.pub", next)
 		p.resultOf(entry).expect(program.ExitOK, next, "!added the accreditation key")
@@ -93,7 +93,8 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitOK,
 			"cannot fetch the signed policies", keepsZoneKeys, `"accreditationKeys": []`, "The nodes claim ["+next+"]")
 
-		// If the fake node's keys contradict the signed policies that another node serves, zone entry still reports the conflict.
+		// If the fake node's keys contradict the signed policies that another node serves, "zone entry" still reports the
+		// conflict.
 		const conflict = "other accreditation keys in policy 2 than the signed policy 2"
 		both := entry + " --endpoint http://" + address + "," + unsigned.URL
 		p.resultOf("%s", both).expect(program.ExitOK, "!"+conflict)

@@ -18,7 +18,7 @@ import (
 // zoneBoard is the board of a root zone that lists the country xa.
 type zoneBoard struct{ *emigrant }
 
-// writeEntry waits a minute, runs zone entry for xa with flags, and returns the path of the saved entry.
+// writeEntry waits a minute, runs "zone entry" for xa with the given flags, and returns the path of the saved entry.
 func (b zoneBoard) writeEntry(name, flags string) string {
 	time.Sleep(time.Minute)
 	return b.writeFile(name+".entry", b.runLine("zone entry --cluster ./xa --endpoint %s %s", b.urls["xa"], flags))
@@ -30,7 +30,8 @@ func (b zoneBoard) propose(entry string) commandResult {
 	return b.resultOf("zone propose --dir ./zone --reason r --decision %d --out ./%[1]d.json --country %s", b.decisions, entry)
 }
 
-// decide proposes, signs and publishes an entry, and returns xa as the new zone lists it. The proposal's output must match says.
+// decide proposes, signs and publishes an entry, and returns xa as the new zone lists it. The remaining arguments are texts that
+// the proposal's output must match.
 func (b zoneBoard) decide(entry string, says ...string) *federation.Country {
 	b.t.Helper()
 	b.propose(entry).expect(program.ExitOK, says...)

@@ -152,8 +152,8 @@ type sweepRun struct {
 	timedOut  map[registry.Country]bool // registries that timed out during an erase; further erases for these countries are skipped
 }
 
-// runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
-// store. A job's own failure goes to run.failure.
+// runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns an error only if the store
+// fails. A job's own error is saved in run.failure.
 func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
 	provedDue := rows.TimeKey(m.Provider.EarliestNow())
@@ -218,7 +218,6 @@ func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
 	return kind == rows.JobErase || kind == rows.JobDropUnused // JobDropUnused lists a folder, which removes old scratch files
 }
 
-// finishJob deletes a job that has run.
 func (m *Sweeper) finishJob(ctx context.Context, j rows.Job) error {
 	return m.Store.Update(ctx, registry.ID(rows.PrefixJob), func(t *rows.Txn) error {
 		t.Delete(rows.PrefixJob + j.Key)
@@ -279,7 +278,7 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
-// queueErasure moves an erasure job that an earlier release scheduled into the queue of erase.Cleanup.
+// queueErasure moves an erasure job, scheduled by an earlier release, into the erase.Cleanup queue.
 func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.QueuedErasure) error {
 	return m.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 		erase.Enqueue(t, queue, w, m.Now())

@@ -46,7 +46,7 @@ func ReadHeartbeat(ctx context.Context, bucket storage.HeartbeatStore, provider 
 }
 
 // WatchHeartbeat returns ErrBucketInUse if a gate renews the bucket's heartbeat within heartbeatWatch. It returns nil as soon as
-// it reads a heartbeat for which harmless is true.
+// the harmless callback returns true for a heartbeat.
 func WatchHeartbeat(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(Heartbeat) bool) error {
 	bucket, ok := blobs.(storage.HeartbeatStore)
 	if !ok {

@@ -46,8 +46,8 @@ func IsDeletionBlocked(err error) bool {
 
 // CopyRow flags a store as a copy, for example after a restore. Promotion deletes the row.
 type CopyRow struct {
-	// Heir is the ID of the revocation journal with which the store was migrated. The store is promoted when a gate starts with
-	// that journal.
+	// Heir is the ID of the revocation journal that was used when the store was migrated. The store is promoted when a gate
+	// starts with that journal.
 	Heir string `cbor:",omitempty"`
 
 	Behind bool   `cbor:",omitempty"` // written by DemoteIfBehind, not by a restore
@@ -164,8 +164,8 @@ func (o *Claim) Promote(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database has the original's ID, so the ID in the heartbeat proves nothing. But if the gate that writes the
-	// heartbeat runs on this store, it will add this gate to the owners, which ends the watch.
+	// A copied database has the same store ID as the original, so the ID in the heartbeat proves nothing. But if the gate that
+	// writes the heartbeat shares this store, it will add this gate to the store's owners, and the watch then ends.
 	err := WatchHeartbeat(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
@@ -190,9 +190,9 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddOwners(t, storeID, journal, branch)
 }
 
-// DemoteIfBehind flags the store as a copy if the starting gate is an owner, but the store lacks the commit named in the bucket's
-// heartbeat m. This detects a database that was copied together with its journal. Call it before the gate writes its first
-// heartbeat to the store, because that raises a stamp.
+// DemoteIfBehind detects a database that was copied together with its journal, and flags the store as a copy. The sign of such a
+// copy is that the starting gate is an owner, but the store lacks the commit named in m, the bucket's heartbeat. Call it before
+// the gate writes its first heartbeat to the store, because that write raises a stamp.
 func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Heartbeat) {
 	if m.store != storeID || !rollback.IsOwner(t, storeID, journal) {
 		return
@@ -205,7 +205,7 @@ func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Heartbeat) {
 	}
 }
 
-// PromoteIfMigrated promotes a migrated store if journal is the one with which it was migrated.
+// PromoteIfMigrated promotes a migrated store if the migration used the given journal.
 func PromoteIfMigrated(t *rows.Txn, storeID, journal string) {
 	var row CopyRow
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {

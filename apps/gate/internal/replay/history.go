@@ -75,8 +75,8 @@ func (h *fileHistory) apply(a journal.Entry) {
 	}
 }
 
-// current returns the version with the highest counter, if this replay has changed that version. Otherwise it prefers the
-// live version: an earlier release may have undeleted that version without raising its counter.
+// current returns the version with the highest counter, if this replay has changed that version. Otherwise it prefers the live
+// version, which an earlier release may have undeleted without raising its counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {

@@ -178,8 +178,8 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 	return erase.Replay(ctx, r.store, r.now, passport)
 }
 
-// cancel removes an invitation that was cancelled, whose customer was erased, or whose redemption the store has lost. key
-// identifies one of the invitation's rows.
+// cancel removes an invitation for one of three reasons: it was cancelled, its customer was erased, or it was redeemed and the
+// store has lost that write. key identifies one of the invitation's rows.
 func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
 	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.InvitationRedeemed })
 	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {

@@ -50,8 +50,8 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 
 	if awaited {
 		err := gd.heartbeat(ctx, func(past *History) {
-			// Entries may be missing, so grants must stay paused. No journal has the placeholder ID unreadable, so no gate clears
-			// that entry.
+			// Entries may be missing, so grants must stay paused. They do, because the list of awaited journals gets a
+			// placeholder ID, "unreadable", which no gate ever removes.
 			if damaged || truncated {
 				past.Waiting[unreadable] = past.Waiting[gd.journal.ID()]
 			}

@@ -52,9 +52,9 @@ func stoppedGates(t *rows.Txn) map[string]int64 {
 	return sizes
 }
 
-// hasWholeJournal reports whether a rolled-back store contains every entry of another gate's journal. That is the case if that
-// gate was already stopped at the last check before the rollback, and the store's offset has reached the end of its journal. The
-// caller holds checkLock.
+// hasWholeJournal reports whether a rolled-back store contains every entry of another gate's journal. It does if the other gate
+// had already stopped at the last check before the rollback, and the offset recorded in the store has reached the end of the
+// journal. The caller holds checkLock.
 func (gd *Guard) hasWholeJournal(t *rows.Txn, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64

@@ -61,7 +61,7 @@ type Guard struct {
 	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
 	// Both flags are cleared by the first replay.
 	needsReplay   bool
-	stampsMissing bool // no stamps saved by the gate's last run apply to this store
+	stampsMissing bool // this store has no saved stamps from the gate's last run
 
 	lastHeartbeat  time.Time
 	journalWarning string           // reported by Check until the gate restarts
@@ -287,7 +287,7 @@ func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 
 	if err := gd.journal.Append(committed.entries...); err != nil {
 		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
-		return nil // the update is committed, and its job rows will append the entries
+		return nil // the update is committed, and its jobs will append the entries later
 	}
 
 	gd.mu.Lock()

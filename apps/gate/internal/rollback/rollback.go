@@ -62,7 +62,8 @@ func (r *History) AddLostSpan(from, to int64) {
 	}
 }
 
-// FirstLossAfter returns the start of the first span that was lost in a restore or rollback after the one at time restored.
+// FirstLossAfter returns the start of the first lost time span that was caused by a restore or rollback later than the Unix time
+// restored.
 func (r History) FirstLossAfter(restored int64) (from int64, found bool) {
 	for _, span := range r.Lost {
 		if span[1] > restored+1 { // a span ends at most a second after its restore
@@ -297,7 +298,7 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*History)) erro
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
-	journaledKeys := gd.journaledKeys // read before the size, so that each entry past the stored offset keeps its job
+	journaledKeys := gd.journaledKeys // read before the journal's size, so entries past the stored offset keep their jobs
 	gd.mu.Unlock()
 
 	// Read the journal's size first, and the stamps afterwards. An entry is appended only once it is committed or pending.

@@ -235,7 +235,7 @@ func (tx *stampedTx) Collect(entry, jobKey string) {
 	tx.jobKeys = append(tx.jobKeys, jobKey)
 }
 
-// customerData are the key prefixes of the rows whose loss a customer, a company or the provider would notice.
+// customerData lists the key prefixes of rows that a customer, a company or the provider would miss if they were lost.
 var customerData = []string{rows.PrefixFile, rows.PrefixStrandFolder, rows.PrefixReceipt, rows.PrefixCustomer, rows.PrefixInvitation}
 
 func (tx *stampedTx) Put(key string, value []byte) error {

@@ -43,8 +43,8 @@ func (t *Txn) IsLeftByMove(p Folder) bool {
 }
 
 // OverlappingLeftovers looks for leftovers in this upstream folder, its parents or its subfolders. It returns the passport's
-// alias and the folder of the first match. A PrefixReserved row is ignored without its PrefixLeftovers row, because a gate of
-// release 0.21.0 deletes only the latter.
+// alias and the folder of the first match. It ignores a PrefixReserved row that has no matching PrefixLeftovers row, because a
+// gate of release 0.21.0 deletes only the PrefixLeftovers row.
 func (t *Txn) OverlappingLeftovers(folder string) (alias, found string) {
 	var candidates []string
 	for above := range PathPrefixes(folder + "/") {

@@ -111,7 +111,8 @@ type IntegrityCheck struct {
 	Lease   Lease
 }
 
-// CheckFormat returns an error if found, the format version of what, is newer than the newest that this release can read.
+// CheckFormat returns an error if the format version found is newer than the newest one that this release can read. what names
+// the data in the error message.
 func CheckFormat(what string, found, newest int) error {
 	if found > newest {
 		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
@@ -243,8 +244,8 @@ type File struct {
 	Lost *LostCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
 }
 
-// LostCounters holds the counters of the newest journal entries that deleted and undeleted file versions which the store has
-// lost.
+// LostCounters holds the counters of the journal's newest delete entry and newest undelete entry for file versions that the store
+// has lost.
 type LostCounters struct{ Delete, Undelete int64 }
 
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
@@ -301,8 +302,8 @@ func (r *Grant) UnmarshalCBOR(value []byte) error {
 	return err
 }
 
-// validUnchecked requires the member Stopped. With a flipped bit in that member's name, an ended grant would decode as a
-// live one.
+// validUnchecked requires the row to have the member Stopped. Otherwise a flipped bit in that member's name would make an ended
+// grant decode as a live one.
 func (Grant) validUnchecked(value []byte) bool {
 	var probe struct{ Deposit struct{ Stopped *string } }
 	return DecodeRow("", value, &probe) == nil && probe.Deposit.Stopped != nil

@@ -52,7 +52,7 @@ type Txn struct {
 	toNotify []registry.ID // companies for Store.NoticeQueue
 }
 
-// run calls fn. A storage failure takes precedence over fn's error, which may be its consequence.
+// run calls fn. A storage failure takes precedence over fn's error, because the failure may have caused that error.
 func (t *Txn) run(fn func(*Txn) error) error {
 	err := fn(t)
 	return cmp.Or(t.Err(), err)

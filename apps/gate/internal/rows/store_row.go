@@ -28,7 +28,7 @@ type TokenSecret struct {
 	Made int64
 }
 
-// StoreID identifies the store. A restore gives it a new one.
+// StoreID returns the store's ID, which changes with each restore.
 func (r Gate) StoreID() string {
 	if r.ID != "" {
 		return r.ID
@@ -51,5 +51,4 @@ func (r *Gate) Upgrade() {
 	r.Secret = NewSecret()
 }
 
-// NewSecret returns a random HMAC key.
 func NewSecret() []byte { return []byte(rand.Text() + rand.Text()) }

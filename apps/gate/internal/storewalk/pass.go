@@ -24,20 +24,20 @@ type Pass struct {
 	Hold   func(context.Context) error // the pass is suspended while this returns an error; may be nil
 }
 
-// Stage is one scan within a pass. It resumes after the position after, which is empty or a prefix of a position that the stage
-// has reported to step.
+// Stage is one scan within a pass. The argument after is the position from which to resume: either empty, or a prefix of a
+// position that the stage has reported to step.
 type Stage func(ctx context.Context, after string, step StepFunc) error
 
-// StepFunc is a stage's progress callback: the stage has visited items more items, and finished all work up to the position
-// after.
+// StepFunc is a stage's progress callback. after is the position up to which all work is finished, and items is the number of
+// items visited since the last call.
 type StepFunc func(after string, items int) error
 
 const (
 	passPause = 100 * time.Millisecond // pause after every rows.PageSize items
 	passSave  = 10 * time.Second       // between two saves of the position
 
-	// positionChars is how many characters of a position are stored. They are too few to identify a passport, which may be erased
-	// later.
+	// positionChars is how many characters of a position are stored. That is too few to identify a passport, which matters
+	// because the passport may be erased later.
 	positionChars = 21
 )
 

@@ -41,8 +41,8 @@ func (q *Queue) Trigger(key string) {
 	}
 }
 
-// Serve calls run for the triggered keys until ctx is cancelled. run may receive from the channel again to consume a pending
-// trigger itself, which avoids another call.
+// Serve calls run for the triggered keys until ctx is cancelled. run may consume a pending trigger itself, by receiving from its
+// channel argument, which avoids another call.
 func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()

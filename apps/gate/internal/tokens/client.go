@@ -24,8 +24,8 @@ import (
 // using a proof from the registry. The client's rows.Account, which all the provider's gates share, caches the newest keys that
 // any of these gates has verified, and the record's version (Seq).
 
-// MaxStaleKeyAge is how long after the last proof of its keys a client may still revoke and list while its registry is
-// unreachable.
+// MaxStaleKeyAge limits the age of the last proof of a client's keys while the client's registry is unreachable. Within that
+// limit, the client may still revoke and list.
 const MaxStaleKeyAge = 24 * time.Hour
 
 // Caller is the sender of a request, before authentication.

@@ -32,8 +32,8 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 	return row.Deposit, row.Ended() && row.Content.Grantee.ID == ""
 }
 
-// leadsTo reports whether name identifies g or one of its successors at the same provider. The gate accepts such a successor only
-// if it is for the same company. Successors at other providers do not qualify, because the gate has not checked them.
+// leadsTo reports whether name identifies g or one of its successors at the same provider. The gate has already checked that such
+// a successor is for the same company. It has not checked successors at other providers, so they do not qualify.
 func leadsTo(t *rows.Txn, g *grant.Grant, name grant.Name) bool {
 	current := g.Name
 	for range maxSuccessors {

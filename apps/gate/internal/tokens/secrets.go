@@ -160,8 +160,8 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 }
 
 // SyncToStore records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at other
-// gates and after a restart. It also upgrades the format of a store that still has a permanent secret, or has it again after a
-// database failover.
+// gates and after a restart. It also upgrades the format of a store that has a permanent secret, which a database failover can
+// bring back.
 func (ts *Secrets) SyncToStore(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {

@@ -47,9 +47,9 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 	return id
 }
 
-// Replace makes f the file at a target, or deletes that file if f is nil. The old version is moved to the trash, and a deletion
-// is recorded in the revocation journal. heldChange is added to the account's Held total: a new upload adds to it, while a move
-// to or from the trash does not.
+// Replace stores f as the file at a target, or deletes the target's file if f is nil. The old version is moved to the trash, and
+// a deletion is recorded in the revocation journal. heldChange is added to the account's Held total, which grows with a new
+// upload, but not with a move to or from the trash.
 func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
 	var counter int64
 	if p := (rows.Folder{}); f == nil && t.Get(rows.PrefixStrandFolder+at.Path, &p) {
@@ -91,8 +91,8 @@ func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.U
 	return key
 }
 
-// DeleteFolder moves a folder into the trash, and stores its row. by is the cause of the deletion, such as journal.ByMove, as
-// recorded in the Version field of its journal entry.
+// DeleteFolder moves a folder into the trash, and stores its row. The argument by gives the cause of the deletion, such as
+// journal.ByMove, for the Version field of the journal entry.
 func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
 	if by == journal.ByMove {
 		t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)

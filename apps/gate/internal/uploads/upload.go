@@ -197,8 +197,8 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// UnderlyingError returns the error that reading the upload hit, if err is non-nil and there was one. Otherwise it returns err.
-// It is needed because storage backends wrap a reader's error in many ways.
+// UnderlyingError replaces a non-nil err with the error from reading the upload, if reading failed. Otherwise it returns err. It
+// is needed because storage backends wrap a reader's error in many ways.
 func (u *Upload) UnderlyingError(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
