@@ -141,7 +141,7 @@ func (fx *fixture) runKeeper() error {
 
 // published returns the zone in the board's directory, or nil if there is none.
 func (fx *fixture) published() *federation.Zone {
-	z, _ := board.OpenPublished(fx.dir, nil)
+	z, _ := board.OpenPublishedZone(fx.dir, nil)
 	return z
 }
 

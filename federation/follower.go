@@ -98,10 +98,10 @@ func NewFollower(c Config) (*Follower, error) {
 	}
 
 	if c.Transport == nil {
-		c.Transport = outbound.Reloading(c.CurrentTLS, outbound.NewFailover)
+		c.Transport = outbound.NewReloadingTransport(c.CurrentTLS, outbound.NewFailover)
 	}
 	if c.GuardedTransport == nil {
-		c.GuardedTransport = outbound.Reloading(c.CurrentTLS, guarded)
+		c.GuardedTransport = outbound.NewReloadingTransport(c.CurrentTLS, guarded)
 	}
 
 	return &Follower{
@@ -201,7 +201,7 @@ func (f *Follower) pollSource(ctx context.Context, i int) error {
 	}
 
 	err := f.RefreshFrom(ctx, SourceAt(f.config.Sources[i], f.unguarded))
-	if cause.Of(err) == cause.Status(http.StatusTooManyRequests) {
+	if cause.Of(err) == cause.FromHTTPStatus(http.StatusTooManyRequests) {
 		f.refusals[i].Store(&refusal{err, time.Now()})
 	}
 	return err

@@ -237,7 +237,7 @@ func TestBoardRenewsExpiredZone(t *testing.T) {
 	fx.must(fx.refresh())
 }
 
-func TestKeeperSignsAfterRestoreUnlessBoardFilesWereLost(t *testing.T) {
+func TestRestoredKeeperSignsUnlessBoardFilesAreLost(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	restore := fx.backup()
@@ -377,7 +377,7 @@ func FuzzVerifyAlteredFile(f *testing.F) {
 	})
 }
 
-func TestLoadErrorFromOSDoesNotAdviseDeletingCopy(t *testing.T) {
+func TestOSErrorDoesNotAdviseDeletingLocalZone(t *testing.T) {
 	fx := newFixture(t)
 	fx.must(fx.refresh())
 	testkit.ExpectNoDataLossAdvice(t, fx.follower.Load)

@@ -35,7 +35,7 @@ func (w httpSource) String() string { return outbound.RedactURL(w.url) }
 
 // Errors for the responses that some hosts send instead of 404 when a file is missing.
 var (
-	errForbidden = fmt.Errorf("%w: the host lacks the file, or does not let everybody read it", cause.Status(http.StatusForbidden))
+	errForbidden = fmt.Errorf("%w: the host lacks the file, or does not let everybody read it", cause.FromHTTPStatus(http.StatusForbidden))
 	errPage      = cause.WebPage.Attach(errors.New("the host or a proxy has answered with a page of its own instead of the file"))
 )
 
@@ -52,7 +52,7 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 	if err != nil { // not wrapped, because it may quote a part of the password
 		return nil, errors.New("the URL is malformed: percent-encode special characters")
 	}
-	outbound.Authorize(req)
+	outbound.SetBasicAuthFromURL(req)
 	if name == TimestampFile { // the only file whose content changes under the same name
 		req.Header.Set("Cache-Control", "no-cache")
 	}
@@ -89,7 +89,7 @@ func checkResponse(res *http.Response, body *bufio.Reader) error {
 		return cause.Redirect.Attach(fmt.Errorf("the server answered with status %d, a redirect to %.200q: "+
 			"redirects are not followed, so use the final address directly", res.StatusCode, to))
 	case res.StatusCode != http.StatusOK:
-		return cause.Status(res.StatusCode).Attach(fmt.Errorf("status %d", res.StatusCode))
+		return cause.FromHTTPStatus(res.StatusCode).Attach(fmt.Errorf("status %d", res.StatusCode))
 	}
 
 	start, err := body.Peek(64)

@@ -93,7 +93,7 @@ func TestSuccessfulZoneRefreshIsNotRateLimited(t *testing.T) {
 	}
 }
 
-func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
+func TestAlteredCheckpointIsUnverifiableDuringZoneOutage(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.must(os.RemoveAll(string(fx.dir)))
@@ -150,13 +150,13 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 }
 
-func TestLookupRefreshesZoneWhenRegistryLogsNewerVersion(t *testing.T) {
+func TestLookupRefreshesZoneIfRegistryHasNewerVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
 
 	fx.setStatus(federation.Leaving)
-	fx.registry.FollowZone(fx.published().Version)
+	fx.registry.AppendZoneVersion(fx.published().Version)
 	r, err := resolve(0)
 	fx.wantAnswer(false, r, err)
 }

@@ -223,7 +223,7 @@ func TestTargetLongerThanSignedLengthIsRefused(t *testing.T) {
 }
 
 // TUF 5.3.3: reaching the limit on new roots stops the fetch without an error.
-func TestRootChainFetchResumesAfterPerRefreshLimit(t *testing.T) {
+func TestFetchingRootsResumesAtNextRefresh(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	for version := int64(2); version <= 4; version++ {

@@ -60,7 +60,7 @@ func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	// The registry has logged a newer zone version than the resolver can fetch. Results are marked stale at first, and then
 	// lookups fail.
 	fx.setStatus(federation.Active)
-	fx.registry.FollowZone(fx.published().Version)
+	fx.registry.AppendZoneVersion(fx.published().Version)
 	away := string(fx.dir) + ".away"
 	fx.must(os.Rename(string(fx.dir), away))
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
@@ -88,7 +88,7 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 	fx := newFixture(t)
 	restore := fx.backup()
 	fx.setStatus(federation.Suspended)
-	fx.registry.FollowZone(fx.published().Version)
+	fx.registry.AppendZoneVersion(fx.published().Version)
 	restore()
 	fx.setStatus(federation.Leaving)
 	fx.must(fx.refresh())
@@ -130,7 +130,7 @@ func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 }
 
 // A country uses a key as soon as the board has published it in the zone, but a resolver may refresh its zone a minute later.
-func TestLookupWithKeyFromNewerZoneFailsAsStaleUntilRefresh(t *testing.T) {
+func TestLookupFailsUntilZoneWithNewKeyIsFetched(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	publishKeys := func(keys []jws.Multikey) {
@@ -161,7 +161,7 @@ func TestLookupWithKeyFromNewerZoneFailsAsStaleUntilRefresh(t *testing.T) {
 
 	// The board adds the registry's key to the zone. The registry has the new zone, but the resolver does not.
 	publishKeys(own)
-	fx.registry.FollowZone(fx.published().Version)
+	fx.registry.AppendZoneVersion(fx.published().Version)
 	fx.wantError(errorOf(resolve(0)), resolver.Stale, "this resolver has only")
 
 	fx.must(fx.follower.Refresh(t.Context()))
@@ -222,13 +222,13 @@ func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)
-	fx.registry.FollowZone(fx.published().Version)
+	fx.registry.AppendZoneVersion(fx.published().Version)
 	backup := fx.registry.Fork()
 
 	for _, status := range []federation.Status{federation.Leaving, federation.Active} {
 		fx.setStatus(status)
 		fx.must(fx.follower.Refresh(t.Context()))
-		fx.registry.FollowZone(fx.published().Version)
+		fx.registry.AppendZoneVersion(fx.published().Version)
 		fx.must(errorOf(resolve(time.Minute)))
 	}
 

@@ -114,7 +114,7 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 			return func() { _ = readOnly.Close() }, nil
 		}
 	}
-	return nil, fileowner.Explain(path, err)
+	return nil, fileowner.ExplainOpenError(path, err)
 }
 
 // File is the name and content of one file of the root zone.

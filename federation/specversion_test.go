@@ -69,7 +69,7 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 
 				// Every reader of the zone must come to the same result.
 				_, verifyErr := federation.Verify(t.Context(), fx.root, fx.dir, fx.now)
-				_, publishedErr := board.OpenPublished(fx.dir, nil)
+				_, publishedErr := board.OpenPublishedZone(fx.dir, nil)
 				for _, err := range []error{verifyErr, publishedErr, fx.refresh(), fx.runKeeper()} {
 					if wantText == "" {
 						fx.must(err)
@@ -104,7 +104,7 @@ func TestRootOfNewerTUFVersionCannotBePinned(t *testing.T) {
 }
 
 // An operator who is told that the local copy is damaged would move it away, and so lose rollback protection.
-func TestCopyOfNewerTUFVersionIsNotReportedAsDamaged(t *testing.T) {
+func TestNewerTUFVersionIsNotReportedAsDamage(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {
 		fx := newFixture(t)

@@ -15,7 +15,7 @@ import (
 
 // One of two sources never responds. RefreshQuickly, which commands use, gives up on it after 2 seconds. Refresh, which servers
 // use, waits for the whole timeout. The test uses a fake clock.
-func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
+func TestRefreshGivesUpOnUnresponsiveSource(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	synctest.Test(t, func(t *testing.T) {

@@ -38,7 +38,7 @@ import (
 //	POST /level             raises the cluster version (a number); all nodes must run a release that
 //	                        supports it
 //	GET  /cluster           wire.Overview: the leader's view of all nodes
-//	POST /cluster/found     bootstraps the registry, if the nodes are waiting for that (Config.WaitsForFounding)
+//	POST /cluster/found     bootstraps the registry, if the nodes are waiting for that (Config.RequiresManualBootstrap)
 //	POST /cluster/join      wire.Join: adds a member; unless it is a replica, it becomes a voter once it
 //	                        has caught up
 //	POST /cluster/remove    wire.Remove: removes a member
@@ -51,7 +51,7 @@ import (
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
 //	POST /backup/done       reports that a backup is verified and stored, for the metric of the last good one
-//	POST /backup/compare    compares this node with the backups file=NAME: see lastbackup.ComparePath
+//	POST /backup/compare    compares this node with the backups file=NAME: see lastbackup.RollbackCheckPath
 //	GET  /backup/files      the names and sizes of the backups and change files of this node, as text
 //	POST /backup/files      adds name=NAME and size=BYTES to that list
 //	GET  /changes           a change file (node/archive): see Cluster.WriteChanges for after=INDEX and term=TERM
@@ -66,7 +66,7 @@ func (n *Node) adminServer() *http.Server {
 	n.adminCluster(mux)
 	n.adminChanges(mux)
 	mux.Handle("GET "+wire.PathBackup, n.adminStream(n.backup))
-	mux.Handle("POST "+wire.PathBackup+lastbackup.ReportPath, reportHandler(n.lastBackup))
+	mux.Handle("POST "+wire.PathBackup+lastbackup.ReportSuccessPath, reportHandler(n.lastBackup))
 	mux.Handle("GET "+wire.PathHistories, n.adminCall(verifyHistories))
 	mux.Handle("GET "+wire.PathLimits, n.adminCall(func(s *session, _ *http.Request) (any, error) { return s.api.LimitReport(), nil }))
 	mux.Handle("GET /metrics", n.adminHandler(func(s *session) http.Handler {
@@ -83,7 +83,7 @@ func (n *Node) adminServer() *http.Server {
 		Handler: httpservice.NoStoreByDefault(n.adminAccess(mux)), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
-	httpservice.LogCalls(server, n.log)
+	httpservice.LogAdminRequests(server, n.log)
 	return server
 }
 
@@ -103,7 +103,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		if err != nil {
 			return nil, err
 		}
-		httpservice.NoteCall(r, "policy_version", p.Policy.Version)
+		httpservice.AddLogAttrs(r, "policy_version", p.Policy.Version)
 
 		if err := n.checkNextPolicy(r.Context(), s, &p.Policy); err != nil {
 			return nil, err
@@ -114,7 +114,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 	}))
 
 	mux.Handle("POST "+wire.PathOverrule, adminJSON(n, func(_ context.Context, s *session, q wire.Overrule) (any, error) {
-		return nil, s.cluster.Overrule(q.Witness)
+		return nil, s.cluster.OverruleObjection(q.Witness)
 	}))
 
 	mux.Handle("POST "+wire.PathClusterVersion, n.adminCall(func(s *session, r *http.Request) (any, error) {
@@ -128,7 +128,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 			return nil, invalid("the cluster version is invalid: %v: expected a number", err)
 		}
 
-		httpservice.NoteCall(r, "state_level", clusterVersion)
+		httpservice.AddLogAttrs(r, "state_level", clusterVersion)
 		_, err = s.cluster.SubmitClusterVersion(r.Context(), uint32(clusterVersion))
 		return nil, err
 	}))
@@ -143,7 +143,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathFound, adminrpc.Handle(func(r *http.Request) (any, error) {
 		err := n.found(r.Context())
 		if errors.Is(err, registry.Unavailable) {
-			httpservice.NoteWaiting(r)
+			httpservice.MarkRequestPending(r)
 		}
 		return nil, err
 	}))
@@ -214,7 +214,7 @@ func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error
 		}
 
 		arguments, _ := wire.Encode(q) // cannot fail: q was decoded from JSON
-		httpservice.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+		httpservice.AddLogAttrs(r, "arguments", fmt.Sprintf("%.500s", arguments))
 		return do(r.Context(), s, q)
 	})
 }

@@ -37,14 +37,14 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		overTCP := n.adminToken != "" // a unix socket has no token
 
-		// NoteUnauthorised records in the call's log line that the caller is not the operator.
+		// MarkRequestUnauthorised records in the call's log line that the caller is not the operator.
 		switch {
 		case limit.FromWebPage(r), overTCP && !limit.IsLoopbackHost(r.Host):
-			httpservice.NoteUnauthorised(r)
+			httpservice.MarkRequestUnauthorised(r)
 			adminrpc.WriteError(w, r, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))
 		case overTCP && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
-			httpservice.NoteUnauthorised(r)
+			httpservice.MarkRequestUnauthorised(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			adminrpc.WriteError(w, r, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
 				"send the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; with dcann, "+

@@ -178,7 +178,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 }
 
 // "dcann cluster found --retry" repeats its call until all founding members are running, so a failed call is logged at INFO.
-func TestBootstrapCallWaitingForPeersIsLoggedAtInfo(t *testing.T) {
+func TestWaitingForPeersIsLoggedAtInfo(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder
 	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret", config: Config{Data: t.TempDir()}}

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestClusterStatusReportsOverdueOrMissingBackup(t *testing.T) {
+func TestClusterStatusShowsOverdueOrMissingBackup(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1_800_000_000, 0)
 	aged := func(age time.Duration) *peerrpc.BackupTimes { return &peerrpc.BackupTimes{Full: now.Add(-age).Unix()} }

@@ -23,7 +23,7 @@ import (
 // registry publishes a checkpoint each minute.
 const maxPublishLag = 90 * time.Second
 
-// checks returns all of the node's public checks. Anyone can read their messages, so wrap hosts and paths in errtext.Private.
+// checks returns all of the node's public checks. Anyone can read their messages, so wrap hosts and paths in errtext.AddPrivateDetails.
 func (n *Node) checks(s *session) readiness.List {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
@@ -61,15 +61,15 @@ func (n *Node) memberChecks(s *session) readiness.List {
 	validity := n.validityWarnings()
 
 	return readiness.List{
-		readiness.Warn.Texts("split", s.cluster.SplitWarning()).WithOwnAlert(),
-		readiness.Warn.Texts("certificate", validity["public"], validity["node"]).WithOwnAlert(),
-		readiness.Warn.Texts("certificate-files", n.public.Certificate().ReloadWarning()),
-		readiness.Warn.Texts("ca", n.ca.Warnings("ca")...),
-		readiness.Warn.Texts("peer-port", peerPort...),
-		readiness.Warn.If("founding-marker", n.markerMissing.Load(), markerWarning),
-		readiness.Warn.If("old-data", n.keepsOldData(), oldDataWarning),
+		readiness.Warn.CheckFromMessages("split", s.cluster.SplitBrainWarning()).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("certificate", validity["public"], validity["node"]).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("certificate-files", n.public.Certificate().ReloadWarning()),
+		readiness.Warn.CheckFromMessages("ca", n.ca.Warnings("ca")...),
+		readiness.Warn.CheckFromMessages("peer-port", peerPort...),
+		readiness.Warn.ProblemIf("founding-marker", n.markerMissing.Load(), markerWarning),
+		readiness.Warn.ProblemIf("old-data", n.keepsOldData(), oldDataWarning),
 		readiness.Warn.Check("publishing", s.cluster.PublishWarning()).WithOwnAlert(),
-		readiness.Warn.Texts("erasure", s.cluster.ScrubWarning()),
+		readiness.Warn.CheckFromMessages("erasure", s.cluster.ScrubWarning()),
 	}
 }
 
@@ -77,7 +77,7 @@ func (n *Node) memberChecks(s *session) readiness.List {
 // checks once, as the queried node sees them.
 func (n *Node) registryChecks(s *session) readiness.List {
 	var objections []error // a witness's objection stops checkpoint signing
-	for _, o := range s.cluster.Objections() {
+	for _, o := range s.cluster.WitnessObjections() {
 		objections = append(objections, errors.New("the log is not signed: "+o.Error()))
 	}
 	var refused error
@@ -93,8 +93,8 @@ func (n *Node) registryChecks(s *session) readiness.List {
 	return append(zone,
 		readiness.Warn.Check("objection", objections...).WithOwnAlert(),
 		readiness.Warn.Check("self-check", refused).WithOwnAlert(),
-		readiness.Warn.If(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithOwnAlert(),
-		readiness.Warn.Texts("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
+		readiness.Warn.ProblemIf(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
 }
 
 // liveChecks returns the checks that "dcann cluster status" omits from its warnings, because its output has dedicated lines for
@@ -103,18 +103,18 @@ func (n *Node) liveChecks(s *session) readiness.List {
 	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
 	var timeAhead, late string
 	published := s.store.Log().Published()
-	if ahead := s.cluster.TimeAhead(); ahead > 0 {
+	if ahead := s.cluster.RegistryTimeAhead(); ahead > 0 {
 		timeAhead = fmt.Sprintf("registry time is %s ahead of this node's clock", ahead.Round(time.Second))
 	} else if published != nil && s.store.LastTime().Time().Sub(published.Time) > maxPublishLag {
 		late = "no checkpoint of the log was published since " + published.Time.UTC().Format(time.RFC3339)
 	}
 
 	return readiness.List{
-		readiness.Warn.Texts("registry-time", timeAhead).WithOwnAlert(),
-		readiness.Warn.Texts("checkpoint-age", late).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("registry-time", timeAhead).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("checkpoint-age", late).WithOwnAlert(),
 		readiness.Warn.Check("health", s.cluster.FaultWarnings()...).WithOwnAlert(),
-		readiness.Warn.Texts("peers", s.cluster.PeerWarning()).WithOwnAlert(),
-		readiness.Warn.Texts("cluster-version", clusterVersionWarning(s)).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("peers", s.cluster.UnreachablePeersWarning()).WithOwnAlert(),
+		readiness.Warn.CheckFromMessages("cluster-version", clusterVersionWarning(s)).WithOwnAlert(),
 	}
 }
 
@@ -133,9 +133,9 @@ func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 	}
 
 	return readiness.List{
-		readiness.Warn.Texts("settings", settings),
-		readiness.Warn.Texts("withhold", n.withholdWarnings(s)...),
-		readiness.Note.Texts("witness", witnesses...),
+		readiness.Warn.CheckFromMessages("settings", settings),
+		readiness.Warn.CheckFromMessages("withhold", n.withholdWarnings(s)...),
+		readiness.Note.CheckFromMessages("witness", witnesses...),
 	}
 }
 

@@ -94,7 +94,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 	}, func(*Node) {})
 
 	for _, n := range nodes {
-		testkit.Until(t, func() error {
+		testkit.RetryUntilOK(t, func() error {
 			w := httptest.NewRecorder()
 			n.adminServer().Handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, wire.PathCluster, nil))
 
@@ -109,7 +109,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 }
 
 // "dcann cluster status --check" tolerates the "no witness" warning, so the overview must identify that warning.
-func TestClusterStatusIdentifiesNoWitnessWarning(t *testing.T) {
+func TestStatusIdentifiesWarningAboutMissingWitness(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(*Config) {})
 	w := httptest.NewRecorder()

@@ -42,5 +42,5 @@ func TestCAIsReloaded(t *testing.T) {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, ask)
+	testkit.RetryUntilOK(t, ask)
 }

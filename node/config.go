@@ -224,7 +224,7 @@ const (
 )
 
 // AdminOff is the value of Config.Admin that disables the admin socket.
-const AdminOff = httpservice.AdminOff
+const AdminOff = httpservice.AdminSocketDisabled
 
 // withDefaults returns c with defaults for all missing values.
 func (c Config) withDefaults() Config {

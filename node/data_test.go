@@ -99,7 +99,7 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, n.current.Load().cluster.CheckBoundedRead)
+	testkit.RetryUntilOK(t, n.current.Load().cluster.CheckBoundedRead)
 
 	status := func() int {
 		w := httptest.NewRecorder()

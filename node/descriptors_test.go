@@ -9,7 +9,7 @@ import (
 // Clients and unauthenticated peers cannot use up all file descriptors, whatever the process's limit is.
 func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 	t.Parallel()
-	for _, d := range []descriptors{httpservice.MinDescriptors, 1024, 4096, 65536, 1 << 30} {
+	for _, d := range []descriptors{httpservice.MinOpenFileLimit, 1024, 4096, 65536, 1 << 30} {
 		if left := int(d) - d.public() - d.state() - d.handshakes(); left < int(d)/8 {
 			t.Errorf("limit %d: %d descriptors are left over, want at least an eighth", d, left)
 		}
@@ -20,7 +20,7 @@ func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 			t.Errorf("limit %d: handshakes get %d descriptors, want at least 64", d, got)
 		}
 	}
-	if d, err := httpservice.OpenFileLimit(); err != nil || d < httpservice.MinDescriptors-1 {
-		t.Errorf("OpenFileLimit = %d, %v, want at least %d", d, err, httpservice.MinDescriptors-1)
+	if d, err := httpservice.OpenFileLimit(); err != nil || d < httpservice.MinOpenFileLimit-1 {
+		t.Errorf("OpenFileLimit = %d, %v, want at least %d", d, err, httpservice.MinOpenFileLimit-1)
 	}
 }

@@ -33,7 +33,7 @@ func (n *Node) serveExplorer(s *session) {
 		Countries:   func() []registry.Country { return []registry.Country{n.Country()} },
 		OnlyCountry: n.Country,
 		IsOutdated:  func(id registry.ID, r *resolver.Result) bool { return isOutdated(s.store, id, r) },
-		Clients:     &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
+		Clients:     &limit.ClientIdentifier{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
 		TrustSource: "this node itself, which offers no protection against its operator",
 	}
 	if n.zone != nil {
@@ -60,7 +60,7 @@ func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 	}
 
 	if proved.Origin == published.Origin {
-		needed, err := store.Log().RequiredSize(id, proof.Query{})
+		needed, err := store.Log().RequiredPublishedSize(id, proof.Query{})
 		return err != nil || needed > uint64(proved.Size)
 	}
 

@@ -17,7 +17,7 @@ import (
 // explore polls an explorer page until it contains want, and returns it.
 func (r *running) explore(t *testing.T, route, want string) (status int, page string) {
 	t.Helper()
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		answer, err := http.Get(r.URL() + "/explorer" + route)
 		if err != nil {
 			t.Fatal(err)

@@ -55,7 +55,7 @@ const resetMarkerFile = "founded"
 // existingMarkerFiles returns the paths of the founding marker files that exist, including Reset's. Any of them forbids
 // bootstrapping a registry.
 func (n *Node) existingMarkerFiles() []string {
-	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).Existing()
+	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).ExistingPaths()
 }
 
 // RegistryCountry returns the country from the first policy file, or else Config.Country, which may be "".
@@ -66,9 +66,9 @@ func (c Config) RegistryCountry() registry.Country {
 	return c.Country
 }
 
-// WaitsForFounding reports whether an empty node bootstraps a registry only at the operator's request. This is always true in a
+// RequiresManualBootstrap reports whether an empty node bootstraps a registry only at the operator's request. This is always true in a
 // real country, because a rebuilt server may have no trace of an earlier registry.
-func (c Config) WaitsForFounding() bool {
+func (c Config) RequiresManualBootstrap() bool {
 	country := c.RegistryCountry()
 	return c.ManualFounding || country != "" && !country.UserAssigned()
 }

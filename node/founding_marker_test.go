@@ -32,7 +32,7 @@ func TestNodeWarnsUntilItCanWriteFoundingMarker(t *testing.T) {
 		t.Fatal(err)
 	}
 	testkit.Eventually(t, "the warning ends", func() bool { return !slices.Contains(warnings(), markerWarning) })
-	if got := n.foundingMarkers().Existing(); len(got) != 1 {
+	if got := n.foundingMarkers().ExistingPaths(); len(got) != 1 {
 		t.Errorf("the markers are %q, want one", got)
 	}
 }

@@ -22,7 +22,7 @@ func (n *Node) maintain(ctx context.Context) {
 	memory := time.Tick(memoryEvery)
 
 	watch := diskLog{min: n.config.MinFree}
-	var reloads httpservice.ReloadLog // suppresses repeated log lines
+	var reloads httpservice.CertReloadLogger // suppresses repeated log lines
 	var peerWarnings []string
 	for {
 		select {
@@ -35,7 +35,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.reloadPeerCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
-			reloads = httpservice.ReloadLog{} // log a persistent error again after an explicit reload
+			reloads = httpservice.CertReloadLogger{} // log a persistent error again after an explicit reload
 			n.reloadPeerCertificate(&reloads)
 		case <-memory:
 			n.withSession(n.checkMemory)
@@ -62,7 +62,7 @@ func (n *Node) withSession(do func(*session)) {
 }
 
 // reloadPeerCertificate reloads the certificate for peer connections if its files have changed.
-func (n *Node) reloadPeerCertificate(reloads *httpservice.ReloadLog) {
+func (n *Node) reloadPeerCertificate(reloads *httpservice.CertReloadLogger) {
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
 		reloads.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
@@ -96,6 +96,6 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 	if time.Now().After(n.mesh.Expires()) {
 		add(event.CertificateExpired, n.mesh.ValidityWarning())
 	}
-	n.withSession(func(s *session) { add(event.RegistrySplit, s.cluster.SplitWarning()) })
+	n.withSession(func(s *session) { add(event.RegistrySplit, s.cluster.SplitBrainWarning()) })
 	return current
 }

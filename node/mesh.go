@@ -80,7 +80,7 @@ type mesh struct {
 func openMesh(n *Node) (*peer.Mesh, error) {
 	m, err := peer.Open(n.peerConfig())
 	if err != nil {
-		return nil, httpservice.OpenError("node-listen "+n.config.NodeListen, err)
+		return nil, httpservice.ClassifyOpenError("node-listen "+n.config.NodeListen, err)
 	}
 	return m, nil
 }
@@ -114,7 +114,7 @@ type meshLinks struct {
 
 	server       *http.Server
 	served       chan struct{} // closed when server has ended
-	runningCalls httpservice.Handlers
+	runningCalls httpservice.HandlerTracker
 	raft         *raftLayer
 	acceptsRaft  func(from string) bool
 }
@@ -178,7 +178,7 @@ func serveCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Handler) {
 	_, _ = w.Write(reply)
 }
 
-// GuardRaft implements peerrpc.RaftGuard.
+// GuardRaft implements peerrpc.RaftConnFilter.
 func (l *meshLinks) GuardRaft(accepts func(from string) bool) { l.acceptsRaft = accepts }
 
 // Transport implements peerrpc.Links.
@@ -237,13 +237,13 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	case len(reply) > peerrpc.MaxMessageSize:
 		return nil, fmt.Errorf("the reply has more than %d bytes", peerrpc.MaxMessageSize)
 	case response.StatusCode != http.StatusOK || !wire.IsMediaType(response.Header.Get("Content-Type"), "application/cbor"):
-		refusal := cause.Status(response.StatusCode).Errorf("status %d: %.200s", response.StatusCode, reply)
-		return nil, cause.AttachRemote(response.Header.Get(cause.Header), refusal)
+		refusal := cause.FromHTTPStatus(response.StatusCode).Errorf("status %d: %.200s", response.StatusCode, reply)
+		return nil, cause.AttachRemoteCode(response.Header.Get(cause.Header), refusal)
 	}
 	return reply, nil
 }
 
-// Probe implements peerrpc.Prober. It uses a connection of its own.
+// Probe implements peerrpc.AddressCaller. It uses a connection of its own.
 func (l *meshLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
 	client := &http.Client{Transport: l.mesh.peer.RoundTripper(func(string) (string, bool) { return address, true })}
 	defer client.CloseIdleConnections()
@@ -282,7 +282,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	c := &acceptedConn{Conn: conn, layer: l, from: peer.NameOf(conn)}
 
 	// Any of these connections may carry a snapshot. If setting the timeout fails, a transfer merely tolerates a shorter outage.
-	_ = peer.SetUserTimeout(conn, peerrpc.MaxSnapshotPause)
+	_ = peer.SetTCPUserTimeout(conn, peerrpc.MaxSnapshotPause)
 
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -42,7 +42,7 @@ func (c *progressConn) SetDeadline(t time.Time) error {
 	// Only a snapshot has a timeout above raftTimeout. Raft closes the connection after a snapshot, so this need not be undone.
 	if c.timeout > raftTimeout {
 		c.timeout = max(c.timeout, peerrpc.MaxSnapshotPause)
-		if err := peer.SetUserTimeout(c.Conn, peerrpc.MaxSnapshotPause); err != nil {
+		if err := peer.SetTCPUserTimeout(c.Conn, peerrpc.MaxSnapshotPause); err != nil {
 			return err
 		}
 	}

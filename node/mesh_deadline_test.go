@@ -20,7 +20,7 @@ func (l pipeLayer) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) { r
 
 // A large Raft message may take longer than its deadline while the receiver keeps reading. A receiver that stalls
 // makes it time out, however far off the deadline is.
-func TestRaftMessageDeadlineIsExtendedWhileWritesProgress(t *testing.T) {
+func TestRaftDeadlineIsExtendedWhileMessageProgresses(t *testing.T) {
 	t.Parallel()
 	const chunks = 20
 	for name, tt := range map[string]struct {

@@ -137,7 +137,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 
 // Close returns only after the running calls have ended. The node closes its cluster and state next, which those calls
 // still use.
-func TestLinksCloseWaitsForRunningCalls(t *testing.T) {
+func TestClosingPeerLinksWaitsForRunningCalls(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
 	begun := make(chan struct{})
@@ -195,7 +195,7 @@ func TestRaftConnectionFromRemovedMemberIsClosed(t *testing.T) {
 	t.Parallel()
 	a, b := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })
 	var removed atomic.Bool
-	b.(peerrpc.RaftGuard).GuardRaft(func(from string) bool { return from == "a" && !removed.Load() })
+	b.(peerrpc.RaftConnFilter).GuardRaft(func(from string) bool { return from == "a" && !removed.Load() })
 
 	open := func(links peerrpc.Links) raft.Transport {
 		trans, err := links.Transport()
@@ -223,13 +223,13 @@ func TestRaftConnectionFromRemovedMemberIsClosed(t *testing.T) {
 
 // A certificate that does not match its key must fail as Unavailable, not Invalid: systemd restarts the node only in the first
 // case.
-func TestMismatchedCertificateAndKeyFailStartAsUnavailable(t *testing.T) {
+func TestMismatchedKeyPairIsTemporaryStartupError(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)
 	_, c.NodeKey, _ = newTestAuthority(t).issue(c.Name)
 
 	_, err := openNode(t, c)
-	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), pemfile.ErrMismatch.Error()) {
-		t.Errorf("new key with the old certificate: got %v, want the kind %v and the text %q", err, registry.Unavailable, pemfile.ErrMismatch)
+	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), pemfile.ErrKeyMismatch.Error()) {
+		t.Errorf("new key with the old certificate: got %v, want the kind %v and the text %q", err, registry.Unavailable, pemfile.ErrKeyMismatch)
 	}
 }

@@ -47,7 +47,7 @@ func (n *Node) collect(out metric.Scrape, s *session) {
 func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Status) {
 	out.Gauge("dcann_build_info", "1, with the release that runs.", 1, "version", n.version)
 	out.Gauge("dcann_split_brain", "1 if a recovered cluster and nodes that it left behind both run.",
-		metric.OneIf(s.cluster.SplitWarning() != ""))
+		metric.OneIf(s.cluster.SplitBrainWarning() != ""))
 	out.Gauge("dcann_left_behind", "1 on the leader of the old side of a split.", metric.OneIf(s.cluster.LeftBehind()))
 	out.Counter("dcann_raft_bad_signatures_total", "Committed commands whose signature this node could not verify.",
 		n.badSignatures.Load())
@@ -66,7 +66,7 @@ func (n *Node) healthMetrics(out metric.Scrape, s *session, status cluster.Statu
 		metric.OneIf(s.cluster.ClockReport().Doubt != ""))
 	out.Gauge("dcann_registry_time_ahead_seconds",
 		"How far registry time is ahead of this node's clock, 0 if no more than clocks may differ.",
-		s.cluster.TimeAhead().Seconds())
+		s.cluster.RegistryTimeAhead().Seconds())
 	if status.ClockKnown {
 		out.Gauge("dcann_clock_offset_seconds", "How far this clock is ahead of the voters' median, as the leader finds.",
 			status.ClockOffset.Seconds())
@@ -206,8 +206,8 @@ func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status)
 	out.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(status.FreeDiskBytes))
 	out.Gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.",
 		metric.OneIf(status.FreeDiskBytes < n.config.MinFree))
-	out.Gauge(lastbackup.Metric, lastbackup.Help, n.lastBackup.Seconds())
-	out.Gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, n.lastChanges.Seconds())
+	out.Gauge(lastbackup.Metric, lastbackup.Help, n.lastBackup.UnixSeconds())
+	out.Gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, n.lastChanges.UnixSeconds())
 
 	out.Gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", float64(s.store.Metrics().DiskBytes))
 	out.Gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", float64(s.store.ClusterVersion()))

@@ -187,7 +187,7 @@ func TestDocumentedLimitsMatchCode(t *testing.T) {
 
 	// The first rows must state the limits that the code has.
 	for i, want := range []string{
-		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", httpservice.MinDescriptors),
+		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", httpservice.MinOpenFileLimit),
 		fmt.Sprintf("connections to the public address | %d, or half of the descriptors if that is less | %d; an IPv6 /64 counts as one address, and a /48 may have %d;",
 			httpservice.MaxConnections, httpservice.MaxConnectionsPerAddress, httpservice.MaxConnectionsPerAddress*wire.SiteShares),
 		fmt.Sprintf("concurrent requests per HTTP/2 connection | %d | –", httpservice.MaxStreamsPerConnection),

@@ -48,7 +48,7 @@ type Node struct {
 	current   atomic.Pointer[session] // nil between sessions
 	waiting   atomic.Pointer[error]   // what the startup is waiting for, while there is no session
 
-	ca *pemfile.Watched[*tls.Config] // for outgoing connections; reloaded when Config.CA changes
+	ca *pemfile.WatchedFile[*tls.Config] // for outgoing connections; reloaded when Config.CA changes
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session
@@ -59,12 +59,12 @@ type Node struct {
 	markerMissing    atomic.Bool  // the founding marker file could not be written
 	hasOldData       atomic.Bool  // data set aside by a reset has not been deleted yet
 
-	manualFounding bool // set by Config.WaitsForFounding or by Parts.CheckFounding
+	manualFounding bool // set by Config.RequiresManualBootstrap or by Parts.CheckFounding
 
-	lastBackup  *lastbackup.Record
-	lastChanges *lastbackup.Record
+	lastBackup  *lastbackup.Timestamp
+	lastChanges *lastbackup.Timestamp
 	backupFiles *lastbackup.Manifest
-	runs        *lastbackup.Runs
+	runs        *lastbackup.UptimeHistory
 
 	descriptors   descriptors       // the process's limit of open files
 	admin         net.Listener      // the admin socket; nil if disabled
@@ -80,7 +80,7 @@ type Node struct {
 // Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run. version is the
 // version of the software. ctx limits only the opening. The caller must close the node, even after Run.
 //
-// In a cluster, and with Config.WaitsForFounding, Open does not open the state and the Raft log. Run opens them, because it can
+// In a cluster, and with Config.RequiresManualBootstrap, Open does not open the state and the Raft log. Run opens them, because it can
 // serve health probes while it waits.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the directory or an address,
@@ -102,10 +102,10 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 	log.Info("starting", "version", version)
 
 	n.lastBackup = lastbackup.Open(config.Data)
-	n.lastChanges = lastbackup.OpenChanges(config.Data)
+	n.lastChanges = lastbackup.OpenForChangeFiles(config.Data)
 	n.lookForOldData()
 	n.backupFiles = lastbackup.OpenManifest(config.Data)
-	n.runs = lastbackup.OpenRuns(config.Data)
+	n.runs = lastbackup.OpenUptimeHistory(config.Data)
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -157,7 +157,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markerAdvice(markers))
 	}
 
-	n.manualFounding = n.config.WaitsForFounding() || n.foundingIsRefused(ctx, hasData)
+	n.manualFounding = n.config.RequiresManualBootstrap() || n.foundingIsRefused(ctx, hasData)
 
 	if err := n.listen(); err != nil {
 		return err

@@ -16,10 +16,10 @@ const startGrace = 10 * time.Second
 // fail over to another node.
 func (n *Node) markPlannedOutages(next http.Handler) http.Handler {
 	started := time.Now()
-	isPlanned := func() bool { return n.drain.Begun() || n.isStarting(started) || n.isRemoved() }
+	isPlanned := func() bool { return n.drain.HasBegun() || n.isStarting(started) || n.isRemoved() }
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		requestlog.SetPlannedOutage(w, isPlanned)
+		requestlog.SetPlannedOutageFunc(w, isPlanned)
 		next.ServeHTTP(w, r)
 	})
 }

@@ -16,7 +16,7 @@ import (
 // signedPolicy writes a signed policy for country to a file, and returns the path and the policy.
 func signedPolicy(t *testing.T, country registry.Country) (path string, p *registry.Policy) {
 	t.Helper()
-	key := testkit.KeyOf(jws.ES256)
+	key := testkit.NewKeyWithAlgorithm(jws.ES256)
 	policy := registry.DefaultPolicy(country)
 	policy.Accreditation = []jws.Multikey{key.Public().Multikey()}
 	policy.Iat = 1_795_000_000

@@ -34,9 +34,9 @@ func (n *Node) profile() peerrpc.NodeProfile {
 
 	n.withSession(func(s *session) {
 		checks := append(n.memberChecks(s), n.operatorChecks(s, settingsErr)...)
-		p.Warnings = checks.ForOperator(readiness.Warn)
-		p.Notes = checks.ForOperator(readiness.Note)
-		p.Backups = &peerrpc.BackupTimes{Full: int64(n.lastBackup.Seconds()), Changes: int64(n.lastChanges.Seconds())}
+		p.Warnings = checks.OperatorMessages(readiness.Warn)
+		p.Notes = checks.OperatorMessages(readiness.Note)
+		p.Backups = &peerrpc.BackupTimes{Full: int64(n.lastBackup.UnixSeconds()), Changes: int64(n.lastChanges.UnixSeconds())}
 	})
 	return p
 }
@@ -54,7 +54,7 @@ func (n *Node) sharedSettings() map[string]string {
 	settings["erase-within"] = eraseWithin.String()
 	settings["log-host"] = c.logHost()
 	settings["zone"] = outbound.Redact(strings.Join(c.Zone, " "))
-	settings["creations-by-network"] = listSetting(c.CreationsByNetwork, lookup.NetworkLimit.String)
+	settings["creations-by-network"] = listSetting(c.CreationsByNetwork, lookup.NetworkCreationLimit.String)
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {

@@ -93,7 +93,7 @@ func TestSharedSettingsFormatIsStableAcrossReleases(t *testing.T) {
 				ElectionTimeout: 1500 * time.Millisecond, RemoveDeadAfter: time.Hour, EraseWithin: time.Hour,
 				MinFree: 1 << 30, LogBytes: 1 << 20, RequestsPerSecond: -1, CreationsPerHour: 2_000_000, LimitLoopback: true,
 				TrustedProxies:     []netip.Prefix{second, first},
-				CreationsByNetwork: []lookup.NetworkLimit{{Network: second, PerHour: -1}, {Network: first, PerHour: 5}},
+				CreationsByNetwork: []lookup.NetworkCreationLimit{{Network: second, PerHour: -1}, {Network: first, PerHour: 5}},
 				Withhold:           []wire.Withholding{{ID: "did:b", Reference: "order 2"}, {ID: "did:a", Reference: "1"}},
 			},
 			map[string]string{

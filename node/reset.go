@@ -95,7 +95,7 @@ func resetLocked(config Config) (oldData string, err error) {
 // movesAtReset reports whether Reset moves this entry of the data directory: the Raft log, a state, or metadata about them.
 func movesAtReset(name string) bool {
 	switch name {
-	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.RunsFile:
+	case raftDir, startup.RestoringFile, "last-backup", "last-backup.history", "last-changes", "backup-files", lastbackup.UptimeHistoryFile:
 		return true
 	}
 	return fsm.IsManagedName(name)

@@ -49,8 +49,8 @@ type session struct {
 	api      *api.Server
 	explored *resolver.Resolver // resolves records for the explorer, a web page for lookups
 	metrics  *prometheus.Registry
-	handlers httpservice.Handlers // tracks the running handlers that use the fields above
-	ended    context.Context      // done once the session begins to close
+	handlers httpservice.HandlerTracker // tracks the running handlers that use the fields above
+	ended    context.Context            // done once the session begins to close
 	end      context.CancelFunc
 }
 
@@ -169,7 +169,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	}
 	c.OnWait = func(what error) {
 		n.waiting.Store(&what)
-		log.Info("waiting to start", "for", errtext.Full(what))
+		log.Info("waiting to start", "for", errtext.TextWithDetails(what))
 	}
 
 	if n.config.Dev {
@@ -186,7 +186,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 	return api.Config{
 		Settings: n.config.APISettings, Version: n.version, CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
-		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.RestorePending, CheckProvable: s.cluster.CheckBackupHold,
+		ExpectWrite: s.cluster.ExpectWrite, RestorePending: s.cluster.IsNewTimelinePending, CheckProvable: s.cluster.CheckBackupHold,
 		Witnesses: func(country registry.Country) *proof.Trust {
 			inZone, _ := n.zone.witnesses(country)
 			return cmp.Or(n.witnesses, inZone) // prefer the operator's witnesses file to the root zone's list
@@ -196,7 +196,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 		Checks: func() readiness.List { return n.probeChecks(s) },
 		Role:   func() string { return n.role(s) },
 		Voters: func() lookup.Voters {
-			total, lost := s.cluster.LostVoters()
+			total, lost := s.cluster.UnreachableVoters()
 			return lookup.Voters{Total: total, Lost: lost, Leaderless: s.cluster.Leaderless()}
 		},
 	}
@@ -267,7 +267,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 
 // announceReady writes the founding marker file, logs "ready", and closes the Ready channel. It must run only once.
 func (n *Node) announceReady() {
-	if err := n.foundingMarkers().Write(markerText); err != nil && n.isFounder() && !n.config.WaitsForFounding() {
+	if err := n.foundingMarkers().Write(markerText); err != nil && n.isFounder() && !n.config.RequiresManualBootstrap() {
 		n.markerMissing.Store(true)
 		n.log.Warn(markerWarning, "error", err)
 	}
@@ -280,7 +280,7 @@ func (n *Node) announceReady() {
 // Otherwise it marks the node as broken and returns the cause.
 func (n *Node) endSession(s *session) error {
 	switch err := s.cluster.Err(); {
-	case errors.Is(err, fsm.ErrReplaced): // a snapshot was installed
+	case errors.Is(err, fsm.ErrStateReplaced): // a snapshot was installed
 		n.installed.Add(1)
 		n.log.Info("this node has installed a copy of another node's state, and is opening it")
 	case errors.Is(err, cluster.ErrRolledBack): // the node's data turned out to be an older copy
@@ -382,7 +382,7 @@ func (n *Node) whyNoSession() error {
 	}
 	if n.mesh != nil {
 		if fault := n.mesh.Fault(); fault != nil {
-			why = errtext.Private(fault, errtext.Full(why))
+			why = errtext.AddPrivateDetails(fault, errtext.TextWithDetails(why))
 		}
 	}
 
@@ -393,20 +393,20 @@ func (n *Node) whyNoSession() error {
 		refusal.Cause = cause.Stopping
 	default:
 	}
-	return errtext.Private(refusal, errtext.Details(why)...)
+	return errtext.AddPrivateDetails(refusal, errtext.PrivateDetails(why)...)
 }
 
 // writeProblem writes err as a problem document, including its private details.
 func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := wire.ProblemOf(err)
-	p.Detail = errtext.Full(err)
+	p.Detail = errtext.TextWithDetails(err)
 
 	// Without a session, the DID request is not parsed to tell resolution from dereferencing. So include the error result for
 	// both.
 	whole := lookup.DIDProblem{Problem: p}
 	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
-		whole.Resolution = lookup.ResolutionProblem(p)
-		whole.Dereferencing = lookup.DereferencingProblem(p)
+		whole.Resolution = lookup.FailedResolution(p)
+		whole.Dereferencing = lookup.FailedDereferencing(p)
 	}
 	body, err := wire.Encode(whole)
 	if err != nil {

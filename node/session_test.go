@@ -97,7 +97,7 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 
 // A generic DID client looks for errors only in the metadata, so it would mistake a bare problem document for a DID document
 // without keys.
-func TestDIDResolutionOnStartingNodeReportsErrorInMetadata(t *testing.T) {
+func TestStartingNodeReturnsErrorInDIDMetadata(t *testing.T) {
 	t.Parallel()
 	n := new(Node)
 	n.waiting.Store(new(errors.New("the other nodes")))

@@ -29,7 +29,7 @@ func newcomerConfig(t *testing.T) Config {
 
 // A node that waits to join responds to probes, even after a restart. Its first run leaves an empty Raft log. If it mistook that
 // for a member's Raft log, it would wait for the other nodes before it served even /livez.
-func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
+func TestJoiningNodeRespondsToProbesAfterRestart(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)
 	for range 2 {
@@ -67,7 +67,7 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 		}
 
 		want := "node n1 cannot be reached at " + c.Nodes[0].Address + ": connection refused"
-		if reason := errtext.Full(n.whyNoSession()); !strings.Contains(reason, want) {
+		if reason := errtext.TextWithDetails(n.whyNoSession()); !strings.Contains(reason, want) {
 			t.Errorf("the operator's message is %q, want %q in it", reason, want)
 		}
 		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back

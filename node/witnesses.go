@@ -30,7 +30,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 		return err
 	}
 	n.ca = authorities
-	n.transport = outbound.Reloading(authorities.Value, outbound.NewFailover)
+	n.transport = outbound.NewReloadingTransport(authorities.Value, outbound.NewFailover)
 
 	if n.config.signs() {
 		n.logSigner, err = openLogSigner(n.config)
@@ -52,7 +52,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 
 // witnessesOf implements cluster.Config.Witnesses. Clients that use the Config.Witnesses file require the file's quorum, and
 // clients that use the root zone require the zone's quorum. So a registry with both collects cosignatures for both quorums, but
-// depends only on the file's (see logsigner.Round.Wait).
+// depends only on the file's (see logsigner.CosigningRound.Wait).
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	inZone, toZone := n.zone.witnesses(country)
 	switch {
@@ -127,7 +127,7 @@ func (n *Node) witnessMetrics(out metric.Scrape, s *session, status cluster.Stat
 	}
 
 	out.Gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
-		float64(len(s.cluster.Objections())))
+		float64(len(s.cluster.WitnessObjections())))
 	out.Counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses.",
 		status.UnwitnessedCheckpoints)
 	if n.checksItself() {

@@ -8,7 +8,7 @@ import (
 )
 
 // An ask is a holder's signed request to read their own record. Its iat may be 60 seconds off in either direction.
-func TestPrivateReadRequestAllowsOneMinuteOfClockSkew(t *testing.T) {
+func TestSignedReadRequestToleratesClockSkew(t *testing.T) {
 	t.Parallel()
 	now := start.Unix()
 	cases := map[int64]bool{

@@ -84,7 +84,7 @@ func KindOf(err error) Kind {
 
 // Errorf returns an *Error of this kind. It does not wrap the errors among args.
 func Errorf(k Kind, format string, args ...any) error {
-	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...), Cause: cause.FromArgs(args...)}
+	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...), Cause: cause.FromFormatArgs(args...)}
 }
 
 func invalid(format string, args ...any) error { return Errorf(Invalid, format, args...) }

@@ -158,7 +158,7 @@ func section(text, heading string) string {
 }
 
 // The tables of fields in FORMAT.md must match the JSON tags of the types that the code decodes into.
-func TestFormatDocListsEveryJSONField(t *testing.T) {
+func TestEveryJSONFieldIsDocumented(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
 	row := regexp.MustCompile("(?m)^\\| `([a-zA-Z]+)` \\|")
@@ -199,7 +199,7 @@ func TestFormatDocListsEveryJSONField(t *testing.T) {
 }
 
 // FORMAT.md must state every limit, in the section where an implementer needs it.
-func TestFormatDocStatesEveryLimit(t *testing.T) {
+func TestEveryLimitIsDocumented(t *testing.T) {
 	t.Parallel()
 	text, _ := formatFile(t)
 	cases := []struct {

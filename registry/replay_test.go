@@ -98,7 +98,7 @@ func TestReplayParseMatchesParseOperation(t *testing.T) {
 }
 
 // ReplayPast does not apply the quota and clock skew of a later policy to operations that were accepted earlier.
-func TestReplayPastIgnoresLimitsOfLaterPolicy(t *testing.T) {
+func TestNewLimitsDoNotApplyToPastOperations(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	h := ReplayPast("fr", *policy(t, "fr"))

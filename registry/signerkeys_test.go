@@ -7,7 +7,7 @@ import (
 )
 
 // The test parses more keys than the cache has slots, so some keys must collide.
-func TestSignerKeyCacheReturnsCorrectKeyOnCollision(t *testing.T) {
+func TestKeyCacheHandlesCollisions(t *testing.T) {
 	for range len(signerKeys) + 1 {
 		private, err := jws.GenerateKey(jws.ES256)
 		if err != nil {

@@ -32,7 +32,7 @@ func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 // The field "v" is a cached answer's format version. An answer in another format is not served, even during an outage. Release
 // 2f6334b did not cache accredited uses, so its answers would make a gate tell an accredited company that its use is not
 // accredited.
-func TestCachedAnswerInOtherFormatVersionIsRefetched(t *testing.T) {
+func TestCachedAnswerInOtherFormatIsRefetched(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{``, `,"v":2`} {
 		f := newFixture(t, NewMemory(100))
@@ -48,7 +48,7 @@ func TestCachedAnswerInOtherFormatVersionIsRefetched(t *testing.T) {
 	}
 }
 
-func TestCachedMovedPassportWithoutClosingTimesIsOutdated(t *testing.T) {
+func TestCachedMoveWithoutTimestampIsOutdated(t *testing.T) {
 	cached := &answer{Openings: map[registry.Country]merkle.Opening{"xa": {Count: 3}}}
 	if cached.outdated() {
 		t.Error("a purged source's result is outdated, although it can have no closing times")

@@ -34,12 +34,12 @@ type answerCache struct {
 	fetcher *fetcher
 
 	flights *flight.Group[*answer]
-	fresh   *flight.FreshGroup[*answer]
+	fresh   *flight.QueueingGroup[*answer]
 }
 
 func newAnswerCache(trust Trust, f *fetcher) *answerCache {
 	return &answerCache{trust: trust, options: f.options, store: f.store, fetcher: f,
-		flights: flight.NewGroup[*answer](f.runner), fresh: flight.NewFreshGroup[*answer](f.runner, Unreachable)}
+		flights: flight.NewGroup[*answer](f.runner), fresh: flight.NewQueueingGroup[*answer](f.runner, Unreachable)}
 }
 
 // get returns one country's answer about a record. It uses the cached answer if that is younger than ttl. Otherwise it asks

@@ -113,7 +113,7 @@ func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) 
 }
 
 // trustUnder compares the keys that verified a stored answer with those that are trusted now.
-func (a *answer) trustUnder(reg Registry) freshness.Trust {
+func (a *answer) trustUnder(reg Registry) freshness.TrustStatus {
 	if bytes.Equal(a.fingerprint, fingerprintOf(a.ID, reg.Signers)) {
 		return freshness.SameTrust
 	}
@@ -127,7 +127,7 @@ func (a *answer) trustUnder(reg Registry) freshness.Trust {
 	return freshness.KeysStillTrusted
 }
 
-func (a *answer) logUnder(log rollback.CurrentLog) freshness.Log {
+func (a *answer) logUnder(log rollback.CurrentLog) freshness.LogStatus {
 	switch a.Proof.Origin {
 	case log.Origin:
 		return freshness.CurrentLog
@@ -137,7 +137,7 @@ func (a *answer) logUnder(log rollback.CurrentLog) freshness.Log {
 	return freshness.OlderLog
 }
 
-func (c *answerCache) zoneOf(country registry.Country, reg Registry) freshness.Zone {
+func (c *answerCache) zoneOf(country registry.Country, reg Registry) freshness.ZoneStatus {
 	switch err := c.fetcher.countries.compareZones(country, reg.Zone); {
 	case err == nil:
 		return freshness.SameOrOlderZone

@@ -117,7 +117,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 			f.publish()
 		}, "hides a change"},
 		"a fork": {func(f *fixture, backup *rogue.Registry) {
-			backup.Grow(9)
+			backup.AppendFillerLeaves(9)
 			f.node.SetHandler(backup.Seal())
 		}, "lie=true"},
 		"a replayed consent": {func(f *fixture, _ *rogue.Registry) {
@@ -281,7 +281,7 @@ func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 		}, `"withheld"`},
 		"a fork": {func(f *fixture, fork *rogue.Registry) {
 			v := f.publish()
-			fork.Grow(9)
+			fork.AppendFillerLeaves(9)
 			f.node.SetHandler(fork.Seal())
 			f.wantError(f.Vault, Unverifiable, "")
 			f.node.SetHandler(v)
@@ -336,7 +336,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 
 // The cached number of a record's log entries is what reveals a later rollback, so it must be stored before Find
 // returns.
-func TestBatchLookupStoresEntryCountBeforeReturning(t *testing.T) {
+func TestEntryCountIsStoredBeforeBatchLookupReturns(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	dids := f.createBatch()[:11] // the passports that exist

@@ -20,12 +20,12 @@ import (
 
 // Each of the three nodes may stall for 2 s, so a caller with a short deadline gives up before the fetch fails. Its error must
 // still name the cause.
-func TestConnectionErrorNamesCauseAndHidesPassword(t *testing.T) {
+func TestConnectionErrorIncludesCauseButNotPassword(t *testing.T) {
 	refuses := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
 	failsOnward := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }
 	hangs := func(_ http.ResponseWriter, r *http.Request) { timeutil.Sleep(r.Context(), time.Minute) }
 	silentDNS := func(ctx context.Context) error {
-		defer outbound.Awaiting(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Name: "node"}})()
+		defer outbound.SetTimeoutCause(ctx, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Name: "node"}})()
 		timeutil.Sleep(ctx, time.Minute)
 		return context.DeadlineExceeded
 	}

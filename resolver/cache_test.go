@@ -57,7 +57,7 @@ func TestCacheEvictsAnswersButKeepsEntryCounts(t *testing.T) {
 	}
 }
 
-func TestTruncatedCountOrCheckpointFileFailsLookup(t *testing.T) {
+func TestLookupFailsIfCacheFileIsTruncated(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
 	f := newFixture(t, dir)

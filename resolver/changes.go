@@ -160,7 +160,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 		return lostTrack
 	case last >= facts.From:
 		return inTable
-	case last > state.table.OldestKept():
+	case last > state.table.OldestKeptPosition():
 		w.want(last)
 		return notYetKnown
 	}
@@ -212,7 +212,7 @@ func (f *followers) withWatch(c *Cursor, a *answer, reg Registry) *answer {
 	}
 
 	for _, subject := range slices.Concat(a.ownSubjects(), a.providerSubjects()) {
-		a.Watch = append(a.Watch, tokenOf(a.country, follow.Shorten(subject)))
+		a.Watch = append(a.Watch, tokenOf(a.country, follow.ShortKeyOf(subject)))
 	}
 	a.Watch = sortedSet(a.Watch)
 	return a

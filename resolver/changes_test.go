@@ -35,10 +35,10 @@ func (d *distant) watchOfAlice(after Cursor) []string {
 }
 
 func tokenOfRecord(id registry.ID) string {
-	return tokenOf(rogue.Country, follow.Shorten(merkle.RecordKey(string(id))))
+	return tokenOf(rogue.Country, follow.ShortKeyOf(merkle.RecordKey(string(id))))
 }
 
-func TestChangeFeedLongPollsAndReportsWatchedTokens(t *testing.T) {
+func TestChangeFeedWaitsForWatchedChanges(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		first, cursor := d.changes(Cursor{})
 		watch := d.watchOfAlice(cursor)
@@ -59,7 +59,7 @@ func TestChangeFeedLongPollsAndReportsWatchedTokens(t *testing.T) {
 			var got wire.Changes
 			took := d.measure(func() { got, cursor = d.changes(cursor) }).took
 			if took > onePoll || len(got.Changed) != 1 || !slices.Contains(watch, got.Changed[0]) || got.Recheck != nil ||
-				got.AsOf[rogue.Country].Millis() != v.Sealed().Seal.Time {
+				got.AsOf[rogue.Country].Millis() != v.SealWithProof().Seal.Time {
 				d.Errorf("%s: got %+v after %s, want one of %q within a poll", name, got, took, watch)
 			}
 		}
@@ -71,7 +71,7 @@ func TestChangeFeedResumesInPagesAfterRestart(t *testing.T) {
 		_, cursor := d.changes(Cursor{})
 		d.resolver.Close()
 		d.UpdateAlice()
-		d.Grow(wire.MaxChanged)
+		d.AppendFillerLeaves(wire.MaxChanged)
 		d.publish()
 		d.restart()
 
@@ -87,12 +87,12 @@ func TestChangeFeedResumesInPagesAfterRestart(t *testing.T) {
 
 // A response that demands a recheck still lists the known changes. Otherwise the caller would notice a key that was removed at
 // the same moment only after rechecking all its results.
-func TestChangeFeedListsKnownChangesAlongsideRecheck(t *testing.T) {
+func TestRecheckResponseStillIncludesKnownChanges(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}
 		d.UpdateAlice()
-		d.FollowZone(registry.ZoneVersion{Root: first, Targets: first})
+		d.AppendZoneVersion(registry.ZoneVersion{Root: first, Targets: first})
 		d.publish()
 
 		if got, _ := d.changes(cursor); len(got.Recheck) != 1 || !slices.Equal(got.Changed, []string{tokenOfRecord(d.Alice)}) {
@@ -104,7 +104,7 @@ func TestChangeFeedListsKnownChangesAlongsideRecheck(t *testing.T) {
 func TestLaggingResolverReturnsNewerCursorUnchanged(t *testing.T) {
 	for name, change := range map[string]func(*distant){
 		"an update": func(d *distant) { d.UpdateAlice() },
-		"new keys":  func(d *distant) { d.trustFile += "log " + rogue.NewIn("xa").VerifierKey() + "\n" },
+		"new keys":  func(d *distant) { d.trustFile += "log " + rogue.NewForCountry("xa").VerifierKey() + "\n" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			whileFollowing(t, func(d *distant) {
@@ -143,7 +143,7 @@ func TestCursorIgnoresTrustFileCommentsAndURLs(t *testing.T) {
 		}
 
 		same := d.trustFile
-		for _, line := range []string{"log " + rogue.NewIn("xa").VerifierKey(), proof.SuccessorLine(d.Origin+"/2", d.AccreditationKeys()[0])} {
+		for _, line := range []string{"log " + rogue.NewForCountry("xa").VerifierKey(), proof.SuccessorLine(d.Origin+"/2", d.AccreditationKeys()[0])} {
 			d.trustFile = same + line
 			d.restart()
 			if got, _ := d.changes(cursor); len(got.Recheck) != 1 {
@@ -190,7 +190,7 @@ func TestDamagedCursorIsRefused(t *testing.T) {
 	}
 }
 
-func TestFollowListedStartsAndStopsFollowers(t *testing.T) {
+func TestOnlyListedCountriesAreFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value
 		listed.Store([]registry.Country{})
@@ -236,11 +236,11 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			whileFollowing(t, func(d *distant) {
 				image := d.Fork()
-				d.Grow(lost)
+				d.AppendFillerLeaves(lost)
 				d.publish()
 				image.Skew += row.later
 				image.UpdateAlice()
-				image.Grow(row.grown)
+				image.AppendFillerLeaves(row.grown)
 				sealed := image.Seal()
 				time.Sleep(onePoll)
 				_, cursor := d.changes(Cursor{})
@@ -266,10 +266,10 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 
 // If a resolver has verified a branch of the log that a rollback then discards, it cannot follow the new branch. Given a cursor
 // from the new branch, it must wait. If it demanded a recheck, a caller that alternates between resolvers would recheck forever.
-func TestResolverStuckOnRolledBackLogDemandsNoRecheck(t *testing.T) {
+func TestStuckResolverDoesNotDemandRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()
-		d.Grow(50)
+		d.AppendFillerLeaves(50)
 		d.skip(0)
 		stuck := d.resolver
 
@@ -287,7 +287,7 @@ func TestResolverStuckOnRolledBackLogDemandsNoRecheck(t *testing.T) {
 func TestResolversAcceptEachOthersCursors(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
-		d.Grow(wire.MaxChanged + 10)
+		d.AppendFillerLeaves(wire.MaxChanged + 10)
 		d.UpdateAlice()
 		listed := 0
 		for range 3 {
@@ -362,7 +362,7 @@ func TestChangeFeedCatchesUpOnSlowLink(t *testing.T) {
 				d.useSlowLink(row.bytesPerSecond, 1000)
 				_, cursor := d.changes(Cursor{})
 				d.UpdateAlice()
-				d.Grow(9000)
+				d.AppendFillerLeaves(9000)
 				d.publish()
 				if row.restart {
 					d.restart()
@@ -386,7 +386,7 @@ func TestChangeFeedCatchesUpOnSlowLink(t *testing.T) {
 func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
-		d.Grow(3 * tileWidth)
+		d.AppendFillerLeaves(3 * tileWidth)
 		v := d.Seal()
 		isOldTile := func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/entries/001") }
 		refuse := func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.Unavailable) }
@@ -410,7 +410,7 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 
 // A new server may start following a country late, because it has no root zone yet. Results that it cached just before must still
 // get Watch tokens.
-func TestResultsHaveWatchTokensOnceCountryIsFollowed(t *testing.T) {
+func TestFollowingCountryAddsWatchTokensToResults(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value
 		listed.Store([]registry.Country{})

@@ -38,7 +38,7 @@ func (s countryStore) lock(id registry.ID) *sync.Mutex {
 }
 
 // count returns the highest proved count of a subject, including the counts that this lookup has not written yet.
-func (l *lookup) count(k merkle.Key) (rollback.HighWater, error) {
+func (l *lookup) count(k merkle.Key) (rollback.HighWaterMark, error) {
 	c, err := l.storedCount(k)
 	if pending, ok := l.pending[k]; ok && err == nil {
 		c, _ = c.Merge(pending)
@@ -49,12 +49,12 @@ func (l *lookup) count(k merkle.Key) (rollback.HighWater, error) {
 // readCount is a count that was read from the store. Its slotVersion shows whether this process has written the count
 // since then.
 type readCount struct {
-	count rollback.HighWater
+	count rollback.HighWaterMark
 	slotVersion
 }
 
 // storedCount reads a count from the store. The result is reused for the current bundle, unless this process writes the count.
-func (l *lookup) storedCount(k merkle.Key) (rollback.HighWater, error) {
+func (l *lookup) storedCount(k merkle.Key) (rollback.HighWaterMark, error) {
 	if r, ok := l.counts[k]; ok && l.store.versions[r.slot].Load() == r.version {
 		return r.count, nil
 	}
@@ -130,7 +130,7 @@ func (l *lookup) flushCounts(err error) error {
 // completeCounts writes the pending counts of a stored answer. It ignores errors: the caller then finds that the counts differ.
 func (s countryStore) completeCounts(a *answer) {
 	for _, pending := range a.Due {
-		if c, ok := rollback.ParseHighWater(pending.Count); ok {
+		if c, ok := rollback.ParseHighWaterMark(pending.Count); ok {
 			_ = s.raise(merkle.Key(pending.Subject), c)
 		}
 	}

@@ -190,7 +190,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	}
 
 	if restored {
-		return &Error{Kind: Unreachable, Detail: refusal.Error(), UnknownLog: l.trustsFile, cause: cause.FromArgs(refusal)}
+		return &Error{Kind: Unreachable, Detail: refusal.Error(), UnknownLog: l.trustsFile, cause: cause.FromFormatArgs(refusal)}
 	}
 	return refusal
 }

@@ -36,7 +36,7 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withEachCache(t, func(f *fixture) {
 				other := f.Fork()
-				f.Grow(300)
+				f.AppendFillerLeaves(300)
 				f.publish()
 				f.mustResolve(f.Vault)
 				f.restart()
@@ -44,7 +44,7 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 				// The node switches to the forked branch.
 				other.TimelineNumber = c.epoch
 				other.Skew = time.Second
-				other.Grow(c.grow)
+				other.AppendFillerLeaves(c.grow)
 				f.node.SetHandler(other.Seal())
 				e := f.wantError(f.Alice, Unverifiable, "the log "+f.Origin)
 
@@ -69,7 +69,7 @@ func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.mustResolve(f.Vault)
 		other := rogue.New()
-		other.Grow(10)
+		other.AppendFillerLeaves(10)
 		v := f.Seal()
 		wrong := other.Seal()
 		f.node.SetHandler(routeIf(isTileRequest, wrong, v))
@@ -127,11 +127,11 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		other := f.Fork()
-		f.Grow(1)
+		f.AppendFillerLeaves(1)
 		f.publish()
 		f.mustResolve(f.Alice)
 		other.LogKey = testkit.Key()
-		other.Grow(5)
+		other.AppendFillerLeaves(5)
 		f.node.SetHandler(other.Seal())
 		f.trustFile = "log " + other.VerifierKey() + "\nquorum none"
 		f.restart()
@@ -182,7 +182,7 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	// One consistent checkpoint is enough, and only the first lookup needs it.
 	public := f.Fork()
 	one.SetHandler(respondWith(wire.TypeCheckpoint, f.Seal().Note))
-	f.Grow(5)
+	f.AppendFillerLeaves(5)
 	f.publish()
 	f.mustResolve(f.Alice)
 	one.Fail(registry.Unavailable)
@@ -197,7 +197,7 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 		t.Error("fork against the witness's checkpoint: got no evidence, want some")
 	}
 
-	public.Grow(100)
+	public.AppendFillerLeaves(100)
 	one.SetHandler(respondWith(wire.TypeCheckpoint, public.Seal().Note))
 	f.restart()
 	f.wantError(f.Alice, Unverifiable, "witness one has a checkpoint")

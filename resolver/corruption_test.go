@@ -79,7 +79,7 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 
 // The cache stores the country that a passport has moved to. If the resolver ignored a corrupt value there, it would trust the
 // old country's response again.
-func TestCorruptCachedHomeCountryFailsLookup(t *testing.T) {
+func TestLookupFailsIfCachedCountryIsCorrupt(t *testing.T) {
 	t.Parallel()
 	dir := Dir(t.TempDir())
 	f := newFixture(t, dir)

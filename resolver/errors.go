@@ -108,7 +108,7 @@ func (e *Error) Refusal() *registry.Error {
 
 // errorf returns an *Error. Like classify, it removes the credentials from any URL in the message.
 func errorf(k Kind, format string, args ...any) *Error {
-	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...)), cause: cause.FromArgs(args...)}
+	return &Error{Kind: k, Detail: outbound.Redact(fmt.Sprintf(format, args...)), cause: cause.FromFormatArgs(args...)}
 }
 
 // classify converts an error from a lower-level package to an *Error. A node's claim that a record is unknown or gone has no
@@ -118,7 +118,7 @@ func classify(err error) *Error {
 		return e
 	}
 
-	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error()), cause: cause.FromArgs(err)}
+	e := &Error{Kind: Unverifiable, Detail: outbound.Redact(err.Error()), cause: cause.FromFormatArgs(err)}
 	e.Lie, _ = errors.AsType[*audit.MisbehaviourError](err)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok {
 		e.RequestID = refusal.RequestID

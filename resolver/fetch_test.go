@@ -312,9 +312,9 @@ func TestPolicyRollbackAndProofFromWrongCountryAreRejected(t *testing.T) {
 		policy := merkle.PolicyKey("xz")
 
 		// Pretend that a second policy was proved. That matters only if it was proved in the same country's log.
-		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
+		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
 		f.mustResolve(f.Vault)
-		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
+		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
 		f.wantError(f.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 
 		// The node of xz responds with a proof from xa's log.

@@ -152,7 +152,7 @@ func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			earlierStay := sources != nil && a.history().ShowsEarlierStay(sources[len(sources)-1].history())
+			earlierStay := sources != nil && a.history().PredatesMoveFrom(sources[len(sources)-1].history())
 			if earlierStay || slices.ContainsFunc(sources, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.cycleError(append(sources, a))
 			}

@@ -180,7 +180,7 @@ func (w *follower) publish(state *followed) {
 	w.fetcher.followers.announce()
 }
 
-func (w *follower) add(table *follow.Table, leaves follow.Range) {
+func (w *follower) add(table *follow.Table, leaves follow.VerifiedRange) {
 	table.Add(leaves)
 	for _, subject := range leaves.ErasedSubjects() {
 		w.erased(subject)
@@ -207,7 +207,7 @@ func (w *follower) backfill(ctx context.Context) *Error {
 	wanted := w.wanted.Load()
 	to := state.table.Facts().From
 	step := w.backfillStep
-	from := max(wanted, to-int64(step), state.table.OldestKept())
+	from := max(wanted, to-int64(step), state.table.OldestKeptPosition())
 	if wanted == 0 || from >= to {
 		w.wanted.CompareAndSwap(wanted, 0)
 		return nil

@@ -51,14 +51,14 @@ func (d *distant) fetchesAlice() bool {
 
 func (d *distant) wantProofOf(v rogue.View, stale bool) {
 	d.Helper()
-	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.Sealed().Seal.Time || p.Stale != stale {
+	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.SealWithProof().Seal.Time || p.Stale != stale {
 		d.Errorf("got the proof %+v, want that of size %d, stale: %t", p, v.Size, stale)
 	}
 }
 
-func TestFollowingExtendsCacheTTLToAtMostOneDay(t *testing.T) {
+func TestFollowingLogExtendsTTLUpToOneDay(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
-		d.Grow(2 * tileWidth)
+		d.AppendFillerLeaves(2 * tileWidth)
 		v := d.skip(17 * time.Hour)
 		if d.fetchesAlice() {
 			d.Error("an unchanged answer was fetched again after 17 hours")
@@ -139,7 +139,7 @@ func TestLookupRetriesIfNodeLagsBehindFollowedLog(t *testing.T) {
 }
 
 // The last two leaves are a withdrawal and the seal. The node rejects requests for Alice, so lookups return her cached answer.
-func TestMissingOrAlteredLogLeavesNeverExtendCacheTTL(t *testing.T) {
+func TestTamperedLogDoesNotExtendCacheTTL(t *testing.T) {
 	const entry = 2 + merkle.LeafSize
 	const atType, atSubject = 3, 4
 	alter := func(at int, mask byte) func([]byte) []byte {
@@ -207,7 +207,7 @@ func TestCheckpointWithoutQuorumDoesNotExtendCacheTTL(t *testing.T) {
 	})
 }
 
-func TestFollowerBackfillsLogForCachedAnswersAfterRestart(t *testing.T) {
+func TestFollowerBackfillsLogAfterRestart(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		others := d.lookups(2)
 		d.publish()
@@ -215,7 +215,7 @@ func TestFollowerBackfillsLogForCachedAnswersAfterRestart(t *testing.T) {
 
 		d.resolver.Close()
 		d.UpdateAlice()
-		d.Grow(3 * tileWidth)
+		d.AppendFillerLeaves(3 * tileWidth)
 		d.skip(time.Hour)
 		d.restart()
 		time.Sleep(onePoll)
@@ -236,7 +236,7 @@ func TestFollowerBackfillsLogForCachedAnswersAfterRestart(t *testing.T) {
 func TestFollowerCatchesUpInSteps(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		d.mustResolve(d.Vault)
-		d.Grow(largestStep)
+		d.AppendFillerLeaves(largestStep)
 		d.UpdateAlice()
 		d.advance(time.Hour)
 		v := d.publish()
@@ -274,7 +274,7 @@ func (s *switchable) Registry(ctx context.Context, country registry.Country) (Re
 	return s.Load().Registry(ctx, country)
 }
 
-func TestNewRootZoneStopsTTLExtensionButKeepsStaleFallback(t *testing.T) {
+func TestTTLIsNotExtendedAfterRootZoneChanges(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		pinned := d.resolver.trust
 		trust := new(switchable)

@@ -46,7 +46,7 @@ func (f *fixture) wantInOutage(id registry.ID, want string) {
 	}
 }
 
-func TestSuspendedOrRevokedOrgIsNotServedStaleBeyondMaxAge(t *testing.T) {
+func TestMaxAgeIsStrictForSuspendedOrRevokedOrganisation(t *testing.T) {
 	for status, afterMaxAge := range map[registry.OrgStatus]string{
 		registry.OrgActive: "stale", registry.OrgSuspended: "not at all", registry.OrgRevoked: "not at all",
 	} {
@@ -66,7 +66,7 @@ func TestSuspendedOrRevokedOrgIsNotServedStaleBeyondMaxAge(t *testing.T) {
 
 // After one restore, a cached answer is served only as stale. After a second, it is not served at all. The trust file names all
 // logs from the start, so that it never changes.
-func TestCachedAnswerIsStaleAfterOneRestoreAndUnusableAfterTwo(t *testing.T) {
+func TestCachedAnswerDegradesWithEachRestore(t *testing.T) {
 	f := newStaleFixture(t)
 	first := f.Restore(f.Registry)
 	second := first.Restore(first)
@@ -98,7 +98,7 @@ func TestRootZoneMismatchMakesCachedAnswerStaleOrUnusable(t *testing.T) {
 			defer f.resolver.Close()
 			f.mustResolve(f.Alice)
 
-			f.FollowZone(logged)
+			f.AppendZoneVersion(logged)
 			f.publish()
 			_, _, _ = f.resolver.Inspect(f.Context(), rogue.Country) // the resolver sees the zone, and evicts no answer
 			f.wantInOutage(f.Alice, want)
@@ -114,10 +114,10 @@ func TestCachedAnswerIsNotServedAfterClockIsSetBack(t *testing.T) {
 	f.wantInOutage(f.Alice, "not at all")
 }
 
-func TestRecordOnlySkipsProvidersInOtherCountries(t *testing.T) {
+func TestRecordOnlyQuerySkipsForeignProviders(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
-	abroad := rogue.NewIn("xa")
+	abroad := rogue.NewForCountry("xa")
 	abroadNode := newNode(t)
 	abroadNode.SetHandler(abroad.Seal())
 	passport := f.AddCustomer(abroad)

@@ -103,7 +103,7 @@ func TestRewrittenHistoryIsRejectedWhenHistoryIsCached(t *testing.T) {
 	f.wantFreshError(f.Alice, Unverifiable, "rewritten")
 }
 
-func TestVersionQueryReturnsOldRecordWhenHistoryIsCached(t *testing.T) {
+func TestOldVersionResolvesWithCachedHistory(t *testing.T) {
 	f := newLongFixture(t)
 	f.publishEdited(func(b *proof.Bundle) {
 		if b.Record.From == 0 { // the fake registry does not support version queries

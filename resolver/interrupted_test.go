@@ -89,7 +89,7 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 }
 
 // Any lookup that proves a newer record also updates the cached answer. Each f.UpdateAlice raises Alice's seq by one, from 0.
-func TestBundleAndVersionLookupsRefreshCachedAnswer(t *testing.T) {
+func TestAnyKindOfLookupRefreshesCachedAnswer(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	wantCached := func(after string, seq uint64) {
@@ -147,7 +147,7 @@ func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 }
 
 // The node serves an older checkpoint, but not the tiles (hashes) needed to compare it. The resolver treats that as an outage.
-func TestLaggingNodeWithoutTilesYieldsStaleAnswer(t *testing.T) {
+func TestAnswerIsStaleIfLaggingNodeLacksTiles(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	older := f.Seal()

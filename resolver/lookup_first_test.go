@@ -73,7 +73,7 @@ func TestFirstLookupNeedsAtMostThreeRoundTrips(t *testing.T) {
 }
 
 // Six witnesses have three distinct checkpoints, and the log has one tile.
-func TestFirstLookupsQueryEachWitnessOnce(t *testing.T) {
+func TestEachWitnessIsQueriedOnceAtStartup(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		lookups := d.lookups(10)
 		first := d.Seal()
@@ -110,7 +110,7 @@ func TestFirstLookupRetriesWitnessAfterEarlyFailure(t *testing.T) {
 
 // The first witness is behind, so both are queried again, and both fail. The second witness's earlier response already matched
 // the node's checkpoint, which is enough.
-func TestFirstLookupAcceptsUpToDateWitnessThatLaterFails(t *testing.T) {
+func TestWitnessConfirmationSurvivesItsLaterFailure(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
 		d.witnessed(changing(witnessOf(d.Seal()), down), changing(witnessOf(d.publish()), down))
@@ -179,7 +179,7 @@ func TestFirstLookupRejectsForkedOrStaleLog(t *testing.T) {
 func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		newer := registry.RoleVersion{Version: 2, SHA256: strings.Repeat("a", 64)}
-		d.FollowZone(registry.ZoneVersion{Root: newer, Targets: newer})
+		d.AppendZoneVersion(registry.ZoneVersion{Root: newer, Targets: newer})
 		v := d.Seal()
 		d.serve("node", routeIf(asksFor(d.Alice), v, routeIf(asksFor(d.Vault), v, slowly(100*time.Millisecond, v))))
 		d.zone = &Zone{Behind: func() {}}
@@ -198,8 +198,8 @@ func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
 func (d *distant) showFork(more int) (common, public rogue.View) {
 	common = d.Seal()
 	other := d.Fork()
-	other.Grow(3 + more)
-	d.Grow(3)
+	other.AppendFillerLeaves(3 + more)
+	d.AppendFillerLeaves(3)
 	d.publish()
 	return common, other.Seal()
 }

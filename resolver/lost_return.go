@@ -21,7 +21,7 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer,
 		histories = append(histories, source.history())
 	}
 
-	lost := a.history().LostStays(histories)
+	lost := a.history().CountLostMoves(histories)
 	since, err := r.markAbroad(a, sources[:lost])
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer,
 func (r *Resolver) markAbroad(a *answer, sources []*answer) (since []byte, _ error) {
 	k := merkle.RecordKey(string(a.ID))
 	for _, source := range slices.Backward(sources) {
-		marks, err := r.store.forCountry(source.country, nil).marks(k, rollback.HighWater{})
+		marks, err := r.store.forCountry(source.country, nil).marks(k, rollback.HighWaterMark{})
 		if err != nil {
 			return nil, err
 		}

@@ -75,7 +75,7 @@ func isLost(err error) bool { return err != nil && classify(err).Lost }
 
 // needs returns the changes to a record that must be signed again after a restore. known is the record's entry count as stored
 // before the restore.
-func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (all repair.NeededRepairs, _ error) {
+func (s countryStore) needs(record *proof.Subject, known rollback.HighWaterMark) (all repair.NeededRepairs, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
 		return all, err
@@ -84,7 +84,7 @@ func (s countryStore) needs(record *proof.Subject, known rollback.HighWater) (al
 	if err != nil {
 		return all, err
 	}
-	return rollback.Unrepaired(record, marks, abroad), nil
+	return rollback.OutstandingRepairs(record, marks, abroad), nil
 }
 
 // markAtHome returns the passport's mark from its last proved country, if that is not s.country. Otherwise it returns
@@ -100,7 +100,7 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	}
 
 	s.country = registry.Country(home)
-	marks, err := s.marks(record.Key, rollback.HighWater{})
+	marks, err := s.marks(record.Key, rollback.HighWaterMark{})
 	if err != nil {
 		return none, err
 	}
@@ -110,15 +110,15 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 
 // marks returns the record's stored repair.Mark, if any. If the stored entry count (known) is newer, a mark derived from that
 // count follows.
-func (s countryStore) marks(k merkle.Key, known rollback.HighWater) ([]repair.Mark, error) {
+func (s countryStore) marks(k merkle.Key, known rollback.HighWaterMark) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)
 	if err != nil || raw == nil {
-		return rollback.Marks(nil, known), cacheError(Counts, key, err)
+		return rollback.RequiredMarks(nil, known), cacheError(Counts, key, err)
 	}
 
 	stored, err := parseMark(raw)
-	return rollback.Marks(&stored, known), cacheError(Counts, key, err)
+	return rollback.RequiredMarks(&stored, known), cacheError(Counts, key, err)
 }
 
 // saveMark stores the repair.Mark of a proved record. changed is true if the record's stored count is about to change too.

@@ -84,7 +84,7 @@ func BenchmarkMemory(b *testing.B) {
 		a.ID = registry.ID(rand.Text())
 		cache.putAnswer(a, signers)
 		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {
-			count := rollback.HighWater{Opening: merkle.Opening{Count: 3}, TimelineNumber: uint64(now), Iat: uint64(op.Iat)}
+			count := rollback.HighWaterMark{Opening: merkle.Opening{Count: 3}, TimelineNumber: uint64(now), Iat: uint64(op.Iat)}
 			_ = cache.Update(Counts, k, func([]byte) []byte { return count.Bytes() })
 		}
 	}

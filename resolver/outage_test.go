@@ -136,7 +136,7 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 		},
 		"has forked": func(f *fixture, earlier *rogue.Registry) {
 			earlier.Skew = f.Skew
-			earlier.Grow(20)
+			earlier.AppendFillerLeaves(20)
 			f.node.SetHandler(earlier.Seal())
 		},
 	} {
@@ -179,7 +179,7 @@ func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 
 // The outage begins after Alice's update (seq 1) is fetched, and before her provider is. The update stays cached, and
 // her strand is withheld until the node is back.
-func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
+func TestPassportUpdateSurvivesOutageBeforeProviderIsFetched(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
 	f.UpdateAlice()
@@ -206,7 +206,7 @@ func TestOutageBeforeProviderFetchKeepsNewerPassport(t *testing.T) {
 
 // The provider's proof has a later checkpoint than the passport's. The node fails while the resolver fetches the hashes that
 // connect the two. Alice's update (seq 1) must still be cached.
-func TestOutageAfterProviderFetchKeepsNewerPassport(t *testing.T) {
+func TestPassportUpdateSurvivesOutageAfterProviderIsFetched(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
 	f.UpdateAlice()

@@ -78,7 +78,7 @@ func (l *groupLog) underWay(at time.Time) (n int) {
 	return n
 }
 
-func TestBatchLimitsConcurrentPrefetchesOnSlowLink(t *testing.T) {
+func TestConcurrentPrefetchesAreLimitedOnSlowLink(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		log := d.logBatch(500, 30_000)
 		firstSlow := slices.IndexFunc(log.groups, func(g loggedGroup) bool { return g.ended.Sub(g.began) > transport.TargetGroupDuration })

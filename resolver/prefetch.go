@@ -24,7 +24,7 @@ import (
 // cache starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched
 // bundle costs credit. So groups start small, and grow only while the caller really consumes them.
 //
-// While lookups have to wait, several groups are in flight. On a slow link they are fewer and smaller (transport.Pace),
+// While lookups have to wait, several groups are in flight. On a slow link they are fewer and smaller (transport.BulkRequestSizer),
 // so that each arrives long before Options.Timeout.
 
 const (
@@ -58,7 +58,7 @@ type position struct {
 
 // queue holds a batch's identifiers for one country, in batch order.
 type queue struct {
-	pace    transport.Pace
+	pace    transport.BulkRequestSizer
 	country registry.Country
 	ids     []registry.ID
 	groups  []*group // oldest first
@@ -72,7 +72,7 @@ type group struct {
 	linearizable bool // its bundles include every write that was acknowledged before the request
 
 	from, to int
-	pace     transport.Pace // the queue's pace when the request began
+	pace     transport.BulkRequestSizer // the queue's pace when the request began
 	node     string
 	signers  *proof.Trust
 	fetched  time.Time       // when the request began
@@ -105,7 +105,7 @@ func positionsOf(dids []string) map[registry.ID]position {
 
 		q := queues[id.Country()]
 		if q == nil {
-			q = &queue{country: id.Country(), pace: transport.NewPace(wire.MaxBundles)}
+			q = &queue{country: id.Country(), pace: transport.NewBulkRequestSizer(wire.MaxBundles)}
 			queues[q.country] = q
 		}
 
@@ -322,7 +322,7 @@ func (r *prefetcher) request(country registry.Country, g *group, reg Registry, i
 	}
 	g.policyFrom = r.fetcher.historyCache.get(merkle.PolicyKey(string(country)), country, g.signers).From()
 
-	ctx := outbound.WithBulk(r.life, outbound.Bulk{Weight: len(ids), Spread: g.pace.Slow})
+	ctx := outbound.WithBulkRequest(r.life, outbound.BulkRequest{Weight: len(ids), Spread: g.pace.Slow})
 	var texts [][]byte
 	if g.head, texts, err = request(node, ctx, ids, g.policyFrom); err != nil {
 		return err

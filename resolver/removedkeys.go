@@ -94,7 +94,7 @@ func (s countryStore) recordRemovals(ctx context.Context, h *proof.History,
 		}
 
 		maps.Copy(next.Keys, known.Keys)
-		if err := next.Keys.Replay(before, h.Entries); err != nil {
+		if err := next.Keys.ApplyPolicies(before, h.Entries); err != nil {
 			return nil, err
 		}
 

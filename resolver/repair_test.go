@@ -232,7 +232,7 @@ func TestOnlyOriginalAuthorCanRepairLostChange(t *testing.T) {
 
 // Each case receives a function, lose, that restores the registry to its state at the start of the case. The last step must
 // repair the record.
-func TestRepairOfChangeLostInRestoreEdgeCases(t *testing.T) {
+func TestLostChangeIsRepairableInEdgeCases(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(d *repairFixture, lose func()){
 		"a replaced first key needs the new one's signature": func(d *repairFixture, lose func()) {
@@ -345,7 +345,7 @@ func TestSuspensionInLegacyCacheSurvivesRegistryRestore(t *testing.T) {
 
 // A sale raises a company's epoch, here to 2. If a restore loses the sale, an accreditation with the old epoch does not repair
 // the record.
-func TestSaleLostInRestoreIsNotRepairedByOldEpoch(t *testing.T) {
+func TestOldEpochCannotRepairLostCompanySale(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()

@@ -151,7 +151,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 }
 
 // A node's bad response fails the lookup with the given kind and text. It is never treated as evidence against the log.
-func TestBadNodeResponseFailsLookupWithoutBlamingLog(t *testing.T) {
+func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 	t.Parallel()
 
 	// endless makes the node repeat a part of a body forever.

@@ -26,7 +26,7 @@ func (f *fixture) restore(backup *rogue.Registry) {
 
 // A restore loses a provider's change that the resolver has seen. The customer's strand is then withheld until that
 // change is made again. f.SetAcceptance(false) withdraws the provider's acceptance of Alice's strand.
-func TestProviderChangeLostInRestoreWithholdsOnlyStrand(t *testing.T) {
+func TestOnlyStrandIsWithheldIfProviderChangeIsLost(t *testing.T) {
 	for name, c := range map[string]struct {
 		lost  func(*fixture) // the change that the restore loses
 		again func(*fixture) // the attempt to repair the loss
@@ -86,7 +86,7 @@ func TestProviderChangeLostInRestoreWithholdsOnlyStrand(t *testing.T) {
 }
 
 // Only the record whose proved update was lost is refused. Others still resolve.
-func TestOnlyRecordThatLostChangeInRestoreIsRejected(t *testing.T) {
+func TestOnlyRolledBackRecordIsRejectedAfterRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()
 		f.UpdateAlice()
@@ -100,14 +100,14 @@ func TestOnlyRecordThatLostChangeInRestoreIsRejected(t *testing.T) {
 
 // A lost policy must not block the whole country. The resolver adopts the policy's entry count from the new log, whose timeline
 // number is 2.
-func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
+func TestLookupSucceedsIfRestoreLosesPolicy(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.mustResolve(f.Alice)
 
 		// Pretend that the resolver has seen three policies. The restored registry has one.
 		s := f.resolver.store.forCountry(rogue.Country, nil)
 		policy := merkle.PolicyKey(string(rogue.Country))
-		rogue.Must(0, s.raise(policy, rollback.HighWater{Opening: merkle.Opening{Count: 3}, TimelineNumber: f.TimelineNumber}))
+		rogue.Must(0, s.raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 3}, TimelineNumber: f.TimelineNumber}))
 		f.restore(f.Fork())
 		f.wantEndpoint(endpoint)
 		if c := rogue.Must(s.count(policy)); c.Count != 1 || c.TimelineNumber != 2 {
@@ -118,7 +118,7 @@ func TestLookupSucceedsAfterRestoreLostPolicy(t *testing.T) {
 
 // A bundle (the raw proof) cannot withhold a strand, so Bundle fails while the proof shows an acceptance that is known to be
 // withdrawn.
-func TestBundleIsRefusedAfterRestoreLostWithdrawal(t *testing.T) {
+func TestBundleIsRefusedIfRestoreLosesWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true
 		backup := f.Fork()

@@ -20,10 +20,10 @@ import (
 // Counts carry over to the new log, so such a loss is detected too. For a record, marks.go then decides when it is repaired. The
 // rules are in package rollback.
 
-func (s countryStore) count(k merkle.Key) (rollback.HighWater, error) {
+func (s countryStore) count(k merkle.Key) (rollback.HighWaterMark, error) {
 	k = SubjectKey(s.country, k)
 	raw, err := s.Get(Counts, k)
-	c, ok := rollback.ParseHighWater(raw)
+	c, ok := rollback.ParseHighWaterMark(raw)
 	if err == nil && !ok {
 		err = errDamaged
 	}
@@ -57,7 +57,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	requested := merkle.RecordKey(string(id))
 	kinds, iats := subjectKinds(l.country, id, a)
 
-	raised := map[merkle.Key]rollback.HighWater{}
+	raised := map[merkle.Key]rollback.HighWaterMark{}
 	for subject := range a.Subjects() {
 		k := subject.Key
 		known, err := l.count(k)
@@ -65,7 +65,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 			return err
 		}
 
-		proved := rollback.HighWater{Opening: subject.Opening, TimelineNumber: a.Epoch, Iat: iats[k]}
+		proved := rollback.HighWaterMark{Opening: subject.Opening, TimelineNumber: a.Epoch, Iat: iats[k]}
 		passes, err := l.checkRestore(subject, rollback.Facts{Kind: kinds[k], Known: known, Proved: proved})
 		if err != nil {
 			return err
@@ -149,10 +149,10 @@ func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.Facts) (pas
 
 // raise stores a subject's proved entry count. If the stored count is newer, raise leaves it unchanged and returns the error from
 // merge.
-func (s countryStore) raise(k merkle.Key, proved rollback.HighWater) (refusal error) {
+func (s countryStore) raise(k merkle.Key, proved rollback.HighWaterMark) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {
-		known, ok := rollback.ParseHighWater(old)
+		known, ok := rollback.ParseHighWaterMark(old)
 		if !ok {
 			refusal = cacheError(Counts, key, errDamaged)
 			return old
@@ -163,8 +163,8 @@ func (s countryStore) raise(k merkle.Key, proved rollback.HighWater) (refusal er
 	return cmp.Or(cacheError(Counts, key, err), refusal)
 }
 
-// merge calls HighWater.Merge, and converts its errors to this package's errors.
-func merge(known, proved rollback.HighWater) (rollback.HighWater, error) {
+// merge calls HighWaterMark.Merge, and converts its errors to this package's errors.
+func merge(known, proved rollback.HighWaterMark) (rollback.HighWaterMark, error) {
 	next, err := known.Merge(proved)
 	switch {
 	case errors.Is(err, rollback.ErrFewerEntries):

@@ -43,7 +43,7 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 		"a fork": {
 			hasHash: true,
 			then: func(_ *fixture, earlier *rogue.Registry) http.Handler {
-				earlier.Grow(1)
+				earlier.AppendFillerLeaves(1)
 				return earlier.Seal()
 			},
 			kind:     Unverifiable,
@@ -64,7 +64,7 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 
 			// Set up the node's responses.
 			earlier := f.Fork()
-			f.Grow(1)
+			f.AppendFillerLeaves(1)
 			whole := f.Seal().Bundle(f.Alice, proof.Query{})
 			then := c.then(f, earlier)
 

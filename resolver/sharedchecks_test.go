@@ -10,7 +10,7 @@ import (
 
 // Lookups with the same seal share one comparison with the stored checkpoint. A node shows a fork, and then serves the original
 // seal again. The shared result must not hide the fork.
-func TestMemoisedCheckpointCheckDoesNotHideFork(t *testing.T) {
+func TestCachedComparisonDoesNotHideFork(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		exclusive bool
@@ -30,14 +30,14 @@ func TestMemoisedCheckpointCheckDoesNotHideFork(t *testing.T) {
 			first := f.resolver
 
 			other := f.Fork()
-			f.Grow(3)
+			f.AppendFillerLeaves(3)
 			honest := f.publish()
 			for range 3 { // the first lookup stores the checkpoint, so only the later ones share a comparison
 				f.wantEndpoint(endpoint)
 			}
 
 			other.Skew = time.Second
-			other.Grow(7)
+			other.AppendFillerLeaves(7)
 			f.node.SetHandler(other.Seal())
 			f.resolver = c.finder(f)
 			e := f.wantError(f.Alice, Unverifiable, "has forked")
@@ -78,7 +78,7 @@ func TestPrefetchedBundlesAreRefusedAfterFork(t *testing.T) {
 		}
 
 		other.Skew = time.Second
-		other.Grow(100)
+		other.AppendFillerLeaves(100)
 		d.serve("node", other.Seal())
 		d.wantFreshError(d.Alice, Unverifiable, "has forked")
 

@@ -35,7 +35,7 @@ type population struct {
 // initialPopulation builds the population once, at the start of the first synctest bubble that needs it. Other bubbles can reuse
 // the population, because all bubbles start at the same virtual time.
 var initialPopulation = sync.OnceValue(func() population {
-	p := population{home: rogue.New(), abroad: rogue.NewIn("xa")}
+	p := population{home: rogue.New(), abroad: rogue.NewForCountry("xa")}
 	p.witness = rogue.Must(witness.NewCosigner("witness.example", testkit.Key()))
 
 	p.home.Skew = -time.Hour

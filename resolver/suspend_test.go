@@ -15,11 +15,11 @@ import (
 func newSuspendingFixture(t *testing.T) *fixture {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
-	f.options.Now = func() time.Time { return testkit.AfterSuspend(t, time.Now(), time.Duration(f.ahead.Load())) }
+	f.options.Now = func() time.Time { return testkit.TimeAfterSuspend(t, time.Now(), time.Duration(f.ahead.Load())) }
 	return f
 }
 
-func TestFollowedAnswerExpiresDuringMachineSuspend(t *testing.T) {
+func TestExtendedTTLExpiresWhileMachineSleeps(t *testing.T) {
 	const suspend = 72 * time.Hour
 	f := newSuspendingFixture(t)
 	f.options.Follow = []registry.Country{rogue.Country}

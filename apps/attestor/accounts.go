@@ -93,9 +93,9 @@ func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now 
 	return other, err
 }
 
-// Release unlinks one account, given by its sub at the identity provider, or all accounts of a passport. It returns
+// Unlink unlinks one account, given by its sub at the identity provider, or all accounts of a passport. It returns
 // the removed links.
-func (a *Accounts) Release(accountOrPassport string) ([]AccountLink, error) {
+func (a *Accounts) Unlink(accountOrPassport string) ([]AccountLink, error) {
 	key := keyOf(accountOrPassport)
 	return a.remove(func(k []byte, l AccountLink) bool {
 		return slices.Equal(k, key) || string(l.Passport) == accountOrPassport

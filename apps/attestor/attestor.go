@@ -38,7 +38,7 @@ type Config struct {
 	Assurance grant.Assurance
 	Life      registry.Days // an attestation's lifetime
 	Wallets   []string      `flag:"wallet-url" arg:"URL" help:"URL of each browser wallet allowed to receive links; loopback is always allowed"`
-	Provider  Provider
+	Provider  IdentityProvider
 	Accounts  *Accounts
 
 	Resolver *resolver.Resolver
@@ -130,10 +130,10 @@ func (a *Attestor) Refresh(ctx context.Context) {
 		next.notReady = fmt.Errorf("%s has retired or removed this server's key: start the server with a current key",
 			a.Signer.ID)
 	case next.login == nil:
-		next.origin = attest.Origin(self.Record.Domain)
+		next.origin = attest.DomainOrigin(self.Record.Domain)
 		next.login, next.notReady = a.Provider.discover(ctx)
 	default:
-		next.origin = attest.Origin(self.Record.Domain)
+		next.origin = attest.DomainOrigin(self.Record.Domain)
 		next.notReady = nil
 	}
 	a.state.Store(&next)

@@ -273,7 +273,7 @@ func TestAuthorizationCodeSurvivesRegistryOutage(t *testing.T) {
 	var once sync.Once
 	s.SetFault(s.alice.ID, func(w http.ResponseWriter, r *http.Request) {
 		once.Do(func() { expect("during another call", registry.Forbidden) })
-		gatetest.RegistryDown(w, r)
+		gatetest.RespondUnavailable(w, r)
 	})
 
 	expect("in the outage", registry.Unavailable)
@@ -284,7 +284,7 @@ func TestAuthorizationCodeSurvivesRegistryOutage(t *testing.T) {
 
 // An account at the login provider is linked to one passport at a time. Logins use the account customer-1, unless the test
 // overrides the claim sub.
-func TestAccountLinksToOneActivePassport(t *testing.T) {
+func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	s := newFixture(t)
 	expect := func(p gatetest.Passport, want error) {
 		t.Helper()
@@ -304,7 +304,7 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	// The account link survives a restart, and lasts until the passport's deactivation is proved and final.
 	s.server.Accounts.Close()
 	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
-	s.SetFault(s.alice.ID, gatetest.RegistryLying) // the registry claims, without proof, that the passport is gone
+	s.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.AccountLinked)
 	s.SetFault(s.alice.ID, nil)
 	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that signs
@@ -321,13 +321,13 @@ func TestAccountLinksToOneActivePassport(t *testing.T) {
 	// The operator can release a link by account or by passport.
 	expect(third, attest.AccountLinked)
 	for who, want := range map[string]int{"customer-3": 0, "customer-1": 1} {
-		if links := rogue.Must(s.server.Accounts.Release(who)); len(links) != want {
+		if links := rogue.Must(s.server.Accounts.Unlink(who)); len(links) != want {
 			t.Errorf("Release(%s) = %v, want %d links", who, links, want)
 		}
 	}
 
 	expect(third, nil)
-	if links := rogue.Must(s.server.Accounts.Release(string(second.ID))); len(links) != 1 {
+	if links := rogue.Must(s.server.Accounts.Unlink(string(second.ID))); len(links) != 1 {
 		t.Errorf("Release by passport = %v, want 1 link", links)
 	}
 
@@ -361,12 +361,12 @@ func TestStoreFailureIsReportedAsServerError(t *testing.T) {
 	}
 }
 
-func TestLoginRejectsRemovedKeyBeforeRemovalIsPublished(t *testing.T) {
+func TestLoginRejectsKeyAsSoonAsItIsRemoved(t *testing.T) {
 	s := newFixture(t)
 	l := s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL)
 	answer := query(s.finalRedirect(l.URL))
 
-	late := s.LaggingNode(true)
+	late := s.LaggingNodeFault(true)
 	s.alice.Keys = slices.DeleteFunc(s.alice.Keys, func(k registry.Key) bool { return slices.Contains(k.Use, registry.UseAuth) })
 	s.alice.Update()
 	s.SetFault(s.alice.ID, late)

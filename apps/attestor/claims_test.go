@@ -91,9 +91,9 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 // key.
 func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 	s := newFixture(t)
-	tests := map[string]func(*attestor.Provider){
-		"no pushed_authorization_request_endpoint":            func(p *attestor.Provider) { p.Push = true },
-		"ES256, but the identity provider accepts only PS256": func(p *attestor.Provider) { p.Key = newKey() },
+	tests := map[string]func(*attestor.IdentityProvider){
+		"no pushed_authorization_request_endpoint":            func(p *attestor.IdentityProvider) { p.Push = true },
+		"ES256, but the identity provider accepts only PS256": func(p *attestor.IdentityProvider) { p.Key = newKey() },
 	}
 
 	for want, change := range tests {

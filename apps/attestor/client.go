@@ -26,7 +26,7 @@ import (
 const pathKeys = attest.PathIssuer + "jwks"
 
 // publicKey returns the public JWK of p.Key. If p.KeyID is empty, the kid is the key's thumbprint (RFC 7638).
-func (p Provider) publicKey() jose.JSONWebKey {
+func (p IdentityProvider) publicKey() jose.JSONWebKey {
 	key := jose.JSONWebKey{Key: p.Key.Public(), KeyID: p.KeyID, Use: "sig"}
 	if key.KeyID == "" {
 		sum, _ := key.Thumbprint(crypto.SHA256) // cannot fail for the supported key types

@@ -157,7 +157,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 	domain := strings.Replace(site.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
 	s.telecom = s.Attestor(domain)
 	s.alice = s.Passport()
-	s.origin = attest.Origin(domain)
+	s.origin = attest.DomainOrigin(domain)
 
 	s.server = rogue.Must(attestor.New(attestor.Config{
 		Signer:    s.telecom.Signer,
@@ -166,7 +166,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 		Life:      30,
 		Wallets:   []string{walletURL},
 		Accounts:  rogue.Must(attestor.OpenAccounts(s.file)),
-		Provider: attestor.Provider{
+		Provider: attestor.IdentityProvider{
 			Issuer:   s.provider.issuer,
 			ClientID: "client",
 			Client:   &http.Client{Transport: s.Transport},
@@ -197,7 +197,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 
 // advanceClock moves the clock forward, refreshes the attestor, and repeats the client's discovery.
 func (s *fixture) advanceClock(d time.Duration) {
-	s.Advance(d)
+	s.AdvanceClock(d)
 	s.server.Refresh(s.t.Context())
 	s.client = rogue.Must(attest.Discover(s.t.Context(), s.telecom.ID, s.telecom.Domain, s.Transport))
 }

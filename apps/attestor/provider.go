@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Provider is the OpenID Connect identity provider at which the attestor's customers log in.
-type Provider struct {
+// IdentityProvider is the OpenID Connect identity provider at which the attestor's customers log in.
+type IdentityProvider struct {
 	Issuer          string   `flag:"oidc-issuer" arg:"URL" help:"URL of your OpenID Connect provider"`
 	ClientID        string   `flag:"oidc-client-id" help:"the attestor's client ID at the provider"`
 	KeyID           string   `flag:"oidc-client-key-id" help:"kid of --oidc-client-key at the provider (default: its thumbprint)"`
@@ -34,7 +34,7 @@ type Provider struct {
 	Names         map[string]string // maps standard claim names to the identity provider's, where they differ
 }
 
-func (p Provider) secret() string {
+func (p IdentityProvider) secret() string {
 	if p.CurrentSecret != nil {
 		return p.CurrentSecret()
 	}
@@ -48,7 +48,7 @@ var standardScopes = map[grant.LinkKind][]string{
 
 // login is a Provider together with its discovered metadata.
 type login struct {
-	Provider
+	IdentityProvider
 	oidc   *oidc.Provider
 	offers struct {
 		PushURL    string   `json:"pushed_authorization_request_endpoint"`
@@ -57,8 +57,8 @@ type login struct {
 	}
 }
 
-func (p Provider) discover(ctx context.Context) (*login, error) {
-	l := &login{Provider: p}
+func (p IdentityProvider) discover(ctx context.Context) (*login, error) {
+	l := &login{IdentityProvider: p}
 	var err error
 	l.oidc, err = oidc.NewProvider(oidc.ClientContext(ctx, p.Client), p.Issuer)
 	if err == nil {

@@ -124,7 +124,7 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 
 	no, told := errors.AsType[*refusal](err)
 	if !told {
-		a.Log.Error("an attestation could not be issued", "request_id", requestlog.ClaimFailure(w), "error", err)
+		a.Log.Error("an attestation could not be issued", "request_id", requestlog.SuppressFailureLog(w), "error", err)
 		no = refuse(unavailable, "the attestor is unavailable: try again later")
 	}
 

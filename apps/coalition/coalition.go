@@ -95,7 +95,7 @@ type GateStatus struct {
 func New(ctx context.Context, config Config) (*Coalition, error) {
 	c := &Coalition{Config: config, store: store{config.Rows}, work: make(chan struct{}, 1)}
 	var err error
-	if c.questions, err = c.Questions.Canonical(); err != nil {
+	if c.questions, err = c.Questions.CanonicalJSON(); err != nil {
 		return nil, err
 	}
 	if c.Questions, err = compare.ParseQuestions(c.questions); err != nil {

@@ -24,7 +24,7 @@ import (
 // The fixture's table has 2 age ranges and 3 value ranges, so answer(age, value) falls in cell 3*age + value. nextPeriod ends the
 // month, and checks how many members had each outcome.
 func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(1, 2))
 
@@ -47,12 +47,12 @@ func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 		deactivated, _ := s.addMember(s.vault, answer(0, 0))
 		deactivated.Deactivate()
 
-		s.must(s.Step(t.Context()))
+		s.must(s.PollAndPublish(t.Context()))
 		if s.servedTable() != "" {
 			t.Fatal("there is a table before the end of the period")
 		}
 
-		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, DuplicateGrant: 1, WrongTerms: 1, ReadRefused: 1})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 2, BadAnswer: 4, DuplicateGrant: 1, WrongTerms: 1, ReadRefused: 1})
 		if got := s.exactCounts(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
 			t.Errorf("got the cells %v, want [0 1 0 0 0 1]", got)
 		}
@@ -68,7 +68,7 @@ func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 }
 
 func TestEveryCellGetsNoise(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		noisy := make([]bool, s.Questions.NumCells())
 		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 throughout with probability 3^-60
@@ -84,13 +84,13 @@ func TestEveryCellGetsNoise(t *testing.T) {
 }
 
 func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		alice, first := s.addMember(s.vault, answer(0, 0))
 		bob, second := s.addMember(s.vault, answer(0, 1))
-		s.nextPeriod(map[Outcome]int{Counted: 2})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 2})
 		rogue.Must(alice.SessionAt(s.vault).Revoke(t.Context(), first.Name))
-		s.nextPeriod(map[Outcome]int{Counted: 1})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 1})
 
 		var once sync.Once // Bob revokes just after his answer is read
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -100,7 +100,7 @@ func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
 			}
 		}))
 
-		s.nextPeriod(map[Outcome]int{GrantEnded: 1})
+		s.nextPeriod(map[GrantOutcome]int{GrantEnded: 1})
 		if gates := s.Status().Gates; len(gates) != 0 {
 			t.Errorf("after both revocations: got the gates %v, want none", gates)
 		}
@@ -114,7 +114,7 @@ func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
 }
 
 func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		second, third := s.world.Vault(nil), s.world.Vault(nil)
 
@@ -139,8 +139,8 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 			}
 		}
 
-		s.nextPeriod(map[Outcome]int{Counted: 2})
-		s.nextPeriod(map[Outcome]int{Counted: 2})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 2})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 2})
 		if got, gates := s.exactCounts(), s.Status().Gates; !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) || gates[s.vault.ID].Members != 0 {
 			t.Errorf("got the cells %v and the gates %v, want [0 0 0 0 1 1] and no member at the first vault", got, gates)
 		}
@@ -148,7 +148,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 		// After a renewal, the receipts list both grants, but the member is counted only once.
 		renewed := alice.GiveGrant(second, moved)
 		rogue.Must(alice.SessionAt(second).Replace(t.Context(), renewed.Name, alice.GiveGrant(second, renewed.Successor(s.world.Now()))))
-		s.must(s.Step(t.Context()))
+		s.must(s.PollAndPublish(t.Context()))
 		if got := s.exactCounts(); !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) {
 			t.Errorf("after a renewal: got the cells %v, want [0 0 0 0 1 1]", got)
 		}
@@ -158,7 +158,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 // Three members join: one with an identity link from an active attestor (Counted), one with a link from a suspended attestor
 // (ReadRefused), and one without a link (WrongTerms).
 func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		good := s.world.Attestor("good.example")
 		suspended := s.world.Attestor("bad.example")
@@ -173,29 +173,29 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 		}
 
 		suspended.Accredit(registry.OrgSuspended, 1)
-		s.nextPeriod(map[Outcome]int{Counted: 1, WrongTerms: 1, ReadRefused: 1})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 1, WrongTerms: 1, ReadRefused: 1})
 	})
 }
 
 func TestPublishWaitsForUnreachableGate(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		unreachable := s.world.Vault(nil)
 		s.addMember(s.vault, answer(0, 0))
 		_, g := s.addMember(unreachable, answer(0, 1))
 		s.get(s.request().Approved(g))
-		s.nextPeriod(map[Outcome]int{Counted: 2})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 2})
 
 		// expectDelayed takes the gate down at the end of a period, and checks that no table appears.
 		expectDelayed := func() {
 			t.Helper()
 			before := s.servedTable()
-			unreachable.Serve(http.HandlerFunc(gatetest.RegistryDown))
+			unreachable.Serve(http.HandlerFunc(gatetest.RespondUnavailable))
 			s.now = s.Status().Due
-			if err := s.Step(t.Context()); err == nil || s.servedTable() != before || s.Status().Gates[unreachable.ID].Problem == "" {
+			if err := s.PollAndPublish(t.Context()); err == nil || s.servedTable() != before || s.Status().Gates[unreachable.ID].Problem == "" {
 				t.Fatalf("Step with a gate down: got %v and the status %+v, want an error, the gate's problem and no new table", err, s.Status())
 			}
-			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.servedTable() != before {
+			if _, err := s.PublishNow(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.servedTable() != before {
 				t.Fatalf("Publish with a gate down: got %v, want Unavailable and no new table", err)
 			}
 		}
@@ -204,40 +204,40 @@ func TestPublishWaitsForUnreachableGate(t *testing.T) {
 		expectDelayed()
 		unreachable.Serve(unreachable.Gate)
 		s.now = s.now.Add(recountAfter)
-		s.must(s.Step(t.Context()))
-		s.expectPublished(map[Outcome]int{Counted: 2})
+		s.must(s.PollAndPublish(t.Context()))
+		s.expectPublished(map[GrantOutcome]int{Counted: 2})
 
 		// The gate stays down for longer than Config.Wait.
 		expectDelayed()
 		s.now = s.now.Add(s.Wait)
-		s.must(s.Step(t.Context()))
-		s.expectPublished(map[Outcome]int{Counted: 1, Unreadable: 1})
+		s.must(s.PollAndPublish(t.Context()))
+		s.expectPublished(map[GrantOutcome]int{Counted: 1, Unreadable: 1})
 	})
 }
 
 func TestReadIsRetriedAtBusyGate(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(0, 0))
 		s.addMember(s.vault, answer(0, 1))
 		var reads atomic.Int32
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) && reads.Add(1) == 1 {
-				gatetest.RegistryDown(w, r)
+				gatetest.RespondUnavailable(w, r)
 				return
 			}
 			s.vault.Gate.ServeHTTP(w, r)
 		}))
-		s.nextPeriod(map[Outcome]int{Counted: 2})
+		s.nextPeriod(map[GrantOutcome]int{Counted: 2})
 	})
 }
 
 func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.self.Accredit(registry.OrgSuspended, 1)
 		s.now = s.now.AddDate(0, 1, 0)
-		if err := s.Step(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.servedTable() != "" || s.Status().Problem == "" {
+		if err := s.PollAndPublish(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.servedTable() != "" || s.Status().Problem == "" {
 			t.Errorf("Step: got %v and the status %+v, want GranteeInactive, a problem and no table", err, s.Status())
 		}
 	})
@@ -246,27 +246,27 @@ func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 // No period gets a second table, whatever happens to the clock or the questions. The fixture starts on 20 January 2027, with
 // monthly tables.
 func TestPeriodIsNeverPublishedTwice(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		rogue.Must(s.Publish(t.Context(), false))
+		rogue.Must(s.PublishNow(t.Context(), false))
 		first := s.servedTable()
 		for _, at := range []time.Time{s.now, s.now.AddDate(-1, 0, 0), s.now} { // the clock jumps back a year
 			s.now = at
 			s.must(s.restart(nil))
-			if _, err := s.Publish(t.Context(), true); !errors.Is(err, registry.Conflict) {
+			if _, err := s.PublishNow(t.Context(), true); !errors.Is(err, registry.Conflict) {
 				t.Fatalf("second Publish at %s: got %v, want Conflict", at, err)
 			}
 		}
 
 		s.now = s.now.AddDate(0, 0, 15)
-		s.must(s.Step(t.Context()))
+		s.must(s.PollAndPublish(t.Context()))
 		if s.servedTable() != first {
 			t.Error("the end of a period that was published early has a table of its own")
 		}
 
 		s.now = s.now.AddDate(0, 3, 0) // three months of downtime
-		s.must(s.Step(t.Context()))
-		s.must(s.Step(t.Context()))
+		s.must(s.PollAndPublish(t.Context()))
+		s.must(s.PollAndPublish(t.Context()))
 		if got := s.Status(); got.Published != "2027-04" || got.Next != "2027-05" {
 			t.Errorf("after three months of downtime: got the status %+v, want 2027-04 published and 2027-05 next", got)
 		}
@@ -313,7 +313,7 @@ func (d *crashingRows) Update(ctx context.Context, fn func(storage.Tx) error) er
 // Each iteration uses a new period, and crashes the coalition at the next crash point: just before or just after one of the
 // period's commits.
 func TestCrashCannotPublishTwoTablesForOnePeriod(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(0, 0))
 		for point, crashed := 0, true; crashed; point++ {
@@ -325,13 +325,13 @@ func TestCrashCannotPublishTwoTablesForOnePeriod(t *testing.T) {
 			observe := func() { seen[s.servedTable()] = true }
 			s.must(s.restart(func(rows storage.Rows) storage.Rows { return &crashingRows{Rows: rows, left: &left, observe: observe} }))
 			period := s.Status().Next
-			crashed = errors.Is(s.Step(t.Context()), errCrashed)
+			crashed = errors.Is(s.PollAndPublish(t.Context()), errCrashed)
 
 			for range 2 {
 				observe()
 				s.must(s.restart(nil))
 				observe()
-				s.must(s.Step(t.Context()))
+				s.must(s.PollAndPublish(t.Context()))
 			}
 
 			observe()
@@ -347,21 +347,21 @@ func TestCrashCannotPublishTwoTablesForOnePeriod(t *testing.T) {
 	})
 }
 
-func TestStatusReportsGateOverMemberLimit(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestStatusShowsGateWithTooManyMembers(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
 		s.addMember(s.vault, answer(0, 0))
 		s.addMember(s.vault, answer(0, 0))
-		s.must(s.Step(t.Context()))
+		s.must(s.PollAndPublish(t.Context()))
 		if got := s.Status().Gates[s.vault.ID]; got.Members != 1 || !strings.Contains(got.Problem, "--max-members") {
 			t.Errorf("got the gate's status %+v, want 1 member and a problem that names --max-members", got)
 		}
 	})
 }
 
-func TestNewRejectsStoreOfOtherCoalitionOrNewerFormat(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestNewRejectsForeignOrNewerStore(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {
 			s.must(s.config.Rows.Update(t.Context(), func(tx storage.Tx) error { return storage.PutJSON(tx, keyHead, h) }))

@@ -21,20 +21,20 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Outcome classifies one member's grant when the answers are counted.
-type Outcome string
+// GrantOutcome classifies one member's grant when the answers are counted.
+type GrantOutcome string
 
 const (
-	Counted        Outcome = "counted"
-	DuplicateGrant Outcome = "doubled"     // a newer grant from the same passport is counted instead
-	BadAnswer      Outcome = "bad-answer"  // the answer is missing, malformed or out of range
-	WrongTerms     Outcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
-	ReadRefused    Outcome = "refused"     // the gate rejects the read (as for a paused grant), or a key or identity link is invalid
-	GrantEnded     Outcome = "ended"       // revoked, expired, or replaced by a grant that is counted separately
-	Unreadable     Outcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
+	Counted        GrantOutcome = "counted"
+	DuplicateGrant GrantOutcome = "doubled"     // a newer grant from the same passport is counted instead
+	BadAnswer      GrantOutcome = "bad-answer"  // the answer is missing, malformed or out of range
+	WrongTerms     GrantOutcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
+	ReadRefused    GrantOutcome = "refused"     // the gate rejects the read (as for a paused grant), or a key or identity link is invalid
+	GrantEnded     GrantOutcome = "ended"       // revoked, expired, or replaced by a grant that is counted separately
+	Unreadable     GrantOutcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
 )
 
-var Outcomes = []Outcome{Counted, DuplicateGrant, BadAnswer, WrongTerms, ReadRefused, GrantEnded, Unreadable}
+var GrantOutcomes = []GrantOutcome{Counted, DuplicateGrant, BadAnswer, WrongTerms, ReadRefused, GrantEnded, Unreadable}
 
 const (
 	readsAtOnce   = 16 // concurrent reads per gate
@@ -50,7 +50,7 @@ const (
 // reading is the result of reading one member's answer.
 type reading struct {
 	from, at member // from is the stored grant; at is its newest replacement, or from if there is none
-	outcome  Outcome
+	outcome  GrantOutcome
 	passport registry.ID
 	iat      int64
 	cell     int
@@ -131,7 +131,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 }
 
 // read follows a grant to its last successor, and reads the answer. Each successor is verified like a new member's grant.
-func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
+func (c *Coalition) read(ctx context.Context, r *reading) GrantOutcome {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
@@ -186,7 +186,7 @@ func (c *Coalition) readAnswer(ctx context.Context, r *reading) error {
 			r.at = member{g.Aud, g.Name}
 			r.passport = g.Iss
 			r.iat = g.Iat
-			r.cell = c.Questions.Cell(answer)
+			r.cell = c.Questions.CellIndex(answer)
 			return nil
 		}
 	}
@@ -256,13 +256,13 @@ func (c *Coalition) applyAll(ctx context.Context, all map[registry.ID][]change) 
 }
 
 // tally counts each passport in at most one cell, using its newest grant with a valid answer.
-func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64, outcomes map[Outcome]int) {
+func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64, outcomes map[GrantOutcome]int) {
 	slices.SortFunc(all, func(a, b reading) int {
 		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))
 	})
 
 	cells = make([]int64, c.Questions.NumCells())
-	outcomes = map[Outcome]int{}
+	outcomes = map[GrantOutcome]int{}
 	var last reading
 	for _, r := range all {
 		switch {

@@ -37,7 +37,7 @@ type fixture struct {
 	now    time.Time
 }
 
-// newFixture starts a coalition on 1 January 2027, and advances to the 20th. Call it within gatetest.Bubble.
+// newFixture starts a coalition on 1 January 2027, and advances to the 20th. Call it within gatetest.RunInSynctest.
 func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
 	w := gatetest.NewWithHTTPS(t)
 	s := &fixture{
@@ -75,7 +75,7 @@ func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
 
 	s.must(s.restart(nil))
 	s.now = s.now.AddDate(0, 0, 19)
-	s.must(s.Step(t.Context()))
+	s.must(s.PollAndPublish(t.Context()))
 	return s
 }
 
@@ -117,7 +117,7 @@ func (s *fixture) request() *grant.Request {
 
 // answer returns an answer file. age and value are indexes of ranges in the questions.
 func answer(age, value int) string {
-	served := rogue.Must(rogue.Must(compare.ParseQuestions([]byte(questions))).Canonical())
+	served := rogue.Must(rogue.Must(compare.ParseQuestions([]byte(questions))).CanonicalJSON())
 	return string(rogue.Must(compare.ParseQuestions(served)).EncodeAnswer(compare.Answer{"age": age, "value": value}))
 }
 
@@ -138,14 +138,14 @@ func (s *fixture) addMember(v *gatetest.Vault, text string) (gatetest.Passport, 
 }
 
 // nextPeriod ends the current period, and checks that its table is published with the given outcomes.
-func (s *fixture) nextPeriod(want map[Outcome]int) {
+func (s *fixture) nextPeriod(want map[GrantOutcome]int) {
 	s.Helper()
 	s.now = s.Status().Due
-	s.must(s.Step(s.Context()))
+	s.must(s.PollAndPublish(s.Context()))
 	s.expectPublished(want)
 }
 
-func (s *fixture) expectPublished(want map[Outcome]int) {
+func (s *fixture) expectPublished(want map[GrantOutcome]int) {
 	s.Helper()
 	status := s.Status()
 	if c := status.Count; c == nil || !c.Published || c.Period != status.Published || !maps.Equal(c.Outcomes, want) {

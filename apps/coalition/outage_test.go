@@ -24,7 +24,7 @@ import (
 // A marker file beside the store records the last published period, so that restoring an old store cannot publish it again.
 // The fixture starts in January 2027, with monthly tables.
 func TestRestoredStoreDoesNotRepublishPeriod(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		backup := rogue.Must(os.ReadFile(s.file))
 		restore := func() {
@@ -35,34 +35,34 @@ func TestRestoredStoreDoesNotRepublishPeriod(t *testing.T) {
 
 		s.nextPeriod(nil)
 		restore()
-		s.must(s.Step(t.Context()))
+		s.must(s.PollAndPublish(t.Context()))
 		if s.servedTable() != "" || s.Status().Next != "2027-02" {
 			t.Fatalf("after the restore: got the status %+v, want no second table for January and 2027-02 next", s.Status())
 		}
 
 		// If both the store and the marker file are lost, only the operator may publish the period.
 		s.now = s.now.AddDate(0, 0, 10)
-		rogue.Must(s.Publish(t.Context(), false)) // publishes February early
+		rogue.Must(s.PublishNow(t.Context(), false)) // publishes February early
 		s.must(os.Remove(s.Marker))
 		backup = nil
 		restore()
 		s.now = s.Status().Due
 
 		for range 2 {
-			if s.Step(t.Context()) == nil || s.servedTable() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
+			if s.PollAndPublish(t.Context()) == nil || s.servedTable() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
 				t.Fatalf("with an empty directory: got the status %+v, want no table and the advice to publish by hand", s.Status())
 			}
 			s.now = s.now.Add(s.Wait)
 			s.must(s.restart(nil))
 		}
 
-		rogue.Must(s.Publish(t.Context(), false))
+		rogue.Must(s.PublishNow(t.Context(), false))
 		s.nextPeriod(nil)
 	})
 }
 
 func TestProxyFaultIsTreatedAsTemporaryReadFailure(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		_, g := s.addMember(s.vault, answer(0, 1))
 		var proxy faultproxy.Proxy
@@ -86,10 +86,10 @@ func TestProxyFaultIsTreatedAsTemporaryReadFailure(t *testing.T) {
 }
 
 func TestTableIsNotServedUntilMarkerFileIsWritten(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.Marker += "/in no directory"
-		if _, err := s.Publish(t.Context(), false); err == nil || s.servedTable() != "" {
+		if _, err := s.PublishNow(t.Context(), false); err == nil || s.servedTable() != "" {
 			t.Fatalf("Publish with an unwritable marker: got %v and the table %q, want an error and no table", err, s.servedTable())
 		}
 		s.must(s.restart(nil))
@@ -119,12 +119,12 @@ func (s *fixture) listProviders(err error, more ...registry.ID) {
 }
 
 // If the members cannot all be listed, the coalition waits for s.Wait before it publishes, however overdue the table is.
-func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestTableIsDelayedIfMembersCannotBeListed(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(0, 0))
 		unreachable := s.world.Vault(nil)
-		unreachable.Serve(http.HandlerFunc(gatetest.RegistryDown))
+		unreachable.Serve(http.HandlerFunc(gatetest.RespondUnavailable))
 		gateDown := func() { s.listProviders(nil, unreachable.ID) }
 		registryDown := func() { s.listProviders(errors.New("no node answers")) }
 
@@ -132,19 +132,19 @@ func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 			fault()
 			reads := s.countReads()
 			s.now = s.Status().Due.Add(3 * s.Wait)
-			_, err := s.Publish(t.Context(), false)
-			if !errors.Is(err, registry.Unavailable) || s.Step(t.Context()) == nil || reads.Load() != 0 {
+			_, err := s.PublishNow(t.Context(), false)
+			if !errors.Is(err, registry.Unavailable) || s.PollAndPublish(t.Context()) == nil || reads.Load() != 0 {
 				t.Fatalf("Publish: got %v after %d reads, want Unavailable, no read, and Step to fail too; status: %+v", err, reads.Load(), s.Status())
 			}
 			s.now = s.now.Add(s.Wait)
-			s.must(s.Step(t.Context()))
-			s.expectPublished(map[Outcome]int{Counted: 1})
+			s.must(s.PollAndPublish(t.Context()))
+			s.expectPublished(map[GrantOutcome]int{Counted: 1})
 		}
 	})
 }
 
-func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestOnlyUnreadableMemberIsReadAgain(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		other := s.world.Vault(nil)
 		reason := atomic.Value{}
@@ -164,22 +164,22 @@ func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 		reason.Store(grant.CountryUnreachable)
 		reads := s.countReads()
 		for range 3 {
-			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
+			if _, err := s.PublishNow(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
 				t.Fatalf("Publish: got %v after %d reads of the other member, want Unavailable and 1 read", err, reads.Load())
 			}
 		}
 
 		// A paused grant has the outcome ReadRefused, which does not delay the table.
 		reason.Store(grant.Paused)
-		rogue.Must(s.Publish(t.Context(), false))
-		s.expectPublished(map[Outcome]int{Counted: 1, ReadRefused: 1})
+		rogue.Must(s.PublishNow(t.Context(), false))
+		s.expectPublished(map[GrantOutcome]int{Counted: 1, ReadRefused: 1})
 	})
 }
 
 // With MaxMembers = 1, the first member displaces the second. One person could then change two of the table's counts, which the
 // noise is too small to hide.
 func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
 		s.addMember(s.vault, answer(0, 0))
@@ -188,7 +188,7 @@ func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 		counted := s.now
 
 		for range 3 {
-			if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise --max-members") || s.Status().Published != "" {
+			if err := s.PollAndPublish(t.Context()); err == nil || !strings.Contains(err.Error(), "raise --max-members") || s.Status().Published != "" {
 				t.Fatalf("got %v, and the table %q, want none", err, s.Status().Published)
 			}
 			s.now = s.now.Add(s.Wait)
@@ -198,14 +198,14 @@ func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 			t.Errorf("the members were read again at %s, though no table could come of it", got)
 		}
 		s.must(s.restart(nil)) // resets MaxMembers to 100
-		s.must(s.Step(t.Context()))
-		s.expectPublished(map[Outcome]int{Counted: 2})
+		s.must(s.PollAndPublish(t.Context()))
+		s.expectPublished(map[GrantOutcome]int{Counted: 2})
 	})
 }
 
 // MaxMembers applies per vault. If one vault exceeds it, only a partial table, which omits that vault, can be published.
 func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
 		other := s.world.Vault(nil)
@@ -213,16 +213,16 @@ func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 		s.addMember(s.vault, answer(0, 0))
 		s.addMember(s.vault, answer(0, 1))
 		s.addMember(other, answer(0, 2))
-		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) {
+		if _, err := s.PublishNow(t.Context(), false); !errors.Is(err, registry.Unavailable) {
 			t.Fatalf("got %v, want no table", err)
 		}
-		rogue.Must(s.Publish(t.Context(), true))
-		s.expectPublished(map[Outcome]int{Counted: 1, Unreadable: 1})
+		rogue.Must(s.PublishNow(t.Context(), true))
+		s.expectPublished(map[GrantOutcome]int{Counted: 1, Unreadable: 1})
 	})
 }
 
-func TestGrantDroppedAtMemberLimitIsCountedWhenSlotFrees(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestDroppedMemberIsCountedOnceGateHasRoom(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
 		p := s.world.Passport()
@@ -231,13 +231,13 @@ func TestGrantDroppedAtMemberLimitIsCountedWhenSlotFrees(t *testing.T) {
 		p.GiveGrant(s.vault, wrong)
 		s.addMember(s.vault, answer(0, 2))
 		s.now = s.Status().Due
-		if err := s.Step(t.Context()); err == nil { // this count drops the grant with the wrong terms
+		if err := s.PollAndPublish(t.Context()); err == nil { // this count drops the grant with the wrong terms
 			t.Fatal("a table was published while a member had no room")
 		}
 
 		s.now = s.now.Add(recountAfter)
-		s.must(s.Step(t.Context()))
-		s.expectPublished(map[Outcome]int{Counted: 1})
+		s.must(s.PollAndPublish(t.Context()))
+		s.expectPublished(map[GrantOutcome]int{Counted: 1})
 		if got, gate := s.exactCounts(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
 			t.Errorf("got the cells %v and the gate's status %+v, want 1 in cell 2 and no problem", got, gate)
 		}
@@ -246,7 +246,7 @@ func TestGrantDroppedAtMemberLimitIsCountedWhenSlotFrees(t *testing.T) {
 
 // answer(age, value) falls in cell 3*age + value, so the two members are in cells 0 and 4.
 func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
 		full := s.world.Vault(nil)
@@ -258,7 +258,7 @@ func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
 		moved.Paths = s.storeAnswer(alice, full, "moved", answer(1, 1)).Paths
 		rogue.Must(alice.SessionAt(s.vault).Replace(t.Context(), old.Name, alice.GiveGrant(full, moved)))
 		for range 2 {
-			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exactCounts(), []int64{1, 0, 0, 0, 1, 0}) {
+			if _, err := s.PublishNow(t.Context(), false); err == nil || !slices.Equal(s.exactCounts(), []int64{1, 0, 0, 0, 1, 0}) {
 				t.Fatalf("got %v, and the cells %v, want no table, and both members", err, s.exactCounts())
 			}
 		}
@@ -266,7 +266,7 @@ func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
 }
 
 func TestWarnsIfPeriodIsLongerThanLinkLifetime(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
 			var log bytes.Buffer

@@ -22,17 +22,17 @@ const recountAfter = time.Hour
 
 // CountResult is the result of reading all members' answers once.
 type CountResult struct {
-	Period    string          `json:"period"`
-	Published bool            `json:"published"`
-	Ended     time.Time       `json:"ended"`
-	Seconds   float64         `json:"seconds"`
-	Outcomes  map[Outcome]int `json:"outcomes"`
+	Period    string               `json:"period"`
+	Published bool                 `json:"published"`
+	Ended     time.Time            `json:"ended"`
+	Seconds   float64              `json:"seconds"`
+	Outcomes  map[GrantOutcome]int `json:"outcomes"`
 }
 
 // Run polls the gates, and publishes at the end of each period, until ctx is done.
 func (c *Coalition) Run(ctx context.Context) {
 	for retry := 250 * time.Millisecond; ; {
-		err := c.Step(ctx)
+		err := c.PollAndPublish(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -53,12 +53,12 @@ func (c *Coalition) Run(ctx context.Context) {
 	}
 }
 
-// Step polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read, publishing is
+// PollAndPublish polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read, publishing is
 // delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count are not reused, because
 // their grants may have been revoked.
 //
 // A period that began before the marker file was created may already have a table, so only Publish can publish it.
-func (c *Coalition) Step(ctx context.Context) error {
+func (c *Coalition) PollAndPublish(ctx context.Context) error {
 	return c.exclusively(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
 			return err
@@ -102,10 +102,10 @@ func (c *Coalition) Step(ctx context.Context) error {
 	})
 }
 
-// Publish publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
+// PublishNow publishes the next table now, even if its period has not ended. Unless partial is set, it fails with kind
 // Unavailable while answers cannot be read or a gate has too many members. It fails with kind Conflict if the current
 // period already has a table.
-func (c *Coalition) Publish(ctx context.Context, partial bool) (count *CountResult, _ error) {
+func (c *Coalition) PublishNow(ctx context.Context, partial bool) (count *CountResult, _ error) {
 	err := c.exclusively(ctx, func() error {
 		prepareErr := c.prepare(ctx)
 		loadErr := c.load(ctx)

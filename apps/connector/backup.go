@@ -49,16 +49,16 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 	}
 
 	out := frames.NewWriter(w, backupMagic)
-	out.Frame(frameHeader, "", header)
+	out.WriteFrame(frameHeader, "", header)
 	err = rows.Snapshot(ctx, func(r storage.Reader) error {
 		format, err := r.Get(keyFormat)
 		if err != nil {
 			return err
 		}
-		out.Frame(frameRow, keyFormat, format)
+		out.WriteFrame(frameRow, keyFormat, format)
 		return r.Scan("", "", func(key string, value []byte) bool {
 			if key != keyFormat && key != keyTimeline && !strings.HasPrefix(key, leases) && !login.IsKeyRow(key) {
-				out.Frame(frameRow, key, value)
+				out.WriteFrame(frameRow, key, value)
 			}
 			return out.Err == nil
 		})
@@ -100,7 +100,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 		switch err := in.Next(); {
 		case err != nil:
 			return b, frames.ErrDamaged
-		case in.Kind == frames.End && b.Rows > 0:
+		case in.Kind == frames.KindEnd && b.Rows > 0:
 			return b, nil
 		case in.Kind != frameRow || (in.Key == keyFormat) != (b.Rows == 0):
 			return b, frames.ErrDamaged

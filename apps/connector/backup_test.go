@@ -141,9 +141,9 @@ func TestLoginKeysAreNeitherBackedUpNorRestored(t *testing.T) {
 	const keyRow = "login/key/000600"
 	var earlier, current bytes.Buffer
 	out := frames.NewWriter(&earlier, backupMagic)
-	out.Frame(frameHeader, "", []byte("{}"))
-	out.Frame(frameRow, keyFormat, []byte("{}"))
-	out.Frame(frameRow, keyRow, []byte("leaked"))
+	out.WriteFrame(frameHeader, "", []byte("{}"))
+	out.WriteFrame(frameRow, keyFormat, []byte("{}"))
+	out.WriteFrame(frameRow, keyRow, []byte("leaked"))
 
 	to := newRows(t, nil)
 	err := out.End()

@@ -32,11 +32,11 @@ func (c *Connector) Checks() readiness.List {
 
 	return readiness.List{
 		readiness.Fail.Check("store", last.storeErr),
-		readiness.Warn.Texts("storage", last.storeWarnings...),
-		readiness.Warn.If("sign-in", last.record != "", "nobody can sign in: "+last.record),
-		readiness.Warn.If("vaults", vaults > 0,
+		readiness.Warn.CheckFromMessages("storage", last.storeWarnings...),
+		readiness.Warn.ProblemIf("sign-in", last.record != "", "nobody can sign in: "+last.record),
+		readiness.Warn.ProblemIf("vaults", vaults > 0,
 			fmt.Sprintf("the grant feeds of %d of the customers' vaults cannot be read: %s", vaults, c.Updates.VaultFailureCauses())),
-		readiness.Warn.Texts("webhooks", webhooks...),
+		readiness.Warn.CheckFromMessages("webhooks", webhooks...),
 	}
 }
 

@@ -39,9 +39,9 @@ type Settings struct {
 	Offers       []updates.Offer
 }
 
-// MaxStaleDuringOutage is the maximum age of a cached proof that reads accept while its registry is unreachable. A gate has the
+// MaxProofAgeDuringOutage is the maximum age of a cached proof that reads accept while its registry is unreachable. A gate has the
 // same default.
-const MaxStaleDuringOutage = time.Hour
+const MaxProofAgeDuringOutage = time.Hour
 
 // Config holds a Connector's settings and dependencies. The caller closes Rows and the resolvers.
 type Config struct {
@@ -51,7 +51,7 @@ type Config struct {
 	Resolver *resolver.Resolver
 	Trust    resolver.Trust // the same trust configuration that Resolver uses
 
-	// ReadResolver is used for calls to vaults under stored grants. Its MaxStale is MaxStaleDuringOutage. Sign-ins, offers,
+	// ReadResolver is used for calls to vaults under stored grants. Its MaxStale is MaxProofAgeDuringOutage. Sign-ins, offers,
 	// appends and identity links always use Resolver. Default: Resolver.
 	ReadResolver *resolver.Resolver
 
@@ -62,8 +62,8 @@ type Config struct {
 	// CheckFirstStart, if not nil, is called when the store has never been used. If it returns an error, Open fails.
 	CheckFirstStart func(context.Context) error
 
-	Clients *limit.Clients // default: no proxy is trusted
-	Log     *slog.Logger   // default: logs are discarded
+	Clients *limit.ClientIdentifier // default: no proxy is trusted
+	Log     *slog.Logger            // default: logs are discarded
 }
 
 // Connector holds a connector's HTTP handlers and components. It is safe for concurrent use.
@@ -179,7 +179,7 @@ func (s Settings) Check(id registry.ID) error {
 		return err
 	}
 	c, err := assemble(context.Background(), Config{Settings: s, Signer: grant.Signer{ID: id, KeyID: "check", Key: key},
-		Rows: storage.Discard{}, Resolver: new(resolver.Resolver)})
+		Rows: storage.NopStore{}, Resolver: new(resolver.Resolver)})
 	if err == nil {
 		c.Close()
 	}

@@ -35,7 +35,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the moments at which TestKillsLoseNoCustomerAndNoEvent kills")
+var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the moments at which TestKilledConnectorLosesNoCustomerOrEvent kills")
 
 // personalRecords maps each shape to a customer's record. secrets lists substrings of those records that must not appear in any
 // of a connector's files.
@@ -49,7 +49,7 @@ var (
 )
 
 // The test kills connectors at random moments, in two setups: one connector on the embedded store, and two that share PostgreSQL.
-func TestKillsLoseNoCustomerAndNoEvent(t *testing.T) {
+func TestKilledConnectorLosesNoCustomerOrEvent(t *testing.T) {
 	t.Parallel() // slow: a killed connector's leases take 15 seconds to expire
 	t.Run("embedded", func(t *testing.T) {
 		t.Parallel()
@@ -95,7 +95,7 @@ func (s *fixture) runWithKills() {
 	// Kill all connectors after the application has received an event, but before they see its response.
 	s.killAtWebhook.Store(true)
 	s.webhookDown.Store(false)
-	testkit.Within(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.Condition("a webhook after the outage", func() bool {
+	testkit.RetryWithin(s.T, 5*time.Minute+testkit.WaitTimeout, testkit.Condition("a webhook after the outage", func() bool {
 		return !s.killAtWebhook.Load()
 	}))
 
@@ -148,7 +148,7 @@ var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 // logIn signs h in, starting at one connector and finishing at the other. Once a login has returned an authorization code, logIn
 // never repeats it, because that would hide a lost customer.
 func (s *fixture) logIn(h *holder) {
-	s.Advance(0) // publishes a new checkpoint
+	s.AdvanceClock(0) // publishes a new checkpoint
 	begin := s.connectors[0]
 	end := s.connectors[len(s.connectors)-1]
 	if len(s.victims) > 0 && s.random.IntN(2) == 0 {
@@ -302,7 +302,7 @@ func (s *fixture) get(p *process, address, path, token string) []byte {
 // awaitWebhooks waits until the application has accepted every expected event.
 func (s *fixture) awaitWebhooks(all []*holder) {
 	s.Helper()
-	testkit.Until(s.T, func() error {
+	testkit.RetryUntilOK(s.T, func() error {
 		got := s.received()
 		for i, h := range all {
 			for _, kind := range h.events {

@@ -90,7 +90,7 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 	t.Cleanup(domain.Close)
 	t.Cleanup(webhook.Close)
 
-	shop := w.CompanyAt(fmt.Sprint("localhost:", domain.Listener.Addr().(*net.TCPAddr).Port), nil)
+	shop := w.CompanyWithDomain(fmt.Sprint("localhost:", domain.Listener.Addr().(*net.TCPAddr).Port), nil)
 	for name := range personalRecords {
 		sh, _ := shape.Find(name)
 		shop.Uses[0].Class = append(shop.Uses[0].Class, sh.Class)

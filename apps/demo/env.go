@@ -62,7 +62,7 @@ func writeEnv(sh *shell, file string) error {
 	script.WriteString(envHead)
 	fmt.Fprintf(&script, envGuard, os.Getpid())
 	for _, v := range envVariables {
-		fmt.Fprintf(&script, "%s=%s\n", v[0], text.ShellWord(sh.expand(v[1])))
+		fmt.Fprintf(&script, "%s=%s\n", v[0], text.ShellQuote(sh.expand(v[1])))
 	}
 	script.WriteString("unset DCANN_TRUST\n") // a trust file would override the root zone
 	return publishSettings(sh, file, []byte(script.String()))

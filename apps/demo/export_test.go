@@ -18,8 +18,8 @@ import (
 
 // The demo imports its sample orders with the JavaScript importer. Without Node.js, simulated by an empty PATH directory, it must
 // not print the importer's command, and must still write the same purchases.
-func TestImportWritesSamePurchasesWithAndWithoutNodeJS(t *testing.T) {
-	testkit.Tool(t, "node")
+func TestImportGivesSameResultWithoutNodeJS(t *testing.T) {
+	testkit.ToolPath(t, "node")
 	for name, path := range map[string]string{"importer": os.Getenv("PATH"), "without Node.js": t.TempDir()} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("PATH", path)

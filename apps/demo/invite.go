@@ -100,7 +100,7 @@ func (h *handover) invite(file string) error {
 		closing += fmt.Sprintf(closingLookup, explorer, alice, h.sh.vars["resolver"], alice)
 	}
 	closing += fmt.Sprintf(closingRegistry, explorer, node+"docs/", node)
-	closing += fmt.Sprintf(closingApps, h.sh.vars["site"]+"/", h.servers.walletURL(), h.sh.vars["orders"], text.ShellWord(file))
+	closing += fmt.Sprintf(closingApps, h.sh.vars["site"]+"/", h.servers.walletURL(), h.sh.vars["orders"], text.ShellQuote(file))
 	fmt.Fprint(h.sh.out, closing)
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/apps/shop"
 )
 
-func TestShopSuggestsSampleOrdersOnlyWithoutPurchases(t *testing.T) {
+func TestShopSuggestsSampleOrdersOnlyIfCustomerHasNone(t *testing.T) {
 	request := httptest.NewRequest(http.MethodGet, "/", nil)
 	request.Header.Set("Accept", "text/html")
 

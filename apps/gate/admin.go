@@ -46,14 +46,14 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 // that is mapped to the folder. AddFolder is idempotent. A new assignment fails unless the registry proves that the passport is
 // active.
 func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder string) (MappedFolder, error) {
-	if err := rows.ReadOnly(g.config.ReadOnly).Check(); err != nil {
+	if err := rows.ReadOnlyMode(g.config.ReadOnly).Check(); err != nil {
 		return MappedFolder{}, err
 	}
-	if err := g.folders.RequirePassport(ctx, passport, folder); err != nil {
+	if err := g.folders.RequireActivePassport(ctx, passport, folder); err != nil {
 		return MappedFolder{}, err
 	}
 
-	p, err := g.folders.AddAt(ctx, passport, id, folder)
+	p, err := g.folders.Assign(ctx, passport, id, folder)
 	if err != nil || g.config.Upstream == nil {
 		return p, err
 	}
@@ -66,7 +66,7 @@ func (g *Gate) AddFolder(ctx context.Context, passport registry.ID, id, folder s
 	}
 
 	// Remember the folder, so that the gate notices if the upstream loses it.
-	g.upstream.RecordFolder(ctx, rows.Target{Holder: passport, Path: p.Path}, files.ExpectFolder)
+	g.upstream.RecordFolder(ctx, rows.FileLocation{Holder: passport, Path: p.Path}, files.ExpectFolder)
 	return p, nil
 }
 
@@ -85,7 +85,7 @@ func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
 			"remove the folder with its files, which its holder can undelete for four days")
 	}
-	return g.folders.UnassignAt(ctx, path)
+	return g.folders.UnassignByPath(ctx, path)
 }
 
 // SetBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can read under
@@ -98,14 +98,14 @@ func (g *Gate) SetBlocked(ctx context.Context, passport registry.ID, blocked boo
 // joined by "/".
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.Remove(ctx, route) }
 
-// RotateSecret replaces the secret that protects access tokens, for example after the store has leaked. It takes about a second.
+// RotateTokenSecret replaces the secret that protects access tokens, for example after the store has leaked. It takes about a second.
 // When it returns, all gates that share the store reject earlier tokens, and clients must request new ones.
-func (g *Gate) RotateSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
+func (g *Gate) RotateTokenSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
-// Promote declares that this gate's restored or copied store permanently replaces the original. Until then, background jobs
+// PromoteStore declares that this gate's restored or copied store permanently replaces the original. Until then, background jobs
 // delete nothing at an upstream or in shared blob storage such as a bucket, and Checks warns. One call covers all gates that
 // share the store. Promote is idempotent, and can take half a minute. It fails if the original gate is still running.
-func (g *Gate) Promote(ctx context.Context) error { return g.ownership.Promote(ctx) }
+func (g *Gate) PromoteStore(ctx context.Context) error { return g.ownership.Promote(ctx) }
 
 // CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds the digests
 // and checksums that files and grants from earlier releases lack. The gate runs the same check slowly in the background: see
@@ -114,14 +114,14 @@ func (g *Gate) CheckIntegrity(ctx context.Context) error {
 	return damage.NewIntegrityCheck(g.damages).RunAll(ctx)
 }
 
-// DamagedFiles calls fn for each file that a read, a backup or the integrity check has found damaged, and stops at the first
+// EachDamagedFile calls fn for each file that a read, a backup or the integrity check has found damaged, and stops at the first
 // error.
-func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
+func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) error {
 	return g.damages.Each(ctx, func(_ damage.FileVersion, f damage.File) error { return fn(f) })
 }
 
-// DamagedCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
-func (g *Gate) DamagedCount() int64 { return g.damages.Count() }
+// DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
+func (g *Gate) DamagedFileCount() int64 { return g.damages.Count() }
 
 // Orphans returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those of all
 // passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list folders.
@@ -134,9 +134,9 @@ func HasFolders(ctx context.Context, r storage.Rows) (found bool, _ error) {
 	return rows.NewStore(r).HasRows(ctx, rows.PrefixStrandFolder)
 }
 
-// Sweep runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate also runs
+// RunMaintenance runs all due maintenance, such as purging expired files from the trash, immediately and at full speed. The gate also runs
 // it in the background. A failed job is retried ten minutes later.
-func (g *Gate) Sweep(ctx context.Context) error { return g.maintenance.Sweep(ctx) }
+func (g *Gate) RunMaintenance(ctx context.Context) error { return g.maintenance.Sweep(ctx) }
 
 // Backlog returns the progress of background work, across all gates that share the store.
 func (g *Gate) Backlog(ctx context.Context) (Backlog, error) { return readBacklog(ctx, g.store) }
@@ -145,7 +145,7 @@ func (g *Gate) Backlog(ctx context.Context) (Backlog, error) { return readBacklo
 // the gate has no upstream, it includes the content of all files. A backup contains personal data, but none of the gate's
 // secrets. A damaged file does not stop a backup: Restored.Damaged counts such files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
-	var storeRow rows.Gate
+	var storeRow rows.StoreInfo
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return err
 	} else if storeRow.StoreID() != g.guard.StoreID() { // the store has been replaced since the gate started

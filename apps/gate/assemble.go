@@ -37,7 +37,7 @@ func (g *Gate) assembleAccess() {
 	c := g.config
 	s := g.store
 	now := g.now
-	_, exclusive := c.Rows.(storage.Exclusive)
+	_, exclusive := c.Rows.(storage.SingleProcessStore)
 
 	g.parties = lookups.NewResolver(s, c.Trust, c.Resolver, c.Limits.LookupsPerSecond, c.Log)
 	g.provider = &lookups.Provider{Store: s, Lookups: g.parties, Now: now, Log: c.Log, ID: c.Provider, Key: c.Key, KeyID: c.KeyID,
@@ -45,8 +45,8 @@ func (g *Gate) assembleAccess() {
 
 	g.receipts = &grants.Receipts{Store: s, Provider: g.provider, Now: now, Guard: g.guard}
 	g.access = &grants.Checker{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider, Receipts: g.receipts,
-		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnly(c.ReadOnly)}
-	g.grants = &grants.Set{Exclusive: exclusive, Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
+		Now: now, Outage: c.Outage, ReadOnly: rows.ReadOnlyMode(c.ReadOnly)}
+	g.grants = &grants.Service{Exclusive: exclusive, Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
 		Receipts: g.receipts, Now: now, Log: c.Log, Limits: grants.Limits{Grants: c.Limits.Grants, Deposits: c.Limits.Deposits}}
 	g.feed = &grantfeed.Feed{Store: s, Guard: g.guard, Access: g.access, Now: now, Log: c.Log}
 
@@ -60,20 +60,20 @@ func (g *Gate) assembleFiles() {
 	s := g.store
 	now := g.now
 
-	g.ownership = &ownership.Claim{Store: s, Guard: g.guard, Blobs: c.Blobs, Provider: c.Provider, ReadOnly: c.ReadOnly,
+	g.ownership = &ownership.DeletionGuard{Store: s, Guard: g.guard, Blobs: c.Blobs, Provider: c.Provider, ReadOnly: c.ReadOnly,
 		TakesOver: slices.Contains(g.consent.parts, PartStore)}
 	g.trash = &trash.Bin{Store: s, Now: now, Provider: g.provider, ByInvitation: c.Invitations}
 	g.damages = &damage.Tracker{Store: s, Blobs: c.Blobs, Now: now, Log: c.Log}
 	g.upstream = files.UpstreamFolders{Vault: c.Upstream, Store: s, Now: now, Tester: files.NewUpstreamTester(c.Log)}
 	g.health.upstream = g.upstream
-	g.orphans = &files.Orphans{Store: s, Blobs: c.Blobs, Upstream: g.upstream, Provider: c.Provider}
+	g.orphans = &files.OrphanFinder{Store: s, Blobs: c.Blobs, Upstream: g.upstream, Provider: c.Provider}
 
 	g.backend = &files.BlobBackend{Store: s, Blobs: c.Blobs, Damages: g.damages, Trash: g.trash, Now: now,
 		Limits: c.Limits.quota(), Provider: c.Provider}
 	if c.Upstream != nil {
 		g.backend = files.UpstreamBackend{UpstreamFolders: g.upstream}
 	}
-	g.files = &files.Set{Store: s, Backend: g.backend, Access: g.access, Now: now,
+	g.files = &files.Service{Store: s, Backend: g.backend, Access: g.access, Now: now,
 		Limits: files.AppendLimits{Files: c.Limits.AppendFiles, Bytes: c.Limits.AppendBytes}}
 }
 
@@ -86,12 +86,12 @@ func (g *Gate) assembleCustomers() {
 	deleter := files.NewDeleter(g.ownership.CheckMayDelete, c.Blobs, c.Upstream, g.backend)
 
 	invitations := &accounts.Invitations{Store: s, Now: now, Required: c.Invitations}
-	acceptor := &folders.Acceptor{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
-	g.reacceptor = &folders.Reacceptor{Store: s, Lookups: g.parties, Provider: g.provider, Acceptor: acceptor,
+	acceptor := &folders.AcceptanceSubmitter{Provider: g.provider, Trust: c.Trust, Transport: c.Resolver.Transport, Now: now, Log: c.Log}
+	g.reacceptor = &folders.AcceptanceRenewer{Store: s, Lookups: g.parties, Provider: g.provider, Acceptor: acceptor,
 		Ownership: g.ownership}
 	g.moves = &folders.Moves{Store: s, Limits: c.Limits.quota(), MaxFileBytes: c.Limits.FileBytes, Now: now,
 		Upstream: c.Upstream != nil, Folders: g.upstream}
-	g.folders = &folders.Set{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
+	g.folders = &folders.Service{Store: s, Guard: g.guard, Lookups: g.parties, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Backend: g.backend, Deleter: deleter, Acceptor: acceptor, Invitations: invitations,
 		Moves: g.moves, Now: now, Limits: c.Limits.quota()}
 
@@ -100,14 +100,14 @@ func (g *Gate) assembleCustomers() {
 	eraser := &erase.Eraser{Store: s, Lookups: g.parties, Provider: g.provider, Grants: g.grants, Trash: g.trash,
 		Deleter: deleter, Orphans: g.orphans, Upstream: g.upstream, Cleanup: cleanup, Now: now}
 
-	g.meter = accounts.NewMeter(s, now, g.provider.EarliestNow)
+	g.meter = accounts.NewUsageMeter(s, now, g.provider.NowLowerBound)
 	g.maintenance = &maintenance.Sweeper{Store: s, Deleter: deleter, Journal: g.journal, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Folders: g.folders, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
-		Retention: &grants.Retention{Store: s, Now: g.provider.EarliestNow, Keep: c.KeepGrants}, Now: now}
+		Retention: &grants.Pruner{Store: s, Now: g.provider.NowLowerBound, Keep: c.KeepGrants}, Now: now}
 
 	g.customers = &Customers{store: s, invitations: invitations, folders: g.folders, meter: g.meter, parties: g.parties,
 		trash: g.trash, orphans: g.orphans, upstream: g.upstream, eraser: eraser, maintenance: g.maintenance, now: now,
-		readOnly: rows.ReadOnly(c.ReadOnly)}
+		readOnly: rows.ReadOnlyMode(c.ReadOnly)}
 }
 
 func (g *Gate) assembleRouter() {
@@ -124,8 +124,8 @@ func (g *Gate) assembleRouter() {
 		data: &dataHandlers{store: g.store, access: g.access, tokens: g.tokens, uploads: limiter, backend: g.backend,
 			files: g.files, moves: g.moves, upstream: c.Upstream != nil},
 		meter:      g.meter,
-		readOnly:   rows.ReadOnly(c.ReadOnly),
-		clients:    limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
+		readOnly:   rows.ReadOnlyMode(c.ReadOnly),
+		clients:    limit.ClientIdentifier{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
 		requests:   lookups.NewRateLimiter(c.Limits.RequestsPerSecond, requestBurstSeconds),
 		now:        g.now,
 		log:        c.Log,

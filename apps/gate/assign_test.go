@@ -14,12 +14,12 @@ import (
 )
 
 func TestAddFolderRequiresActivePassport(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		closed := s.Passport()
 		closed.Deactivate()
 		unreachable := s.Passport()
-		s.World.SetFault(unreachable.ID, gatetest.RegistryDown)
+		s.World.SetFault(unreachable.ID, gatetest.RespondUnavailable)
 
 		typo := []byte(s.alice.ID)
 		if typo[30] == 'a' {
@@ -46,11 +46,11 @@ func TestAddFolderRequiresActivePassport(t *testing.T) {
 
 // The provider mistakenly assigns Bob's folder to Alice, who shares it. After UnassignFolder, neither Alice, her grant nor her
 // erasure may affect that folder.
-func TestUnassignedFolderSurvivesEraseOfFormerAssignee(t *testing.T) {
+func TestErasingCustomerKeepsFolderThatWasUnassigned(t *testing.T) {
 	for _, folder := range []string{"accounts/1", "bob@example.org"} {
 		for _, restored := range []string{"never", "before the erase", "after the erase"} {
 			t.Run(filepath.Base(folder)+", restored "+restored, func(t *testing.T) {
-				gatetest.Bubble(t, func(t *testing.T) { testUnassign(t, folder, restored) })
+				gatetest.RunInSynctest(t, func(t *testing.T) { testUnassign(t, folder, restored) })
 			})
 		}
 	}
@@ -77,9 +77,9 @@ func testUnassign(t *testing.T, folder, restored string) {
 	restore := func() {
 		s.noError(s.vault.Gate.Close())
 		s.vault.Config.Rows = nil
-		s.FillStores(&s.vault.Config)
+		s.CreateMissingStores(&s.vault.Config)
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
-		s.noError(s.vault.Gate.Promote(ctx))
+		s.noError(s.vault.Gate.PromoteStore(ctx))
 		s.ExpireCaches()
 	}
 
@@ -95,7 +95,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 	if restored == "after the erase" {
 		restore()
 	}
-	s.noError(s.vault.Gate.Sweep(ctx))
+	s.noError(s.vault.Gate.RunMaintenance(ctx))
 
 	bob := s.Passport()
 	s.path = must(s.vault.Gate.AddFolder(ctx, bob.ID, "mail", folder)).Path
@@ -104,7 +104,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 }
 
 func TestUnassignNeedsUpstream(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.wantReason(vault.Invalid, s.vault.Gate.UnassignFolder(t.Context(), s.path))
 		s.noError(s.read(s.holder()))

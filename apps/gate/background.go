@@ -20,13 +20,13 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
 		// Record a few of the upstream's folders, so that the gate notices if the upstream loses its disk.
-		g.stopped.Go(func() { g.upstream.RecordFirstFolders(ctx) })
+		g.stopped.Go(func() { g.upstream.RecordSampleFolders(ctx) })
 		g.stopped.Go(func() { g.upstream.RunTester(ctx) })
 	}
 
 	// Detect a store that has lost commits: record this gate's commits in the marker file, and compare the store with them each
 	// second.
-	g.stopped.Go(func() { g.guard.SaveMarkerFileLoop(ctx) })
+	g.stopped.Go(func() { g.guard.KeepMarkerFileUpdated(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
 			_, _ = g.guard.Check(ctx) // Gate.Checks reports failures
@@ -35,8 +35,8 @@ func (g *Gate) startBackground(ctx context.Context) {
 	})
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
-			g.provider.Watch(ctx)
-			_ = g.secrets.SyncToStore(ctx) // Gate.Checks reports a failing store
+			g.provider.RefreshRecord(ctx)
+			_ = g.secrets.SaveKnownKeyTheft(ctx) // Gate.Checks reports a failing store
 			return nil
 		})
 	})
@@ -69,15 +69,15 @@ func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 
 // startGrantFeed starts the goroutines that count file changes for subscribed companies, and send notices to companies.
 func (g *Gate) startGrantFeed(ctx context.Context) {
-	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.feed.CountPending) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.CountAllPending) })
+	g.stopped.Go(func() { g.store.CountQueue.Serve(ctx, g.feed.CountPendingChanges) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.CountAllPendingChanges) })
 
 	if g.config.NoNotices {
 		return
 	}
 	options := grantfeed.NotifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
 	n := grantfeed.NewNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
-		return g.parties.Get(ctx, company).WithMaxAge(g.config.Outage, g.now())
+		return g.parties.Get(ctx, company).PartyIfFresh(g.config.Outage, g.now())
 	})
 	g.stopped.Go(func() {
 		defer n.Close()

@@ -13,11 +13,11 @@ import (
 // Backlog describes the progress of background work on a gate's store.
 type Backlog struct {
 	Erasures int // erased customers whose leftover data is still being searched for
-	Passes   []PassProgress
+	Passes   []StoreScanProgress
 }
 
-// PassProgress describes the current or last run of a pass, which is a background scan of the whole store.
-type PassProgress struct {
+// StoreScanProgress describes the current or last run of a pass, which is a background scan of the whole store.
+type StoreScanProgress struct {
 	Name    string
 	Running bool
 	Began   time.Time
@@ -41,13 +41,13 @@ func readBacklog(ctx context.Context, s rows.Store) (b Backlog, _ error) {
 	b.Erasures = len(customers)
 
 	err := s.View(ctx, func(t *rows.Txn) error {
-		for _, e := range rows.Scan[storewalk.Row](t, rows.PrefixPass, "", rows.PageSize) {
-			b.Passes = append(b.Passes, PassProgress{e.Key, e.Value.Running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
+		for _, e := range rows.Scan[storewalk.PassState](t, rows.PrefixPass, "", rows.PageSize) {
+			b.Passes = append(b.Passes, StoreScanProgress{e.Key, e.Value.Running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
 		}
 
-		var row rows.IntegrityCheck
+		var row rows.IntegrityCheckProgress
 		if t.Get(rows.KeyIntegrityCheck, &row) {
-			b.Passes = append(b.Passes, PassProgress{"scrub", row.After != "", rows.TimeOrZero(row.Began), row.Checked})
+			b.Passes = append(b.Passes, StoreScanProgress{"scrub", row.After != "", rows.TimeOrZero(row.Began), row.Checked})
 		}
 		return nil
 	})
@@ -66,7 +66,7 @@ func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration
 			}
 		}
 
-		var row rows.IntegrityCheck
+		var row rows.IntegrityCheckProgress
 		t.Get(rows.KeyIntegrityCheck, &row)
 		if row.After != "" && row.Began != 0 && now.Sub(time.Unix(row.Began, 0)) > scrubEvery {
 			all = append(all, fmt.Sprintf("the integrity check takes longer than scrub-files-every, %s: "+

@@ -59,7 +59,7 @@ func newBackupScene(t *testing.T) *backupScene {
 	s.receipts = s.listReceipts()
 	s.noError(s.vault.Gate.Close())
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-	s.FillStores(&s.vault.Config)
+	s.CreateMissingStores(&s.vault.Config)
 	return s
 }
 
@@ -72,7 +72,7 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 	done, err := gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs,
 		gate.RestoreOptions{Journals: files})
 	if err == nil {
-		s.vault.Gate = s.vault.NewSiblingGate()
+		s.vault.Gate = s.vault.StartAnotherGate()
 		s.vault.Serve(s.vault.Gate)
 	}
 	return done, err
@@ -81,7 +81,7 @@ func (s *backupScene) restore(backup []byte, revocations ...string) (gate.Restor
 // A gate also writes each revocation to a journal outside its store. A restore replays that journal, so that grants
 // revoked after the backup stay revoked.
 func TestRestoreReplaysRevocations(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newBackupScene(t)
 		ctx := t.Context()
 		oldAssertion := must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now().Add(-grant.ClockSkew/30)))
@@ -91,7 +91,7 @@ func TestRestoreReplaysRevocations(t *testing.T) {
 		done := must(s.restore(s.backup, journalWithCRLF))
 		s.equal("revoked grants", done.Revoked, 2)
 		s.equal("paused grants", done.Paused, 0)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("receipts", s.events(s.holder()), "granted granted restored revoked")
 		s.noError(s.read(s.shopSession(s.live)))
 
@@ -120,7 +120,7 @@ func TestRestoreReplaysRevocations(t *testing.T) {
 
 // Without its own journal, a restored gate cannot know what was revoked, so it pauses both grants in the backup.
 func TestRestoreWithoutJournalPausesGrants(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
 			s := newBackupScene(t)
 			s.vault.Config.Revocations += ".new"
@@ -140,7 +140,7 @@ func TestRestoreWithoutJournalPausesGrants(t *testing.T) {
 
 // A bad backup or journal fails the restore, and the gate does not start until a restore has succeeded.
 func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newBackupScene(t)
 		flipped := bytes.Clone(s.backup)
 		flipped[len(flipped)/2] ^= 1
@@ -190,7 +190,7 @@ func TestGateRefusesToStartAfterFailedRestore(t *testing.T) {
 }
 
 func TestGateRefusesToStartOnAnotherProvidersStore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.vault.Config.Provider = s.shop.ID
 		s.vault.Config.Revocations = filepath.Join(t.TempDir(), "revocations")
@@ -213,7 +213,7 @@ func TestBackupChoosesTemporaryDirectory(t *testing.T) {
 		{name: "the gate's disk is full", dataFull: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			gatetest.SerialBubble(t, func(t *testing.T) {
+			gatetest.RunSerialInSynctest(t, func(t *testing.T) {
 				own := t.TempDir()
 				var full atomic.Bool
 				s := newScene(t, func(config *gate.Config) {

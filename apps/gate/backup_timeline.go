@@ -12,11 +12,11 @@ import (
 // gate that may be running on a copy of the database also begins a new timeline, and keeps it after Promote. At such a gate, the
 // first call takes up to three seconds.
 func (g *Gate) Timeline(ctx context.Context) (string, error) {
-	branch, err := g.ownership.Branch(ctx)
+	branch, err := g.ownership.DatabaseBranch(ctx)
 	if err != nil {
 		return "", err
 	}
-	var storeRow rows.Gate
+	var storeRow rows.StoreInfo
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return "", err
 	}

@@ -55,8 +55,8 @@ func (c *call) resetHeader() {
 	}
 }
 
-func (c *call) caller() tokens.Caller {
-	return tokens.Caller{Authorization: c.r.Header.Get("Authorization"), From: c.from}
+func (c *call) caller() tokens.UnauthenticatedCaller {
+	return tokens.UnauthenticatedCaller{Authorization: c.r.Header.Get("Authorization"), From: c.from}
 }
 
 // body reads the request body, and checks its media type and its size in bytes.

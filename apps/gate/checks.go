@@ -32,11 +32,11 @@ func (g *Gate) Checks(ctx context.Context) readiness.List {
 	}
 
 	p, err := g.provider.Record(ctx)
-	if err == nil && p.WithMaxAge(lookups.MaxProofAge, g.now()).Unproved != nil {
-		err = p.WithMaxAge(lookups.MaxProofAge, g.now()).Unproved
+	if err == nil && p.PartyIfFresh(lookups.MaxProofAge, g.now()).Unproved != nil {
+		err = p.PartyIfFresh(lookups.MaxProofAge, g.now()).Unproved
 	}
 	if err != nil {
-		err = g.parties.WithCause(g.provider.ID, err)
+		err = g.parties.AddFailureCause(g.provider.ID, err)
 	}
 	if g.provider.Identity() == nil {
 		return append(list, readiness.Fail.Check("record", err))
@@ -48,17 +48,17 @@ func (g *Gate) Checks(ctx context.Context) readiness.List {
 	}
 	return append(list,
 		readiness.Fail.Check("record"),
-		readiness.Warn.Texts("journal", journalWarnings...),
+		readiness.Warn.CheckFromMessages("journal", journalWarnings...),
 		readiness.Warn.Check("record-proof", err),
-		readiness.Warn.If("rotation-keys", g.RotationKeysChanged(), lookups.RotationWarning),
-		readiness.Warn.Texts("damage", g.damages.Warnings()...),
-		readiness.Warn.Texts("storage", g.health.check(ctx, g.config, g.now())...),
-		readiness.Warn.Texts("ownership", g.ownership.Warnings(ctx)...),
-		readiness.Warn.Texts("acceptances", g.reacceptor.Warnings(ctx, p)...),
-		readiness.Warn.Texts("backlog", backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...),
-		readiness.Warn.Texts("upstream-auth", credential...),
-		readiness.Warn.If("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),
-		readiness.Warn.If("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
+		readiness.Warn.ProblemIf("rotation-keys", g.RotationKeysChanged(), lookups.RotationKeysChangedWarning),
+		readiness.Warn.CheckFromMessages("damage", g.damages.Warnings()...),
+		readiness.Warn.CheckFromMessages("storage", g.health.check(ctx, g.config, g.now())...),
+		readiness.Warn.CheckFromMessages("ownership", g.ownership.Warnings(ctx)...),
+		readiness.Warn.CheckFromMessages("acceptances", g.reacceptor.Warnings(ctx, p)...),
+		readiness.Warn.CheckFromMessages("backlog", backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...),
+		readiness.Warn.CheckFromMessages("upstream-auth", credential...),
+		readiness.Warn.ProblemIf("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),
+		readiness.Warn.ProblemIf("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
 }
 
 // storeHealth checks the database, the bucket and the upstream for Gate.Checks, and caches the warnings.

@@ -32,7 +32,7 @@ type claimScene struct {
 func withEachFolder(t *testing.T, test func(*claimScene)) {
 	for _, folder := range []string{"accounts/4711", "carol@example.org"} {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				server := &contractServer{mistake: hidesDotFiles, recursive: true,
 					files: map[string]string{"/" + folder + "/.hidden": "x", "/" + folder + "/old.txt": "x", "/accounts/1/a": "x"}}
 				s := &claimScene{server: server, folder: folder, backupScene: &backupScene{scene: newScene(t, func(c *gate.Config) {
@@ -73,13 +73,13 @@ func (s *claimScene) journalText() string {
 // restoreWith restores the backup as if on a new machine, replays the given journals, and promotes the gate.
 func (s *claimScene) restoreWith(journals ...string) {
 	s.noError(s.vault.Gate.Close())
-	s.Advance(time.Minute)
+	s.AdvanceClock(time.Minute)
 	s.vault.Config.Rows = nil
 	s.vault.Config.Revocations = filepath.Join(s.TempDir(), "revocations")
-	s.FillStores(&s.vault.Config)
+	s.CreateMissingStores(&s.vault.Config)
 	must(s.restore(s.saved.Bytes(), journals...))
-	s.noError(s.vault.Gate.Promote(s.Context()))
-	s.Advance(time.Minute)
+	s.noError(s.vault.Gate.PromoteStore(s.Context()))
+	s.AdvanceClock(time.Minute)
 	s.ExpireCaches()
 }
 
@@ -90,7 +90,7 @@ func (s *claimScene) wantReserved() {
 	for _, folder := range []string{s.folder, parent, s.folder + "/inside"} {
 		err := s.assign(s.Passport(), folder)
 		s.wantReason(vault.Conflict, err)
-		s.contains(err.Error(), gate.Alias(s.carol.ID))
+		s.contains(err.Error(), gate.PassportAlias(s.carol.ID))
 	}
 }
 
@@ -133,7 +133,7 @@ func TestRestoreKeepsFolderAssignedAfterBackup(t *testing.T) {
 	}
 }
 
-func TestEraseDeletesFolderWhoseAssignmentWasLostInRestore(t *testing.T) {
+func TestEraseDeletesFolderAssignedAfterRestoredBackup(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.alice, s.folder))
@@ -143,7 +143,7 @@ func TestEraseDeletesFolderWhoseAssignmentWasLostInRestore(t *testing.T) {
 	})
 }
 
-func TestFolderAssignmentLostInRestoreCanBeRepeatedOrUndone(t *testing.T) {
+func TestLostFolderAssignmentCanBeRepeatedOrUndone(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.carol, s.folder))
@@ -178,7 +178,7 @@ func TestRestoreDoesNotReserveUnassignedFolder(t *testing.T) {
 }
 
 // The machine is lost after the erasure has reached the journal, but before the upstream has deleted the folder.
-func TestReplayedErasureKeepsUndeletedFolderReserved(t *testing.T) {
+func TestFolderIsStillReservedAfterErasureIsReplayed(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.carolMovesAway()
 		s.backUp()
@@ -201,7 +201,7 @@ func TestReplayedErasureKeepsUndeletedFolderReserved(t *testing.T) {
 	})
 }
 
-func TestEraseReportsFilesMayRemainIfUpstreamCannotList(t *testing.T) {
+func TestEraseWarnsIfUpstreamCannotListFiles(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.carolMovesAway()
@@ -217,7 +217,7 @@ func TestEraseReportsFilesMayRemainIfUpstreamCannotList(t *testing.T) {
 
 		s.errorIs(s.erase(s.carol.ID), gate.ErrFilesMayRemain)
 		s.wantReserved()
-		s.equal("confirmed folders", len(must(s.vault.Gate.Customers().ConfirmDeleted(s.Context(), s.carol.ID))), 1)
+		s.equal("confirmed folders", len(must(s.vault.Gate.Customers().ConfirmFoldersDeleted(s.Context(), s.carol.ID))), 1)
 		s.noError(s.erase(s.carol.ID))
 		s.noError(s.assign(s.alice, s.folder))
 	})
@@ -225,7 +225,7 @@ func TestEraseReportsFilesMayRemainIfUpstreamCannotList(t *testing.T) {
 
 // Carol's folder is unassigned after the backup, and only the journal records that. Without the journal, erasing Carol must not
 // delete the folder.
-func TestEraseAfterRestoreWithoutJournalKeepsAssignedFolder(t *testing.T) {
+func TestEraseKeepsAssignedFolderIfRestoreLackedJournal(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -248,7 +248,7 @@ func TestEraseAfterRestoreWithoutJournalKeepsAssignedFolder(t *testing.T) {
 	})
 }
 
-func TestEraseAfterRestoreDeletesFoldersWhoseOwnerIsCertain(t *testing.T) {
+func TestEraseAfterRestoreDeletesFolderIfOwnerIsCertain(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -261,7 +261,7 @@ func TestEraseAfterRestoreDeletesFoldersWhoseOwnerIsCertain(t *testing.T) {
 	})
 }
 
-func TestEraseDeletesKeptFolderOnceAddFolderConfirmsOwner(t *testing.T) {
+func TestEraseDeletesFolderOnceOwnerIsConfirmed(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
@@ -297,7 +297,7 @@ func TestRestoredTrashItemDoesNotAffectReassignedFolder(t *testing.T) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
 		s.noError(s.vault.Gate.RemoveFolder(s.Context(), s.folder))
-		s.noError(s.vault.Gate.Customers().Purge(s.Context(), s.carol.ID))
+		s.noError(s.vault.Gate.Customers().PurgeTrash(s.Context(), s.carol.ID))
 		s.noError(s.assign(s.alice, s.folder))
 		s.server.with(func() { s.server.files["/"+s.folder+"/alice.txt"] = "x" })
 

@@ -37,7 +37,7 @@ func (s *clockScene) trash() []vault.Deleted {
 }
 
 func TestForwardClockJumpDeletesNoData(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newClockScene(t)
 		live := s.giveGrant(nil)
@@ -53,8 +53,8 @@ func TestForwardClockJumpDeletesNoData(t *testing.T) {
 
 		// The clock jumps a year ahead. One gate runs through the jump, and another starts during it, with no cached proofs.
 		s.offset.Store(int64(year))
-		s.noError(s.vault.Gate.Sweep(ctx))
-		s.noError(s.vault.NewSiblingGate().Sweep(ctx))
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
+		s.noError(s.vault.StartAnotherGate().RunMaintenance(ctx))
 		s.equal("a read fails during the jump", s.read(reader) != nil, true)
 
 		s.offset.Store(0)
@@ -66,34 +66,34 @@ func TestForwardClockJumpDeletesNoData(t *testing.T) {
 		must(s.Passport().SessionAt(s.vault).Place(ctx, "new", code))
 
 		// Once the registry confirms that a year has passed, the trash and the receipts expire.
-		s.Advance(year)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(year)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("versions in the trash after a real year", len(s.trash()), 0)
 		s.equal("receipts after a real year", s.events(s.holder()), "")
 	})
 }
 
-func TestClockBehindDoesNotShortenTrashRetention(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestSlowClockDoesNotShortenTrashRetention(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newClockScene(t)
 		s.offset.Store(int64(-year))
 		s.noError(s.vault.Gate.RemoveFolder(t.Context(), s.path))
 
 		s.offset.Store(0)
 		s.ExpireCaches()
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("places in the trash", len(s.trash()), 1)
 	})
 }
 
 // A background scan records each month's peak of stored bytes. A wrong clock must neither repeat that scan nor postpone it.
 func TestWrongClockDoesNotChangeMonthlyUsage(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const month = 31 * 24 * time.Hour
 		s := newClockScene(t)
 		sweepAt := func(offset time.Duration) {
 			s.offset.Store(int64(offset))
-			s.noError(s.vault.Gate.Sweep(t.Context()))
+			s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		}
 		peakIn := func(at time.Time) int64 {
 			months := must(s.vault.Gate.Customers().Get(t.Context(), s.alice.ID)).Months
@@ -104,7 +104,7 @@ func TestWrongClockDoesNotChangeMonthlyUsage(t *testing.T) {
 
 		first := s.Now()
 		sweepAt(0)
-		s.Advance(month)
+		s.AdvanceClock(month)
 		s.noError(s.put("b.txt", "more"))
 		sweepAt(0)
 		sweepAt(-month)
@@ -112,28 +112,28 @@ func TestWrongClockDoesNotChangeMonthlyUsage(t *testing.T) {
 
 		sweepAt(year)
 		s.offset.Store(0)
-		s.Advance(month)
+		s.AdvanceClock(month)
 		sweepAt(0)
 		s.equal("peak of a month without traffic", peakIn(s.Now()), int64(len("hellomore")))
 	})
 }
 
 func TestExpiredGrantIsRejectedDuringRegistryOutage(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newClockScene(t)
 		g := s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 600 })
 		s.noError(s.read(s.shopSession(g)))
 
 		for _, id := range []registry.ID{s.vault.ID, s.shop.ID, s.alice.ID} {
-			s.World.SetFault(id, gatetest.RegistryDown)
+			s.World.SetFault(id, gatetest.RespondUnavailable)
 		}
-		s.Advance(11 * time.Minute)
+		s.AdvanceClock(11 * time.Minute)
 		s.wantReason(grant.Expired, s.read(s.shopSession(g)))
 	})
 }
 
-func TestSweepFinishesEraseBegunWithClockAhead(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestSweepFinishesEraseAfterClockIsSetBack(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newClockScene(t)
 		g := s.giveGrant(nil)
@@ -143,8 +143,8 @@ func TestSweepFinishesEraseBegunWithClockAhead(t *testing.T) {
 		s.offset.Store(int64(year))
 		s.noError(s.vault.Gate.MarkErasing(ctx, s.alice.ID))
 		s.offset.Store(0)
-		s.Advance(11 * time.Minute)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(11 * time.Minute)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 
 		s.equal("blobs after the erase", blobs(), 0)
 		s.wantReason(grant.Revoked, s.read(s.shopSession(g)))
@@ -152,12 +152,12 @@ func TestSweepFinishesEraseBegunWithClockAhead(t *testing.T) {
 }
 
 func TestEraseDeletesFilesWithoutFreshRegistryProof(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newClockScene(t)
 		s.giveGrant(nil)
 
 		s.offset.Store(int64(year))
-		must(s.vault.NewSiblingGate().Customers().BeginErase(t.Context(), s.alice.ID))
+		must(s.vault.StartAnotherGate().Customers().BeginErase(t.Context(), s.alice.ID))
 		s.equal("blobs after the erase", len(s.blobNames()), 0)
 	})
 }
@@ -172,7 +172,7 @@ func (s *clockScene) blobNames() (names []string) {
 }
 
 func TestSuccessorSignedAfterGrantExpiryIsRejected(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newScene(t, nil)
 		old := s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 3600 })
@@ -183,8 +183,8 @@ func TestSuccessorSignedAfterGrantExpiryIsRejected(t *testing.T) {
 		}
 		timely := successor()
 
-		s.Advance(2 * time.Hour)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(2 * time.Hour)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.wantReason(grant.Expired, errOf(s.holder().Deposit(ctx, successor())))
 
 		must(s.holder().Deposit(ctx, timely))

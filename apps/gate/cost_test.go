@@ -15,7 +15,7 @@ import (
 // This test pins the cost of a 1 KB read under a grant whose receipt is already stored. If a count falls, lower its budget.
 // Allocations are counted for the whole process, so the test is not parallel. The race detector adds allocations of its own.
 func TestCostOfSmallRead(t *testing.T) {
-	gatetest.SerialBubble(t, func(t *testing.T) {
+	gatetest.RunSerialInSynctest(t, func(t *testing.T) {
 		s, rows := countedScene(t)
 		content := strings.Repeat("x", 1000)
 		s.noError(s.put("f.txt", content))
@@ -33,7 +33,7 @@ func TestCostOfSmallRead(t *testing.T) {
 		}
 		read() // stores the receipt
 
-		registryRequests := func() int { return s.Lookups(s.alice.ID) + s.Lookups(s.shop.ID) + s.Lookups(s.vault.ID) }
+		registryRequests := func() int { return s.LookupCount(s.alice.ID) + s.LookupCount(s.shop.ID) + s.LookupCount(s.vault.ID) }
 		before := registryRequests()
 		rows.reset()
 		read()

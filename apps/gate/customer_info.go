@@ -13,7 +13,7 @@ import (
 // customer.
 type (
 	Profile    = accounts.Profile
-	Usage      = accounts.MonthRow
+	Usage      = accounts.MonthlyUsageRow
 	Invitation = accounts.Invitation
 )
 
@@ -33,9 +33,9 @@ type Customer struct {
 	Passport registry.ID `json:"passport"`
 	Alias    string      `json:"alias"` // replaces the passport ID in the server log
 	Profile
-	Status string    `json:"status"` // active, left, blocked, removed or erasing
-	Since  time.Time `json:"since,omitzero"`
-	Away   []Absence `json:"away,omitzero"` // oldest first
+	Status string            `json:"status"` // active, left, blocked, removed or erasing
+	Since  time.Time         `json:"since,omitzero"`
+	Away   []CustomerAbsence `json:"away,omitzero"` // oldest first
 
 	// Unchecked is true if Customers.Each could not get a proof for the passport, so the customer may have left unnoticed.
 	Unchecked bool `json:"unchecked,omitzero"`
@@ -69,20 +69,20 @@ func (c Customer) StatusIn(month string) string {
 	return "active"
 }
 
-// Absence is a period during which a customer had left the vault. A customer has left if they have no folder here, if their
+// CustomerAbsence is a period during which a customer had left the vault. A customer has left if they have no folder here, if their
 // passport lists none of their folders here, or if their passport is closed.
-type Absence struct {
+type CustomerAbsence struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to,omitzero"` // zero while the customer is away
 }
 
 // absencesOf returns the periods during which a customer had left. An earlier release did not record when the last folder was
 // deleted. In that case the absence begins with the last month in which the customer had any usage.
-func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []Absence) {
+func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []CustomerAbsence) {
 	for _, span := range c.Away {
-		all = append(all, Absence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
+		all = append(all, CustomerAbsence{rows.TimeOrZero(span[0]), rows.TimeOrZero(span[1])})
 	}
-	if a.Live.Places > 0 || c.IsAway() {
+	if a.Live.Places > 0 || c.HasLeftVault() {
 		return all
 	}
 
@@ -91,5 +91,5 @@ func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []A
 		last, _ := time.Parse(accounts.MonthLayout, months[len(months)-1].Month)
 		from = max(from, last.Unix())
 	}
-	return append(all, Absence{From: rows.TimeOrZero(from)})
+	return append(all, CustomerAbsence{From: rows.TimeOrZero(from)})
 }

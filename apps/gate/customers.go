@@ -30,16 +30,16 @@ import (
 type Customers struct {
 	store       rows.Store
 	invitations *accounts.Invitations
-	folders     *folders.Set
-	meter       *accounts.Meter
+	folders     *folders.Service
+	meter       *accounts.UsageMeter
 	parties     *lookups.Resolver
 	trash       *trash.Bin
-	orphans     *files.Orphans
+	orphans     *files.OrphanFinder
 	upstream    files.UpstreamFolders
 	eraser      *erase.Eraser
 	maintenance *maintenance.Sweeper
 	now         func() time.Time
-	readOnly    rows.ReadOnly
+	readOnly    rows.ReadOnlyMode
 }
 
 // InviteAll issues invitations, and returns a result for each request. An invitation may name existing folders at the upstream.
@@ -105,7 +105,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			return accounts.NotCustomerError(passport)
 		}
 
-		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
+		c = Customer{Passport: passport, Alias: PassportAlias(passport), Profile: row.Profile, Status: "active",
 			Since: rows.TimeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
 			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes, Uncounted: cs.upstream.Vault != nil}
 
@@ -116,11 +116,11 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			c.Status = "blocked"
 		case a.Removed:
 			c.Status = "removed"
-		case a.Live.Places == 0 || row.IsAway():
+		case a.Live.Places == 0 || row.HasLeftVault():
 			c.Status = "left"
 		}
 
-		for _, e := range rows.Scan[accounts.MonthRow](t, rows.PrefixUsage+string(passport)+"/", "", rows.PageSize) {
+		for _, e := range rows.Scan[accounts.MonthlyUsageRow](t, rows.PrefixUsage+string(passport)+"/", "", rows.PageSize) {
 			e.Value.Month = strings.Clone(e.Key)
 			c.Months = append(c.Months, e.Value)
 		}
@@ -141,10 +141,10 @@ func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, ed
 	})
 }
 
-// Purge permanently removes the versions that a customer has deleted or overwritten so far, which frees quota. It has no
+// PurgeTrash permanently removes the versions that a customer has deleted or overwritten so far, which frees quota. It has no
 // HTTP route, because a thief with the customer's device could then destroy the data. A restore with the journal purges the
 // same versions again.
-func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
+func (cs *Customers) PurgeTrash(ctx context.Context, passport registry.ID) error {
 	if err := cs.readOnly.Check(); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 
 // ErrFilesMayRemain means that an upstream may still hold the files of an erased customer or a removed folder, because it cannot
 // list folders or has failed the gate's test. The wrapping error names the folders.
-var ErrFilesMayRemain error = files.ErrMayRemain
+var ErrFilesMayRemain error = files.ErrFilesMayRemain
 
 type EraseResult struct {
 	Known           bool  // the gate had data about the customer
@@ -27,7 +27,7 @@ type EraseResult struct {
 // Erase ends a customer's grants, and permanently removes their folders, files, trash, grants, receipts, profile and usage. It
 // also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. A restore with the
 // journal erases the customer again. After a failure the customer stays blocked, and Sweep finishes the erase. ErrFilesMayRemain
-// means that the gate has done all it can, and each call returns that error until ConfirmDeleted is called.
+// means that the gate has done all it can, and each call returns that error until ConfirmFoldersDeleted is called.
 //
 // If the customer has moved away, their grants are stopped rather than revoked. Deciding that requires a fresh proof of the
 // passport. During an outage of its registry, Erase deletes the files and fails, and the gate finishes the erase once the
@@ -46,7 +46,7 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	if err == nil && done.GrantsPending != nil {
 		err = fmt.Errorf("the customer's files are deleted, but their grants have not ended: %w", done.GrantsPending)
 	}
-	return done.Known, errors.Join(cs.upstream.CheckErased(ctx, passport), err)
+	return done.Known, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
 // BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsSmallVault is true, it leaves the search
@@ -55,18 +55,18 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
 	small, _ := cs.IsSmallVault(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
 	done, err := cs.runErase(ctx, passport, small)
-	return done, errors.Join(cs.upstream.CheckErased(ctx, passport), err)
+	return done, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
-// ConfirmDeleted records that the provider has deleted the upstream folders that an erase reported with ErrFilesMayRemain. It
+// ConfirmFoldersDeleted records that the provider has deleted the upstream folders that an erase reported with ErrFilesMayRemain. It
 // returns those folders.
-func (cs *Customers) ConfirmDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
+func (cs *Customers) ConfirmFoldersDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	return cs.upstream.ConfirmLeftoversDeleted(ctx, passport)
 }
 
 // IsSmallVault reports whether the vault is small enough to search without a noticeable delay.
 func (cs *Customers) IsSmallVault(ctx context.Context) (bool, error) {
-	return cs.orphans.IsSmall(ctx)
+	return cs.orphans.IsStoreSmall(ctx)
 }
 
 // runErase erases a customer. If search is true, it also searches the whole vault for the customer's leftover data. Otherwise it
@@ -92,7 +92,7 @@ func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search 
 		failures = append(failures, cs.eraser.CleanFiles(ctx))
 	}
 	if search {
-		failures = append(failures, cs.eraser.CleanRows(ctx))
+		failures = append(failures, cs.eraser.DeleteResidualRows(ctx))
 	}
 	return done, errors.Join(failures...)
 }

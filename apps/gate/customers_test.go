@@ -32,7 +32,7 @@ import (
 func (s *scene) restart(change func(*gate.Config)) *gate.Customers {
 	s.noError(s.vault.Gate.Close())
 	change(&s.vault.Config)
-	s.vault.Gate = s.vault.NewSiblingGate()
+	s.vault.Gate = s.vault.StartAnotherGate()
 	s.vault.Serve(s.vault.Gate)
 	return s.vault.Gate.Customers()
 }
@@ -50,7 +50,7 @@ func (s *scene) customer() gate.Customer {
 }
 
 func TestInvitationsSetCustomerProfileAndCanBeCancelled(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		customers := s.restart(func(c *gate.Config) { c.Invitations = true })
@@ -95,7 +95,7 @@ func TestInvitationsSetCustomerProfileAndCanBeCancelled(t *testing.T) {
 }
 
 func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		customers := s.restart(func(c *gate.Config) { c.Invitations = true })
@@ -126,13 +126,13 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 // Overwritten versions stay in the trash for four days. Live files and the trash together may use twice the quota, here 70 bytes.
 // Alice's a.txt (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more.
 func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 })
 		ctx := t.Context()
 		ten := "0123456789"
 		for range 6 {
 			s.noError(s.put("b", ten))
-			s.Advance(time.Hour)
+			s.AdvanceClock(time.Hour)
 		}
 
 		// wait expects a quota error that names a time, and returns its RetryAfter.
@@ -148,14 +148,14 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 		s.equal("wait for 20 bytes", wait(s.put("b", ten+ten)).Round(time.Hour), 4*day-4*time.Hour)
 		unsized := vault.Upload{Body: io.MultiReader(strings.NewReader(ten)), Size: -1}
 		s.equal("wait for an unknown size", wait(s.holder().Put(ctx, s.path, "b", unsized)).Round(time.Hour), 4*day-3*time.Hour)
-		s.Advance(wait(s.put("b", ten)))
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(wait(s.put("b", ten)))
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.noError(s.put("b", ten))
 
 		// The provider can make room at once, by purging the old versions.
 		s.wantReason(vault.Quota, s.put("b", ten))
 		s.equal("deleted bytes", s.customer().DeletedBytes, int64(50))
-		s.noError(s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
+		s.noError(s.vault.Gate.Customers().PurgeTrash(ctx, s.alice.ID))
 		s.equal("bytes", s.customer().Bytes, int64(15))
 		s.equal("deleted bytes", s.customer().DeletedBytes, int64(0))
 		s.noError(s.put("b", ten))
@@ -172,7 +172,7 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 		s.vault.WaitIdle()
 		var all sync.WaitGroup
 		for _, g := range gates {
-			all.Go(func() { s.noError(g.Sweep(ctx)) })
+			all.Go(func() { s.noError(g.RunMaintenance(ctx)) })
 		}
 		all.Wait()
 		return s.customer().Months
@@ -180,13 +180,13 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 
 	nextMonth := func() string {
 		year, month, _ := s.Now().UTC().Date()
-		s.Advance(time.Date(year, month+1, 2, 0, 0, 0, 0, time.UTC).Sub(s.Now()))
+		s.AdvanceClock(time.Date(year, month+1, 2, 0, 0, 0, 0, time.UTC).Sub(s.Now()))
 		return s.Now().UTC().Format("2006-01")
 	}
 
 	months()
 	idle := nextMonth()
-	s.noError(gates[0].Sweep(ctx))
+	s.noError(gates[0].RunMaintenance(ctx))
 
 	// The busy month: 2 uploads and 4 downloads of the large file, 3 appended bytes, and a range of 10 bytes.
 	busy := nextMonth()
@@ -208,7 +208,7 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 }
 
 func TestUsageIsMeteredForEachMonth(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		checkMonthlyUsage(s.scene, s.vault.Gate)
 
@@ -223,7 +223,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 		s.rows.full.Store(true)
 		s.noError(s.read(holder))
 		s.vault.WaitIdle()
-		s.errorIs(s.vault.Gate.Sweep(t.Context()), storage.ErrFull)
+		s.errorIs(s.vault.Gate.RunMaintenance(t.Context()), storage.ErrFull)
 		s.rows.full.Store(false)
 		s.restart(func(*gate.Config) {})
 		s.equal("sent bytes", sent(), before+5)
@@ -232,7 +232,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 
 // A sweep removes a grant and its receipts once the grant has been expired for KeepGrants. The grant named old lasts one day.
 func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		old := s.giveGrant(func(c *grant.Content) { c.Exp = c.Iat + 86400 })
@@ -243,18 +243,18 @@ func TestExpiredGrantsArePrunedWithTheirReceipts(t *testing.T) {
 
 		wantEvents := func(events string) {
 			s.Helper()
-			s.noError(s.vault.Gate.Sweep(ctx))
+			s.noError(s.vault.Gate.RunMaintenance(ctx))
 			s.equal("holder's receipts", s.events(s.holder()), events) // also checks the chains
 			s.equal("shop's receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), events)
 		}
 
-		s.Advance(20 * day)
+		s.AdvanceClock(20 * day)
 		wantEvents("granted granted read read revoked")
 		s.restart(func(c *gate.Config) { c.KeepGrants = 30 * day })
 		wantEvents("granted granted read read revoked")
 
 		// Now the old grant expired more than 30 days ago.
-		s.Advance(20 * day)
+		s.AdvanceClock(20 * day)
 		wantEvents("granted read revoked")
 		s.equal("grants", len(must(s.holder().Holder(ctx)).Grants), 1)
 		s.wantReason(grant.Expired, errOf(s.holder().Deposit(ctx, old)))
@@ -277,7 +277,7 @@ func rowsWith(rows storage.Rows, text string) (keys string) {
 }
 
 func TestStoreMigrationLosesNothing(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
 		checkMigration(newJournalScene(t, nil), rows)
@@ -319,7 +319,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 		errOf(s.holder().Deposit(ctx, must(draft.Sign(s.alice.Grant)))),
 		s.read(s.shopSession(late)),
 		invited,
-		customers.Purge(ctx, s.alice.ID),
+		customers.PurgeTrash(ctx, s.alice.ID),
 		customers.UpdateProfile(ctx, s.alice.ID, func(*gate.Profile) {}),
 		errOf(s.vault.Gate.AddFolder(ctx, s.alice.ID, "b", "b")),
 	} {
@@ -342,13 +342,13 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	s.wantReason(grant.Revoked, s.read(s.shopSession(late)))
 	s.noError(s.read(s.shopSession(live)))
 	s.noError(s.put("b", "b"))
-	s.noError(s.vault.Gate.Sweep(ctx))
+	s.noError(s.vault.Gate.RunMaintenance(ctx))
 	s.equal("lost spans", len(s.lostSpans()), 0)
 	s.equal("'revoked' receipts", strings.Count(s.events(s.holder()), "revoked"), 3)
 
 	// Two gates then share the new database, and serve requests alternately.
 	s.vault.Config.Revocations = filepath.Join(s.dir, "b")
-	gates := [2]*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
+	gates := [2]*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()}
 	s.roundRobin(gates)
 	s.noError(errOf(gates[1].Customers().Erase(ctx, s.alice.ID)))
 	s.equal("remaining rows", rowsWith(rows, string(s.alice.ID)), "")
@@ -366,7 +366,7 @@ func (s *scene) roundRobin(gates [2]*gate.Gate) {
 
 // A provider's existing upstream folder may be named after its owner. The strand's path must not reveal that name.
 func TestMappedFolderGetsRandomPath(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		ctx := t.Context()
 		s := newUpstreamScene(t, webDAV(root))
@@ -411,7 +411,7 @@ func TestMappedFolderGetsRandomPath(t *testing.T) {
 }
 
 func TestBillingAndReplayTolerateCorruptCustomerRows(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate

@@ -62,7 +62,7 @@ func (s *scene) setBlob(blob, content string) {
 // damagedFiles returns the gate's list of damaged files, each as NAME:CAUSE. All must be Alice's.
 func (s *scene) damagedFiles() string {
 	var all []string
-	s.noError(s.vault.Gate.DamagedFiles(s.Context(), func(f gate.DamagedFile) error {
+	s.noError(s.vault.Gate.EachDamagedFile(s.Context(), func(f gate.DamagedFile) error {
 		s.equal("passport and path", string(f.Passport)+" "+f.Path, string(s.alice.ID)+" "+s.path)
 		all = append(all, f.Name+":"+f.Why)
 		return nil
@@ -73,7 +73,7 @@ func (s *scene) damagedFiles() string {
 // The gate stores and serves each file's SHA-256 and modification time. Alice's folder starts with a.txt, containing
 // "hello".
 func TestFileKeepsDigestAndModificationTime(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		s.equal("has FeatureDigests", s.holder().Gate.Has(vault.FeatureDigests), true)
@@ -118,7 +118,7 @@ func TestFileKeepsDigestAndModificationTime(t *testing.T) {
 
 // Each case uploads c.was, and then replaces the blob's content with c.is behind the gate's back.
 func TestDamagedFileIsReportedByName(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var log bytes.Buffer
 		s := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 		ctx := t.Context()
@@ -175,7 +175,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.noError(s.vault.Gate.CheckIntegrity(ctx))
 		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // "changed" is the deleted version
 		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
-		s.equal("damaged files", int(s.vault.Gate.DamagedCount()), 3)
+		s.equal("damaged files", int(s.vault.Gate.DamagedFileCount()), 3)
 
 		// The server log contains blob names, but no file names.
 		s.contains(log.String(), blobs["gone"])
@@ -184,7 +184,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 }
 
 func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		s.noError(s.put("gone", "1"))
@@ -203,10 +203,10 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 
 		// A restored gate reports the same damage, and serves the intact file.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-		s.FillStores(&s.vault.Config)
+		s.CreateMissingStores(&s.vault.Config)
 		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs,
 			gate.RestoreOptions{})).Damaged, 3)
-		s.vault.Gate = s.vault.NewSiblingGate()
+		s.vault.Gate = s.vault.StartAnotherGate()
 		s.vault.Serve(s.vault.Gate)
 		s.equal("damaged files", s.damagedFiles(), want)
 		s.equal("content of z", must(s.get(s.holder(), "z")), "4")
@@ -218,7 +218,7 @@ func TestBackupSucceedsDespiteDamagedFiles(t *testing.T) {
 
 // The backup is made while a blob is damaged. The blob is repaired afterwards, and a restore must not undo the repair.
 func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		s.noError(s.put("changed", "2"))
@@ -230,7 +230,7 @@ func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 
 		blobs := s.vault.Config.Blobs
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-		s.FillStores(&s.vault.Config)
+		s.CreateMissingStores(&s.vault.Config)
 		s.equal("damaged", must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs, gate.RestoreOptions{})).Damaged, 1)
 		content := must(blobs.Open(ctx, blob))
 		defer content.Close()
@@ -239,7 +239,7 @@ func TestRestoreDoesNotOverwriteRepairedBlob(t *testing.T) {
 }
 
 func TestIntegrityCheckAddsChecksumsToLegacyRows(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		s.noError(s.vault.Gate.StopBackground(ctx)) // or the background integrity check would race with the test's
@@ -274,14 +274,14 @@ func TestIntegrityCheckAddsChecksumsToLegacyRows(t *testing.T) {
 		s.setBlob(s.blobOf("a.txt"), "hallo")
 		s.noError(s.vault.Gate.ResumeIntegrityCheck(ctx))
 		s.equal("damaged files", s.damagedFiles(), "cut:size")
-		s.Advance(8 * 24 * time.Hour)
+		s.AdvanceClock(8 * 24 * time.Hour)
 		s.noError(s.vault.Gate.ResumeIntegrityCheck(ctx))
 		s.equal("damaged files", s.damagedFiles(), "a.txt:digest cut:size")
 	})
 }
 
 func TestRevokedGrantStaysRevokedAfterBitFlip(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g, other := s.giveGrant(nil), s.giveGrant(nil)

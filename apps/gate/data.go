@@ -27,7 +27,7 @@ type dataHandlers struct {
 	tokens  *tokens.Service
 	uploads *uploads.Limiter
 	backend files.Backend
-	files   *files.Set
+	files   *files.Service
 	moves   *folders.Moves
 
 	upstream bool // the files are at an upstream
@@ -152,7 +152,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
-	err = blobs.Serve(w, c.r, rows.Target{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
+	err = blobs.Serve(w, c.r, rows.FileLocation{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
 	if why, damaged := errors.AsType[damage.Kind](err); damaged {
 		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
 	}
@@ -162,7 +162,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 // readGranted handles a read under a grant, and writes its receipt.
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
-	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.PathContaining(route))
+	a, err := h.access.Authorize(ctx, name, key, grant.Read, grants.ChoosePathContaining(route))
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, r
 
 // readOpen handles a read without a token, if an open grant allows it. It writes no receipt.
 func (h *dataHandlers) readOpen(c *call, route string) error {
-	a, err := h.access.AuthorizeOpen(c.r.Context(), route)
+	a, err := h.access.AuthorizeAnonymousRead(c.r.Context(), route)
 	if err != nil {
 		return err
 	}
@@ -184,10 +184,10 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 // read sends a file or a listing under a grant. begin runs before the first byte of a successful response.
 func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func() error) error {
 	c.holder = a.Row.Content.Iss
-	at, err := rows.TargetOf(a.Row.Content.Iss, a.Facts.Path, route)
+	at, err := rows.LocateFile(a.Row.Content.Iss, a.Facts.Path, route)
 	p := a.Row.Content.Permission
 
-	// A grant with shapes covers only certain kinds of records, which files.ReadFiltered selects by their exact names.
+	// A grant with shapes covers only certain kinds of records, which files.ServeFilteredByShape selects by their exact names.
 	if err == nil && len(p.Shapes) == 0 {
 		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
 	}
@@ -196,9 +196,9 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	}
 
 	w := &transfer{call: c, begin: begin}
-	w.Watch(h.access.TransferChecks(c.r.Context(), a))
+	w.Watch(h.access.ChecksDuringTransfer(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
-		return w.result(files.ReadFiltered(w, c.r, h.backend, at, p))
+		return w.result(files.ServeFilteredByShape(w, c.r, h.backend, at, p))
 	}
 	return w.result(h.backend.Read(w, c.r, at))
 }
@@ -210,7 +210,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if c.r.Method != http.MethodPost {
 		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
 	}
-	a, err := h.access.Authorize(ctx, name, key, action, grants.PathContaining(route))
+	a, err := h.access.Authorize(ctx, name, key, action, grants.ChoosePathContaining(route))
 	if err != nil {
 		return err
 	}

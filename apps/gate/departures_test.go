@@ -50,7 +50,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 			bills: stays,
 		},
 		"has an unreachable home": {
-			february: func(s *journalScene) { s.World.SetFault(s.alice.ID, gatetest.RegistryDown) },
+			february: func(s *journalScene) { s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable) },
 			april:    nil,
 			bills:    stays,
 		},
@@ -77,15 +77,15 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
 
 				// Day 40 is in February, and day 100 is in April.
-				s.Advance(40 * day)
+				s.AdvanceClock(40 * day)
 				c.february(s)
-				s.Advance(5 * day)
-				s.noError(s.vault.Gate.Sweep(t.Context()))
-				s.Advance(55 * day)
+				s.AdvanceClock(5 * day)
+				s.noError(s.vault.Gate.RunMaintenance(t.Context()))
+				s.AdvanceClock(55 * day)
 				if c.april != nil {
 					c.april(s)
 				}

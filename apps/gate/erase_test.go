@@ -71,7 +71,7 @@ func filesWith(root string, texts ...string) (found string) {
 // After a customer is erased, no file of the gate contains that customer's identifier, label, file names or contents.
 // Other customers keep their data.
 func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		data := t.TempDir()
 		ctx := t.Context()
 		journal := filepath.Join(data, "revocations")
@@ -107,14 +107,14 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(s.put("her-own-diary.txt", "her last diary"))
 		damagedBlob := strings.Fields(filesWith(data, "a damaged diary"))[0]
 		s.noError(os.Remove(data + damagedBlob))
-		s.World.SetFault(s.alice.ID, gatetest.RegistryDown)
-		s.Advance(2 * time.Hour) // must follow Fail, or background work could refresh Alice's cached record
+		s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable)
+		s.AdvanceClock(2 * time.Hour) // must follow Fail, or background work could refresh Alice's cached record
 		s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(live)))
 
 		s.World.SetFault(s.alice.ID, nil)
 		s.ExpireCaches()
 		s.noError(g.CheckIntegrity(ctx))
-		s.noError(g.Sweep(ctx))
+		s.noError(g.RunMaintenance(ctx))
 		s.noError(g.Backup(ctx, &before, true))
 		s.noError(g.SetBlocked(ctx, s.alice.ID, true))
 
@@ -160,7 +160,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 				gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(journal)))}})))
 		})
 
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		isErased(restored)
 
 		// Alice joins again. A replay must not apply the old erase or block to the new account, and the old grant stays revoked.
@@ -177,8 +177,8 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		s.noError(s.put("b", "b"))
 		for _, rest := range []time.Duration{31 * day, 61 * day} {
 			s.wantReason(grant.Revoked, errOf(s.holder().Deposit(ctx, live)))
-			s.Advance(rest)
-			s.noError(s.vault.Gate.Sweep(ctx))
+			s.AdvanceClock(rest)
+			s.noError(s.vault.Gate.RunMaintenance(ctx))
 			s.equal("'granted' receipts", strings.Count(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted"), 1)
 		}
 		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, string(live.Name)), "")
@@ -186,7 +186,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 }
 
 func TestSweepFinishesInterruptedErase(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		ctx := t.Context()
 		var down atomic.Bool
@@ -210,8 +210,8 @@ func TestSweepFinishesInterruptedErase(t *testing.T) {
 
 		// A later sweep completes it.
 		down.Store(false)
-		s.Advance(time.Hour)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(time.Hour)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("remaining rows", rowsWith(s.rows, string(s.alice.ID)), "")
 		s.equal("traces on disk", filesWith(root, "hello"), "")
 	})
@@ -220,7 +220,7 @@ func TestSweepFinishesInterruptedErase(t *testing.T) {
 // An erase removes the holder's folders before the trash. If it is interrupted in between, a folder's path may be assigned to
 // another customer.
 func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
@@ -234,13 +234,13 @@ func TestPurgeKeepsPathReassignedToAnotherCustomer(t *testing.T) {
 			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 		}))
 		s.noError(errOf(g.AddFolder(ctx, bob.ID, "mail", "accounts/1")))
-		s.noError(g.Customers().Purge(ctx, s.alice.ID))
+		s.noError(g.Customers().PurgeTrash(ctx, s.alice.ID))
 		s.equal("places", must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
 	})
 }
 
-func TestErasingCompanyAddedAsCustomerKeepsItsReceipts(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestCompanyKeepsReceiptsWhenErasedAsCustomer(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		deposited := s.giveGrant(nil)
@@ -254,8 +254,8 @@ func TestErasingCompanyAddedAsCustomerKeepsItsReceipts(t *testing.T) {
 
 // An erase strips the paths and links from a grant's row. The grant's company must still be able to learn how the grant ended,
 // but no one else may.
-func TestCompanyLearnsHowErasedCustomersGrantEnded(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestCompanyCanQueryEndedGrantAfterCustomerIsErased(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		live := s.giveGrant(nil)

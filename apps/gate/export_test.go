@@ -74,14 +74,14 @@ func (g *Gate) AddLegacyFolderRow(ctx context.Context, path string) error {
 
 // AddUnverifiedFolder adds a folder for any identifier, without verifying the passport, as releases up to 0.21.0 did.
 func (g *Gate) AddUnverifiedFolder(ctx context.Context, id registry.ID, folder string) error {
-	_, err := g.folders.AddAt(ctx, id, "mail", folder)
+	_, err := g.folders.Assign(ctx, id, "mail", folder)
 	return err
 }
 
 // DecodesAsLiveGrant reports whether the gate would decode value as the row of a grant that is live or can be confirmed.
 func DecodesAsLiveGrant(key string, value []byte) bool {
 	var row rows.Grant
-	err := rows.InTx(storage.Discard{}, func(t *rows.Txn) error {
+	err := rows.InTx(storage.NopStore{}, func(t *rows.Txn) error {
 		t.Decode(key, value, &row)
 		return nil
 	})
@@ -91,7 +91,7 @@ func DecodesAsLiveGrant(key string, value []byte) bool {
 // AddFiles adds n files to a folder, each with the content of its a.txt. They do not count towards any quota.
 func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i int) string) error {
 	return g.store.Update(ctx, "", func(t *rows.Txn) error {
-		f := t.File(rows.Target{Path: path, Name: "a.txt"})
+		f := t.File(rows.FileLocation{Path: path, Name: "a.txt"})
 		for i := range n {
 			t.Put(rows.PrefixFile+path+"/"+nameOf(i), f)
 		}
@@ -133,7 +133,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 
 				// Read the original's rows.
 				var row rows.Grant
-				var signed, accesses rows.Raw
+				var signed, accesses rows.RawValue
 				old, _ := b.Grant()
 				t.Get(rows.PrefixGrant+string(old), &row)
 				t.Get(rows.PrefixGrantTexts+string(old), &signed)
@@ -144,7 +144,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				t.Put(rows.PrefixGrantTexts+names[i], signed)
 				t.Put(rows.PrefixGrant+names[i]+"/"+row.Content.Paths[0], accesses)
 				t.Put(rows.PrefixHolderGrant+string(row.Content.Iss)+"/"+names[i], true)
-				t.Schedule(time.Unix(row.Content.Exp, 0), rows.JobExpire, names[i])
+				t.ScheduleJob(time.Unix(row.Content.Exp, 0), rows.JobExpire, names[i])
 
 				// Make a token for the copy.
 				b.Scope = vault.ScopeOf(grant.Name(names[i]))
@@ -164,7 +164,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 }
 
 // CountChanges counts the pending file changes for the grant feed, except those whose access checks cannot be decided yet.
-func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.CountAllPending(ctx) }
+func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.CountAllPendingChanges(ctx) }
 
 // CustomerID returns the passport of the i-th customer that AddCustomers creates.
 func CustomerID(i int) registry.ID {
@@ -185,7 +185,7 @@ func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(nam
 		t.Put(rows.PrefixStrandFolder+p.Path, p)
 		t.Put(rows.PrefixHolderFolder+string(p.Holder)+"/"+p.Path, p.ID)
 
-		origin := files.OriginFor(t, g.config.Provider, p.Holder)
+		origin := files.NameOwnerFor(t, g.config.Provider, p.Holder)
 		for i := range filesEach {
 			f := rows.File{Blob: origin.NewName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
 			t.Put(fmt.Sprint(rows.PrefixFile, p.Path, "/", i), f)
@@ -229,7 +229,7 @@ func lineOf(e journal.Entry) string {
 
 // OrphanName returns a new blob name that belongs to the passport, and that no row refers to.
 func (g *Gate) OrphanName(passport registry.ID) string {
-	return files.Origin{Provider: g.config.Provider, Customer: Alias(passport), Period: "an earlier period"}.NewName()
+	return files.NameOwner{Provider: g.config.Provider, Customer: PassportAlias(passport), Period: "an earlier period"}.NewName()
 }
 
 // Crash stops the gate without writing its final heartbeat.

@@ -27,7 +27,7 @@ import (
 
 // A folder is ready once the gate has the strand's disclosure (its description), and the passport lists that disclosure's digest.
 func TestFolderLifecycle(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		holder := s.holder()
@@ -77,7 +77,7 @@ func (s *scene) folders(filter gate.FolderFilter) (all []gate.FolderInfo) {
 // Of four folders, "purchases" (from the scene) and "quiet" are empty but in the passport, and "filled" has a file. Only "unused"
 // is both empty and not in the passport.
 func TestSweepRemovesOnlyUnusedEmptyFolders(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		holder := s.holder()
@@ -100,8 +100,8 @@ func TestSweepRemovesOnlyUnusedEmptyFolders(t *testing.T) {
 			{hours: 23, places: 4},
 			{hours: 2, places: 3},
 		} {
-			s.Advance(time.Duration(step.hours) * time.Hour)
-			s.noError(s.vault.Gate.Sweep(ctx))
+			s.AdvanceClock(time.Duration(step.hours) * time.Hour)
+			s.noError(s.vault.Gate.RunMaintenance(ctx))
 			s.equal("places", len(s.folders(gate.FolderFilter{})), step.places)
 		}
 
@@ -112,7 +112,7 @@ func TestSweepRemovesOnlyUnusedEmptyFolders(t *testing.T) {
 }
 
 func TestDisclosureFloodDoesNotEvictEarlierDisclosure(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.giveGrant(nil)
@@ -133,7 +133,7 @@ func TestDisclosureFloodDoesNotEvictEarlierDisclosure(t *testing.T) {
 		s.noError(s.read(s.shopSession(g)))
 
 		// The thief's disclosures expire, so the holder can edit the strand again.
-		s.Advance(5 * day)
+		s.AdvanceClock(5 * day)
 		s.editStrand(func(d *registry.Strand) { d.Tags = []string{"again"} })
 	})
 }
@@ -164,8 +164,8 @@ func (c *countingBlobs) count() (n int) {
 	return n
 }
 
-func TestQuotasCountDeletedFilesUntilPurged(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestQuotaIncludesDeletedFilesUntilPurged(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		store := must(dir.Open(t.TempDir()))
 		t.Cleanup(func() { store.Close() })
 		blobs := &countingBlobs{Blobs: store}
@@ -193,11 +193,11 @@ func TestQuotasCountDeletedFilesUntilPurged(t *testing.T) {
 		s.equal("blobs", blobs.count(), 3)
 
 		// Old versions are purged after KeepDeleted.
-		s.Advance(gate.KeepDeleted - time.Hour)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(gate.KeepDeleted - time.Hour)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 2)
-		s.Advance(2 * time.Hour)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(2 * time.Hour)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
 		s.equal("blobs", blobs.count(), 1)
 		s.noError(s.put("b", "1234567"))
@@ -205,8 +205,8 @@ func TestQuotasCountDeletedFilesUntilPurged(t *testing.T) {
 		// A deleted folder is purged after KeepDeleted too.
 		s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 		s.wantReason(grant.NotYours, s.read(s.holder()))
-		s.Advance(gate.KeepDeleted + time.Hour)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(gate.KeepDeleted + time.Hour)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("blobs", blobs.count(), 0)
 		s.equal("places", len(s.folders(gate.FolderFilter{})), 0)
 
@@ -218,7 +218,7 @@ func TestQuotasCountDeletedFilesUntilPurged(t *testing.T) {
 }
 
 func TestInterruptedUploadLeavesFileUnchanged(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		body := io.MultiReader(strings.NewReader(strings.Repeat("x", 1<<20)), iotest.ErrReader(errors.New("cut")))
 		s.wantReason(vault.Unreachable, s.holder().Put(t.Context(), s.path, "a.txt", vault.Upload{Body: body, Size: -1}))
@@ -227,7 +227,7 @@ func TestInterruptedUploadLeavesFileUnchanged(t *testing.T) {
 }
 
 func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		holder := s.holder()
 		route := s.path + "/page.html"
@@ -269,7 +269,7 @@ func TestConditionalRequestsAndSandboxHeaders(t *testing.T) {
 // List returns one directory level, while Files walks all subdirectories and all pages of 1,000 entries. With the scene's a.txt,
 // there are 1,013 files.
 func TestListingsHandleSubfoldersAndPagination(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		holder := s.holder()
@@ -302,11 +302,11 @@ func (f *fullRows) Update(ctx context.Context, fn func(storage.Tx) error) error 
 }
 
 func TestReadFailsIfReceiptCannotBeStored(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		rows := &fullRows{Rows: s.vault.Config.Rows}
 		s.vault.Config.Rows = rows
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		shop := s.shopSession(s.giveGrant(nil))
 		must(shop.Token(t.Context()))
 		rows.full.Store(true)
@@ -335,7 +335,7 @@ func TestReadFailsIfReceiptCannotBeStored(t *testing.T) {
 }
 
 func TestLowDiskRefusesUploadsButNotRevocations(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var full atomic.Bool
 		s := newScene(t, func(c *gate.Config) { c.HasRoom = func() bool { return !full.Load() } })
 		g := s.giveGrant(nil)
@@ -349,15 +349,15 @@ func TestLowDiskRefusesUploadsButNotRevocations(t *testing.T) {
 
 // With Invitations set, a new customer needs a code that is neither expired nor used.
 func TestNewCustomerNeedsValidUnusedInvitation(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		s.vault.Config.Invitations = true
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		bob := s.Passport()
 		code := s.inviteFor(day)
 		late := s.inviteFor(time.Minute)
-		s.Advance(time.Hour)
+		s.AdvanceClock(time.Hour)
 		for _, wrong := range []string{"", "guess", late} {
 			s.wantReason(vault.InvitationNeeded, errOf(bob.SessionAt(s.vault).Place(ctx, "a", wrong)))
 		}
@@ -398,7 +398,7 @@ func TestSettingsValidatePriceAndTerms(t *testing.T) {
 }
 
 func TestProviderManagesFoldersAndBlocksCustomers(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.vault.Gate
@@ -429,8 +429,8 @@ func TestProviderManagesFoldersAndBlocksCustomers(t *testing.T) {
 
 		// The folder of a deactivated passport is listed for the provider to remove.
 		bob.Deactivate()
-		s.Advance(30 * day)
-		s.noError(g.Sweep(ctx))
+		s.AdvanceClock(30 * day)
+		s.noError(g.RunMaintenance(ctx))
 		gone := s.folders(gate.FolderFilter{Gone: true})
 		s.equal("places of gone passports", len(gone), 1)
 		s.noError(g.RemoveFolder(ctx, gone[0].Path))
@@ -452,7 +452,7 @@ func TestSettingsTagsMatchRegistryConstants(t *testing.T) {
 }
 
 func TestWriteWithoutResponseReportsUnknownOutcome(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		holder := s.holder()
 		s.noError(s.read(holder)) // fetches the token first, so that the write is really sent

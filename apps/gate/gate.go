@@ -47,27 +47,27 @@ type Gate struct {
 
 	journal     *journal.File // owned by guard
 	guard       *rollback.Guard
-	ownership   *ownership.Claim
+	ownership   *ownership.DeletionGuard
 	parties     *lookups.Resolver
 	provider    *lookups.Provider
 	secrets     *tokens.Secrets
 	tokens      *tokens.Service
 	access      *grants.Checker
 	receipts    *grants.Receipts
-	grants      *grants.Set
+	grants      *grants.Service
 	trash       *trash.Bin
 	backend     files.Backend
 	moves       *folders.Moves
-	files       *files.Set
+	files       *files.Service
 	damages     *damage.Tracker
 	upstream    files.UpstreamFolders
-	orphans     *files.Orphans
+	orphans     *files.OrphanFinder
 	customers   *Customers
-	meter       *accounts.Meter
-	folders     *folders.Set
+	meter       *accounts.UsageMeter
+	folders     *folders.Service
 	feed        *grantfeed.Feed
 	maintenance *maintenance.Sweeper
-	reacceptor  *folders.Reacceptor
+	reacceptor  *folders.AcceptanceRenewer
 	handler     http.Handler
 	health      storeHealth
 
@@ -101,12 +101,12 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	g.assemble()
 	// Reuse the identity from the last run, so that the gate can serve before the registry responds.
 	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
-		g.provider.ResumeIdentity(lastIdentity)
+		g.provider.RestoreIdentity(lastIdentity)
 	}
 
 	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
 	// serving: the gate never accepts a permanent secret anyway, and retries this step in the background.
-	if err := g.secrets.SyncToStore(ctx); err != nil {
+	if err := g.secrets.SaveKnownKeyTheft(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}
 
@@ -181,7 +181,7 @@ func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
 
-	ctx, cancel := context.WithTimeout(context.Background(), rollback.CheckLockTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), rollback.VerificationWaitTimeout)
 	defer cancel()
 	if err := g.meter.Save(ctx); err != nil {
 		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)

@@ -50,7 +50,7 @@ func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
 		c.NoticeTransport = d
 	})
 
-	s.shop = s.CompanyAt("example.com", nil)
+	s.shop = s.CompanyWithDomain("example.com", nil)
 	return s
 }
 
@@ -74,7 +74,7 @@ func (s *scene) counts() func() string {
 // The gate posts a notice to a company when the holder deposits or revokes the company's grant, or changes a subscribed file.
 // With NoNotices set, it posts none.
 func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, off := range []bool{false, true} {
 			var s *scene
 			var posts atomic.Int64
@@ -116,7 +116,7 @@ func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
 }
 
 func TestUnresponsiveCompanyDoesNotDelayRevocation(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var began, ended atomic.Int64
 		s := listeningScene(t, false, func(_ http.ResponseWriter, r *http.Request) {
 			began.Add(1)
@@ -136,7 +136,7 @@ func TestUnresponsiveCompanyDoesNotDelayRevocation(t *testing.T) {
 
 // The feed has a running total of changes for each subscribed grant. "[4]" is one grant with four changes so far, and "[]" is a
 // poll with no new changes.
-func TestGrantFeedReportsOnlyChangesToGrantedFiles(t *testing.T) {
+func TestGrantFeedIncludesOnlyChangesToGrantedFiles(t *testing.T) {
 	withEachStore(t, func(s *scene) {
 		g := s.giveGrant(subscribed)
 		counts := s.counts()
@@ -170,8 +170,8 @@ func TestGrantFeedReportsOnlyChangesToGrantedFiles(t *testing.T) {
 	})
 }
 
-func TestGrantFeedListsRevocationWithinOnePageOfChanges(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGrantFeedDelaysRevocationByAtMostOnePage(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		var last *grant.Grant
 		for i := range 101 {
@@ -191,8 +191,8 @@ func TestGrantFeedListsRevocationWithinOnePageOfChanges(t *testing.T) {
 	})
 }
 
-func TestGrantFeedReportsChangesOnlyWhileGrantIsValid(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGrantFeedIncludesChangesOnlyWhileGrantIsValid(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.giveGrant(subscribed)
 		counts := s.counts()
@@ -207,19 +207,19 @@ func TestGrantFeedReportsChangesOnlyWhileGrantIsValid(t *testing.T) {
 		s.equal("counts after the suspension", counts(), "[]")
 
 		// A change while the company's registry is down is counted later.
-		s.World.SetFault(s.shop.ID, gatetest.RegistryDown)
-		s.Advance(2 * time.Hour)
+		s.World.SetFault(s.shop.ID, gatetest.RespondUnavailable)
+		s.AdvanceClock(2 * time.Hour)
 		s.noError(s.put("address/current.ndjson", "waits"))
 		s.equal("counts during the outage", counts(), "[]")
 		s.World.SetFault(s.shop.ID, nil)
-		s.Advance(time.Hour)
-		s.vault.Gate = s.vault.NewSiblingGate() // a new gate, with no state in memory
+		s.AdvanceClock(time.Hour)
+		s.vault.Gate = s.vault.StartAnotherGate() // a new gate, with no state in memory
 		s.equal("counts after the outage", counts(), "[1]")
 	})
 }
 
-func TestGrantFeedReportsResetAfterRestore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGrantFeedAnnouncesResetAfterRestore(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.giveGrant(subscribed)
 		var backup bytes.Buffer
@@ -271,17 +271,17 @@ func (s *scene) readGrantFeed(after string) (receipts []string, next string, res
 // restoreFrom replaces the gate by one that was restored from a backup.
 func (s *scene) restoreFrom(backup []byte) {
 	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-	s.FillStores(&s.vault.Config)
+	s.CreateMissingStores(&s.vault.Config)
 	must(gate.Restore(s.Context(), bytes.NewReader(backup), s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
-	s.vault.Serve(s.vault.NewSiblingGate())
+	s.vault.Serve(s.vault.StartAnotherGate())
 }
 
 func TestGrantFeedRewindsOnlyToBackupAfterRestore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		wait := func(d time.Duration) { // Pass alone is not enough, because a restore reads time.Now
 			time.Sleep(d)
-			s.Advance(0)
+			s.AdvanceClock(0)
 		}
 		backUp := func() []byte {
 			var backup bytes.Buffer
@@ -344,14 +344,14 @@ func TestGrantFeedRewindsOnlyToBackupAfterRestore(t *testing.T) {
 }
 
 func TestGrantFeedKeepsPositionAfterRollbackAndMigration(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		s.giveGrant(nil)
-		s.Advance(time.Minute)
+		s.AdvanceClock(time.Minute)
 		_, after, _ := s.readGrantFeed("")
 
 		s.loseAFile()
-		s.Advance(time.Second)
+		s.AdvanceClock(time.Second)
 		again, after, resets := s.readGrantFeed(after)
 		s.equal("receipts and resets after a rollback", fmt.Sprint(len(again), resets), "0 1")
 
@@ -367,14 +367,14 @@ func TestGrantFeedKeepsPositionAfterRollbackAndMigration(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
 		time.Sleep(2 * time.Minute)
-		s.Advance(0)
+		s.AdvanceClock(0)
 		must(gate.Migrate(t.Context(), &backup, rows, nil, s.vault.Config.Revocations))
 
 		s.restart(func(c *gate.Config) {
 			c.ReadOnly = false
 			c.Rows = rows
 		})
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		added, _, resets := s.readGrantFeed(after)
 		s.equal("resets after a migration", resets, 1)
 		s.equal("old receipts come again", slices.Contains(added, lastWritten[0]), false)

@@ -26,7 +26,7 @@ const day = 24 * time.Hour
 // A grant lets a shop read Alice's folder until she revokes it, and both can list a receipt for each event. The scene's folder
 // starts with the file a.txt, which s.read fetches.
 func TestGrantAllowsReadsUntilRevoked(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.giveGrant(nil)
@@ -55,7 +55,7 @@ func TestGrantAllowsReadsUntilRevoked(t *testing.T) {
 
 // Depositing a grant again returns the same receipt, with 200 instead of 201. A trailing line break is ignored.
 func TestDepositCanBeRepeated(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := must(s.draft().Sign(s.alice.Grant))
 		first, receipt := s.send(s.holder(), "POST", vault.PathGrants, g.Text()+"\r\n", "Content-Type", "application/jwt")
@@ -67,7 +67,7 @@ func TestDepositCanBeRepeated(t *testing.T) {
 }
 
 func TestFrequencyLimitUsesSlidingWindow(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
 		g := s.giveGrant(func(c *grant.Content) {
@@ -77,11 +77,11 @@ func TestFrequencyLimitUsesSlidingWindow(t *testing.T) {
 
 		// The grant allows two accesses in 30 days. Reads within an hour count as one.
 		s.noError(s.read(s.shopSession(g)))
-		s.Advance(50 * time.Minute)
+		s.AdvanceClock(50 * time.Minute)
 		s.noError(s.read(s.shopSession(g))) // counts as the same access
-		s.Advance(10 * day)
+		s.AdvanceClock(10 * day)
 		s.noError(s.read(s.shopSession(g)))
-		s.Advance(day)
+		s.AdvanceClock(day)
 		err := s.read(s.shopSession(g))
 		s.wantReason(grant.TooFrequent, err)
 
@@ -92,16 +92,16 @@ func TestFrequencyLimitUsesSlidingWindow(t *testing.T) {
 		}
 
 		s.noError(errOf(s.shopSession(g).List(t.Context(), other, ""))) // each strand has its own count
-		s.Advance(19 * day)
+		s.AdvanceClock(19 * day)
 		s.noError(s.read(s.shopSession(g)))
-		s.Advance(2 * time.Hour)
+		s.AdvanceClock(2 * time.Hour)
 		s.wantReason(grant.TooFrequent, s.read(s.shopSession(g)))
 		s.equal("receipts", s.events(s.holder()), "granted read read read read")
 	})
 }
 
-func TestConcurrentFirstReadsCountAsOneAccess(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestConcurrentFirstReadsAreCountedOnce(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 1} }))
 		var all sync.WaitGroup
@@ -119,7 +119,7 @@ func TestConcurrentFirstReadsCountAsOneAccess(t *testing.T) {
 
 // An append grant lets a company add new files within a quota, and nothing else.
 func TestAppendGrantAllowsOnlyNewFilesWithinQuota(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {
 			c.Limits.AppendFiles = 2
 			c.Limits.AppendBytes = 10
@@ -149,7 +149,7 @@ func TestAppendGrantAllowsOnlyNewFilesWithinQuota(t *testing.T) {
 
 // An open grant lets anybody read a public strand without a token, under a licence.
 func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		const licence = "https://creativecommons.org/licenses/by/4.0/"
 		open := func(path string) grant.Content {
@@ -202,8 +202,8 @@ func TestOpenGrantAllowsAnonymousReadsOfPublicStrand(t *testing.T) {
 }
 
 // Only the holder can replace a grant, and only with a deposited grant that names it as its predecessor.
-func TestOnlyHolderCanReplaceGrantWithDepositedSuccessor(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestReplacingGrantRequiresHolderAndDepositedSuccessor(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 })
 		ctx := t.Context()
 		old, stranger := s.giveGrant(nil), s.giveGrant(nil)
@@ -221,15 +221,15 @@ func TestOnlyHolderCanReplaceGrantWithDepositedSuccessor(t *testing.T) {
 		s.noError(s.read(s.shopSession(next)))
 		s.wantReason(vault.Quota, errOf(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant)))))
 
-		s.Advance(91 * day)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(91 * day)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.wantReason(grant.Expired, s.read(s.shopSession(next)))
 		s.giveGrant(nil) // expired grants do not count towards the quota
 	})
 }
 
 func TestOnlyHolderAndCompanyCanRevokeGrant(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 
@@ -247,12 +247,12 @@ func TestOnlyHolderAndCompanyCanRevokeGrant(t *testing.T) {
 // addSiblingGate starts a second gate on the same store, and alternates requests between the two.
 func (s *scene) addSiblingGate() {
 	var turn atomic.Int64
-	gates := []*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
+	gates := []*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()}
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gates[turn.Add(1)%2].ServeHTTP(w, r) }))
 }
 
 func TestNoReadSucceedsAfterRevocationIsAcknowledged(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.addSiblingGate()
 		for range 5 {
@@ -293,7 +293,7 @@ func TestNoReadSucceedsAfterRevocationIsAcknowledged(t *testing.T) {
 }
 
 func TestRevocationAbortsRunningTransfers(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		const size = 1 << 20 // spans several transfer chunks
@@ -311,7 +311,7 @@ func TestRevocationAbortsRunningTransfers(t *testing.T) {
 		synctest.Wait() // until the gate is reading the upload
 
 		// Revoke at another gate on the same store.
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		must(s.holder().Revoke(ctx, g.Name))
 		if n, err := io.Copy(io.Discard, download.Body); err == nil || n == size {
 			t.Fatalf("got %d bytes, and %v, want a transfer that breaks off", n, err)
@@ -335,7 +335,7 @@ func (w revokingWriter) Write(b []byte) (int, error) {
 }
 
 func TestRevocationAbortsDownloadWithinOneChunk(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.noError(s.put("big", strings.Repeat("x", 1<<20)))
 		g := s.giveGrant(nil)
@@ -353,9 +353,9 @@ func TestRevocationAbortsDownloadWithinOneChunk(t *testing.T) {
 
 // Gates that share a store also share the newest passport record that any of them has verified.
 func TestSiblingGatesShareVerifiedRecords(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		sibling := s.vault.NewSiblingGate()
+		sibling := s.vault.StartAnotherGate()
 		thief := s.holder()
 		s.vault.Serve(sibling)
 		s.noError(s.read(thief))

@@ -34,9 +34,9 @@ type handlers struct {
 	tokens   *tokens.Service
 	receipts *grants.Receipts
 	feed     *grantfeed.Feed
-	grants   *grants.Set
+	grants   *grants.Service
 	trash    *trash.Bin
-	folders  *folders.Set
+	folders  *folders.Service
 	moves    *folders.Moves
 	now      func() time.Time
 	features []vault.Feature
@@ -45,7 +45,7 @@ type handlers struct {
 
 // metadata serves the vault's OAuth authorization server metadata (RFC 8414).
 func (h *handlers) metadata(c *call) error {
-	if !c.issuer.Covers(c.r.URL.Path) {
+	if !c.issuer.ServesPath(c.r.URL.Path) {
 		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", c.issuer.URL)
 	}
 
@@ -108,7 +108,7 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 		return err
 	}
 
-	p, err := h.moves.Step(c.r.Context(), who.Resolved, id, request)
+	p, err := h.moves.ApplyStep(c.r.Context(), who.ResolvedRecord, id, request)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (h *handlers) newFolder(c *call, id string, request vault.PlaceRequest) err
 		return err
 	}
 
-	p, created, err := h.folders.Create(c.r.Context(), who.Resolved, id, request)
+	p, created, err := h.folders.Create(c.r.Context(), who.ResolvedRecord, id, request)
 	if err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (h *handlers) redeem(c *call) error {
 		return err
 	}
 
-	redeemed, err := h.folders.Redeem(c.r.Context(), who.Resolved, request)
+	redeemed, err := h.folders.Redeem(c.r.Context(), who.ResolvedRecord, request)
 	if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func (h *handlers) disclose(c *call, id, text string) error {
 		return err
 	}
 
-	p, err := h.folders.Disclose(c.r.Context(), who.Resolved, id, d, text)
+	p, err := h.folders.StoreDisclosure(c.r.Context(), who.ResolvedRecord, id, d, text)
 	if err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (h *handlers) removeCopied(c *call, id string) error {
 		return err
 	}
 
-	deleted, err := h.moves.RemoveCopied(c.r.Context(), who.ID, id, request)
+	deleted, err := h.moves.RemoveCopiedFiles(c.r.Context(), who.ID, id, request)
 	if err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (h *handlers) listHolder(c *call) error {
 		return err
 	}
 
-	all, err := h.folders.ListFoldersAndGrants(c.r.Context(), who.Resolved, after)
+	all, err := h.folders.ListFoldersAndGrants(c.r.Context(), who.ResolvedRecord, after)
 	if err != nil {
 		return err
 	}
@@ -261,7 +261,7 @@ func (h *handlers) deposit(c *call) error {
 		return err
 	}
 
-	receipt, known, err := h.grants.Deposit(c.r.Context(), c.from, who.Resolved, g)
+	receipt, known, err := h.grants.Deposit(c.r.Context(), c.from, who.ResolvedRecord, g)
 	if err != nil {
 		return err
 	}

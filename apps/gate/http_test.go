@@ -24,7 +24,7 @@ import (
 // Each error response carries the header that HTTP or OAuth prescribes for it. A case whose field "as" is nil sends no session
 // token. Alice's a.txt has five bytes, and her quota is ten.
 func TestErrorResponsesCarryRequiredHeaders(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
 		shop := s.shopSession(s.giveGrant(nil))
 		file := s.path + "/a.txt"
@@ -171,19 +171,19 @@ func (b *failingBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser
 
 // While the file storage is down, the gate stays ready with a warning, and tells clients to retry.
 func TestBucketOutageGivesWarningAnd503(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		blobs := &failingBlobs{Blobs: s.vault.Config.Blobs}
 		s.vault.Config.Blobs = blobs
 		log := must(os.Create(filepath.Join(t.TempDir(), "log")))
 		defer log.Close()
 		s.vault.Config.Log = slog.New(slog.NewTextHandler(log, nil))
-		g := s.vault.NewSiblingGate()
+		g := s.vault.StartAnotherGate()
 		s.vault.Serve(g)
 
 		warns := func(of string) {
 			t.Helper()
-			s.Advance(11 * time.Second) // until the gate checks the bucket again
+			s.AdvanceClock(11 * time.Second) // until the gate checks the bucket again
 			if got := strings.Join(warningsOf(g.Checks(t.Context())), "\n"); !strings.Contains(got, of) {
 				t.Errorf("the warnings are %q, want %q", got, of)
 			}

@@ -50,7 +50,7 @@ func (s *costScene) run() []gate.InvitationResult {
 	return results
 }
 
-func TestInvitationBatchChecksEachParentFolderOnce(t *testing.T) {
+func TestInvitationBatchVerifiesEachParentFolderOnce(t *testing.T) {
 	for _, c := range []struct {
 		format               string
 		perAccount, listings int64
@@ -60,7 +60,7 @@ func TestInvitationBatchChecksEachParentFolderOnce(t *testing.T) {
 		{"accounts/Müller%d", 1, 1},
 	} {
 		t.Run(c.format, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newCostScene(t, c.format)
 				s.run()
 
@@ -72,8 +72,8 @@ func TestInvitationBatchChecksEachParentFolderOnce(t *testing.T) {
 	}
 }
 
-func TestInvitationRerunChecksOnlyNewAccounts(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRepeatedInvitationBatchVerifiesOnlyNewAccounts(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newCostScene(t, "%d")
 		first := s.run()
 		s.run()
@@ -85,8 +85,8 @@ func TestInvitationRerunChecksOnlyNewAccounts(t *testing.T) {
 	})
 }
 
-func TestInvitationCancelledDuringRerunIsNotReissued(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRepeatedBatchDoesNotReissueCancelledInvitation(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var duringCheck atomic.Pointer[func()]
 		server := webDAV(foldersWithFile(t, "1", "2"))
 		s := newUpstreamScene(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

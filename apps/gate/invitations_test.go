@@ -60,7 +60,7 @@ func (s *scene) redeem(p gatetest.Passport, code string, taken ...string) ([]vau
 }
 
 func TestInvitationListIsCheckedRowByRow(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1/x", "a/10", "a/2/x", "a/3", "b/1")
 		must(s.vault.Gate.AddFolder(t.Context(), s.alice.ID, "mail", "b/1"))
 		noClass := requestFor("no class", "a/3")
@@ -110,14 +110,14 @@ func TestInvitationListIsCheckedRowByRow(t *testing.T) {
 }
 
 func TestFolderIsFreeOnceItsInvitationHasEnded(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		cancelled := s.inviteTo("anna", "a/1")
 		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddFolder(t.Context(), s.alice.ID, "mail", "a")))
 		s.noError(s.vault.Gate.Customers().CancelInvitation(t.Context(), cancelled.ID))
 
 		expired := s.inviteTo("anna", "a/1")
-		s.Advance(day)
+		s.AdvanceClock(day)
 		s.ExpireCaches()
 		valid := s.inviteTo("anna", "a/1")
 		s.noError(s.vault.Gate.Customers().CancelInvitation(t.Context(), expired.ID))
@@ -131,7 +131,7 @@ func TestFolderIsFreeOnceItsInvitationHasEnded(t *testing.T) {
 }
 
 func TestRecoveringInvitationBatchIssuesNoNewCodes(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		issued, lost := requestFor("1", "a/1"), requestFor("2", "a/2")
 		issued.Secret, lost.Secret = rows.RandomName(), rows.RandomName()
@@ -149,7 +149,7 @@ func TestRecoveringInvitationBatchIssuesNoNewCodes(t *testing.T) {
 }
 
 func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		folders := []string{"a/1", "anna@example.org"}
 		s := newFolderScene(t, folders...)
 		customers := s.vault.Gate.Customers()
@@ -173,8 +173,8 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 		s.equal("the remaining place", len(again) == 1 && again[0].ID == "files-3", true)
 
 		must(customers.Erase(t.Context(), s.alice.ID))
-		s.noError(s.vault.Gate.Sweep(t.Context()))
-		for _, trace := range []string{"anna@", "Anna Berg", rows.Alias("account", "Anna Berg")} {
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
+		for _, trace := range []string{"anna@", "Anna Berg", rows.HashedAlias("account", "Anna Berg")} {
 			s.equal("rows with "+trace, rowsWith(s.rows, trace), "")
 		}
 	})
@@ -183,7 +183,7 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 // A 0.21.0 wallet sends any invitation code with its request to create a folder. In such a request, the gate must reject a code
 // that carries folders, even though this gate does not require invitations.
 func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		code := s.inviteTo("anna", "a/1").Code
 		bob := s.Passport()
@@ -197,7 +197,7 @@ func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
 		}
 
 		// A 0.21.0 gate decodes an invitation row as a time. That must fail for this row, so that such a gate fails the request.
-		s.contains(errOf(rows.Page[int64](t.Context(), rows.NewStore(s.rows), rows.PrefixInvitation, "", 1)).Error(), "damaged")
+		s.contains(errOf(rows.ReadPage[int64](t.Context(), rows.NewStore(s.rows), rows.PrefixInvitation, "", 1)).Error(), "damaged")
 
 		// A current wallet does not send the code to a different vault.
 		other := s.Vault(nil)
@@ -209,7 +209,7 @@ func TestCreateFolderRejectsInvitationThatCarriesFolders(t *testing.T) {
 }
 
 func TestRedemptionOverQuotaDoesNotConsumeInvitation(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		s.restart(func(c *gate.Config) { c.Limits.Places = 2 })
 		code := s.inviteTo("anna", "a/1", "a/2").Code
@@ -219,7 +219,7 @@ func TestRedemptionOverQuotaDoesNotConsumeInvitation(t *testing.T) {
 }
 
 func TestInvitationIsRedeemedOnceAcrossTwoGates(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		first := s.vault.Gate
 		s.roundRobin([2]*gate.Gate{first, s.start("b")})
@@ -264,7 +264,7 @@ func checkCodeWorksOnce(s *scene, folder string) {
 func TestInvitationCannotBeReusedAfterRollbackOrRestore(t *testing.T) {
 	for _, loss := range []string{"rollback", "restore", "restore without journal"} {
 		t.Run(loss, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) { testUsedCodeAfter(t, loss) })
+			gatetest.RunInSynctest(t, func(t *testing.T) { testUsedCodeAfter(t, loss) })
 		})
 	}
 }
@@ -295,9 +295,9 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 			s.vault.Config.Revocations = filepath.Join(t.TempDir(), "new")
 		}
 		s.vault.Config.Rows = nil
-		s.FillStores(&s.vault.Config)
+		s.CreateMissingStores(&s.vault.Config)
 		must((&backupScene{scene: s.scene}).restore(backup.Bytes(), journals...))
-		s.Advance(3 * time.Second)
+		s.AdvanceClock(3 * time.Second)
 	}
 	s.ExpireCaches()
 
@@ -320,7 +320,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 }
 
 func TestRedemptionAfterRollbackWaitsForAllJournals(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		used, open := s.inviteTo("1", "a/1"), s.inviteTo("2", "a/2")
 		first := s.vault.Gate

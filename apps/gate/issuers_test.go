@@ -106,7 +106,7 @@ func TestGateServesOldAndNewURLAfterEndpointChange(t *testing.T) {
 		"token":    func(s *movingVault, to string) { s.equal("status", s.tokenStatus(to, to), http.StatusOK) },
 		"data with a sibling's token": func(s *movingVault, to string) {
 			unaware := s.vault.Gate
-			s.vault.Gate = s.vault.NewSiblingGate()
+			s.vault.Gate = s.vault.StartAnotherGate()
 			session := must(s.sessionAt(to))
 			s.noError(s.read(session))
 			s.vault.Gate = unaware
@@ -117,7 +117,7 @@ func TestGateServesOldAndNewURLAfterEndpointChange(t *testing.T) {
 	for name, move := range moves {
 		for request, send := range firstRequests {
 			t.Run(name+"/"+request, func(t *testing.T) {
-				gatetest.Bubble(t, func(t *testing.T) {
+				gatetest.RunInSynctest(t, func(t *testing.T) {
 					s := newMovingVault(t, move.from)
 					s.list(move.to, move.from)
 					send(s, move.to)
@@ -131,7 +131,7 @@ func TestGateServesOldAndNewURLAfterEndpointChange(t *testing.T) {
 
 func TestFormerGateURLStopsWorkingAfterGracePeriod(t *testing.T) {
 	endings := map[string]func(*movingVault){
-		"after a day":        func(s *movingVault) { s.Advance(2 * time.Hour) },
+		"after a day":        func(s *movingVault) { s.AdvanceClock(2 * time.Hour) },
 		"when it is removed": func(s *movingVault) { s.list(newURL) },
 		"at the next move":   func(s *movingVault) { s.list(otherURL, newURL, oldURL) },
 		"for good": func(s *movingVault) {
@@ -141,10 +141,10 @@ func TestFormerGateURLStopsWorkingAfterGracePeriod(t *testing.T) {
 	}
 	for name, end := range endings {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newMovingVault(t, oldURL)
 				s.list(newURL, oldURL)
-				s.Advance(23 * time.Hour)
+				s.AdvanceClock(23 * time.Hour)
 				s.list(newURL, otherURL, oldURL) // does not restart the old URL's one-day grace period
 				s.noError(s.readAt(oldURL))
 
@@ -158,7 +158,7 @@ func TestFormerGateURLStopsWorkingAfterGracePeriod(t *testing.T) {
 }
 
 func TestAssertionForAnotherListedURLIsRefused(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newMovingVault(t, oldURL)
 		s.list(newURL, otherURL, oldURL)
 		for _, endpoint := range []string{newURL, otherURL, oldURL} {
@@ -169,15 +169,15 @@ func TestAssertionForAnotherListedURLIsRefused(t *testing.T) {
 }
 
 func TestRequestsForUnknownURLsShareRegistryLookups(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newMovingVault(t, oldURL)
-		before := s.Lookups(s.vault.ID)
+		before := s.LookupCount(s.vault.ID)
 		var requests sync.WaitGroup
 		for i := range 20 {
 			requests.Go(func() { s.tokenStatus(oldURL, fmt.Sprintf("https://host%d.example/", i)) })
 		}
 		requests.Wait()
-		if lookups := s.Lookups(s.vault.ID) - before; lookups > 2 {
+		if lookups := s.LookupCount(s.vault.ID) - before; lookups > 2 {
 			t.Errorf("20 unknown audiences caused %d lookups, want at most 2", lookups)
 		}
 
@@ -188,8 +188,8 @@ func TestRequestsForUnknownURLsShareRegistryLookups(t *testing.T) {
 	})
 }
 
-func TestGateLogsProviderURLAndStatusChanges(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGateLogsChangeOfProviderURLOrStatus(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "log")
 		file := must(os.Create(path))
 		defer file.Close()
@@ -212,11 +212,11 @@ func TestGateLogsProviderURLAndStatusChanges(t *testing.T) {
 }
 
 func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		expect := func(after time.Duration, want bool) {
 			t.Helper()
-			s.Advance(after)
+			s.AdvanceClock(after)
 			s.ExpireCaches()
 			time.Sleep(10 * time.Second) // virtual time: the gate checks its provider's record every 5 s
 			s.wantWarning(s.vault.Gate, "rotation keys have changed", want)

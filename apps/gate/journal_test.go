@@ -87,7 +87,7 @@ func journalSceneIn(w *gatetest.World, behind *upstream.Client) *journalScene {
 // start starts a gate with the named journal, and routes all requests to it.
 func (s *journalScene) start(journal string) *gate.Gate {
 	s.vault.Config.Revocations = filepath.Join(s.dir, journal)
-	return s.routeTo(s.vault.NewSiblingGate())
+	return s.routeTo(s.vault.StartAnotherGate())
 }
 
 func (s *journalScene) routeTo(g *gate.Gate) *gate.Gate {
@@ -142,7 +142,7 @@ func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 func (s *journalScene) checkForRollback() {
 	s.Helper()
 	s.noError(s.vault.Gate.Checks(s.Context()).Err())
-	s.Advance(3 * time.Second)
+	s.AdvanceClock(3 * time.Second)
 }
 
 // signedIn makes the session fetch its token, and returns the session.
@@ -228,7 +228,7 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 		s.noError(errOf(carol.SessionAt(s.vault).Place(ctx, "more", "")))
 		s.noError(s.holder().Put(ctx, back.Path, "b", textUpload("b")))
 		s.wantReason(grant.NotYours, s.holder().Put(ctx, gone.Path, "b", textUpload("b")))
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		for _, events := range []string{"restored read", "restored revoked", "restored replaced"} {
 			s.equal("receipts "+events, strings.Count(s.events(s.holder()), events), 1)
 		}
@@ -241,7 +241,7 @@ func prepareAllEntryKinds(s *scene) (act, check func()) {
 }
 
 func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		// The rollback is detected even without the marker file "a.seen", in which the gate records the store's last state.
 		for _, without := range []string{"", "a.seen"} {
 			s := newJournalScene(t, nil)
@@ -254,16 +254,16 @@ func TestJournalIsReplayedAtStartAfterRollback(t *testing.T) {
 				s.noError(os.Remove(filepath.Join(s.dir, without)))
 			}
 
-			s.Advance(gate.KeepDeleted - time.Hour)
+			s.AdvanceClock(gate.KeepDeleted - time.Hour)
 			s.start("a")
-			s.Advance(2 * time.Hour) // replaying a delete restarts its four days in the trash
+			s.AdvanceClock(2 * time.Hour) // replaying a delete restarts its four days in the trash
 			check()
 		}
 	})
 }
 
 func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		act, check := prepareAllEntryKinds(s.scene)
 		var backup bytes.Buffer
@@ -272,7 +272,7 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s.noError(s.vault.Gate.Close())
 		c := &s.vault.Config
 		c.Rows, c.Blobs = nil, nil
-		s.FillStores(c)
+		s.CreateMissingStores(c)
 		journal := must(os.ReadFile(c.Revocations))
 
 		// The journal is passed twice, and each entry must be counted once. act has ended two grants, and made eight other
@@ -293,7 +293,7 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 	t.Parallel()
 	for name, newConnection := range map[string]bool{"at once on a new connection": true, "within a second otherwise": false} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
 				g := s.giveGrant(nil)
 				shop := s.shopSession(g)
@@ -314,11 +314,11 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 // Uploads are not in the journal, so a rollback loses them. The holder is told the period of the loss, whether the gate
 // was running or stopped.
 func TestUploadsLostInRollbackAreReportedToHolder(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {
 			s := newJournalScene(t, nil)
 			g := s.giveGrant(nil)
-			s.Advance(time.Minute)
+			s.AdvanceClock(time.Minute)
 			s.checkForRollback()
 			rollBack := s.snapshot()
 			written := s.Now()
@@ -349,7 +349,7 @@ func TestUploadsLostInRollbackAreReportedToHolder(t *testing.T) {
 }
 
 func TestRestartIsNotMistakenForRollback(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		act, _ := prepareAllEntryKinds(s.scene)
 		act()
@@ -366,7 +366,7 @@ func TestRestartIsNotMistakenForRollback(t *testing.T) {
 }
 
 func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		a := s.vault.Gate
@@ -406,7 +406,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 }
 
 func TestLatestEntryWinsAcrossJournals(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, order := range []string{"ab", "ba"} {
 			s := newJournalScene(t, nil)
 			ctx := t.Context()
@@ -448,7 +448,7 @@ func TestLatestEntryWinsAcrossJournals(t *testing.T) {
 }
 
 func TestRevocationTakesEffectWhenStoreIsFull(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			s := newJournalScene(t, nil)
 			ctx := t.Context()
@@ -475,7 +475,7 @@ func TestRevocationTakesEffectWhenStoreIsFull(t *testing.T) {
 			// Once the store has room, the revocation is stored, so that other gates see it.
 			s.rows.full.Store(false)
 			s.checkForRollback()
-			s.noError(s.start("b").Sweep(ctx))
+			s.noError(s.start("b").RunMaintenance(ctx))
 			s.wantReason(grant.Revoked, s.read(shop))
 			s.equal("receipts", s.events(s.holder()), "granted read revoked")
 		}
@@ -484,7 +484,7 @@ func TestRevocationTakesEffectWhenStoreIsFull(t *testing.T) {
 
 // A damaged entry could have been any revocation, so grants stay paused. The intact entries after it still apply.
 func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		first, last := s.giveGrant(nil), s.giveGrant(nil)
 		rollBack := s.snapshot()
@@ -505,7 +505,7 @@ func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 
 // Replaying a folder's deletion must not delete files that were put on the upstream afterwards.
 func TestReplayDeletesNothingAtUpstream(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		s := newJournalScene(t, upstreamOf(t, webDAV(root)))
 		rollBack := s.snapshot()
@@ -521,7 +521,7 @@ func TestReplayDeletesNothingAtUpstream(t *testing.T) {
 }
 
 func TestRevocationReceiptIsSignedAgainAfterKeyIsRetired(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		asked, listed := s.giveGrant(nil), s.giveGrant(nil)
@@ -537,7 +537,7 @@ func TestRevocationReceiptIsSignedAgainAfterKeyIsRetired(t *testing.T) {
 
 		// With the new key, the gate re-signs the receipts when a revocation is repeated, or when it lists the grants.
 		s.vault.Config.Key = next.Key
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		again := must(s.holder().Revoke(ctx, asked.Name))
 		s.noError(again.Verify(&s.vault.Record.Record))
 		s.equal("name", must(s.holder().Revoke(ctx, asked.Name)).Name, again.Name)

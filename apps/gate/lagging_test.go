@@ -13,7 +13,7 @@ import (
 
 // A second gate knows the passport and the company only from the shared store. It queries a registry node that has not seen them
 // yet, and must not conclude that they no longer exist.
-func TestRecordMissingAtLaggingNodeIsNotTreatedAsGone(t *testing.T) {
+func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		catchesUp bool
@@ -24,11 +24,11 @@ func TestRecordMissingAtLaggingNodeIsNotTreatedAsGone(t *testing.T) {
 		"the node stays behind": {catchesUp: false, want: grant.CountryUnreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				w := gatetest.NewInBubble(t)
 
 				// The lagging node keeps the registry's present state, from before Alice and the shop are registered.
-				lagging := w.LaggingNode(c.catchesUp)
+				lagging := w.LaggingNodeFault(c.catchesUp)
 				s := sceneIn(w, nil)
 				g := s.giveGrant(nil)
 
@@ -36,7 +36,7 @@ func TestRecordMissingAtLaggingNodeIsNotTreatedAsGone(t *testing.T) {
 					// The lagging node serves only this record. The new gate starts with an empty cache.
 					w.SetFault(id, lagging)
 					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
-					sibling := s.vault.NewSiblingGate()
+					sibling := s.vault.StartAnotherGate()
 					s.vault.Serve(sibling)
 					s.wantReason(c.want, s.read(s.shopSession(g)))
 
@@ -62,26 +62,26 @@ func TestRecordMissingAtLaggingNodeIsNotTreatedAsGone(t *testing.T) {
 // After a company is sold, a wallet signs a grant for its new epoch, while a gate still has the company's old record in its
 // cache.
 func TestGrantForNewEpochIsAcceptedDespiteCachedRecord(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		old := s.giveGrant(nil)
 		s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
-		sibling := s.vault.NewSiblingGate()
+		sibling := s.vault.StartAnotherGate()
 		s.vault.Serve(sibling)
 		s.noError(s.read(s.shopSession(old)))
 		s.vault.Serve(s.vault.Gate)
 
-		lagging := s.LaggingNode(true)
+		lagging := s.LaggingNodeFault(true)
 		s.shop.Accredit(registry.OrgActive, 2)
 		content := s.draft()
 		content.Grantee.Epoch = 2
 		g := must(content.Sign(s.alice.Grant))
 
-		s.World.SetFault(s.shop.ID, gatetest.RegistryDown)
+		s.World.SetFault(s.shop.ID, gatetest.RespondUnavailable)
 		s.wantReason(grant.CountryUnreachable, errOf(s.holder().Deposit(t.Context(), g)))
 
 		s.World.SetFault(s.shop.ID, lagging)
-		s.Advance(5 * time.Second)
+		s.AdvanceClock(5 * time.Second)
 		s.noError(errOf(s.holder().Deposit(t.Context(), g)))
 
 		s.vault.Serve(sibling)

@@ -54,7 +54,7 @@ func inPacedPass() bool { return bytes.Contains(debug.Stack(), []byte("/internal
 // onDirectory returns a scene with a journal, whose gate stores files in a directory.
 func onDirectory(t *testing.T) storeScene {
 	w := gatetest.NewInBubble(t)
-	return storeSceneIn(w, w.FillStores)
+	return storeSceneIn(w, w.CreateMissingStores)
 }
 
 // scansAtStart starts the gate, and returns how many times it scanned the accounts.
@@ -67,7 +67,7 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 
 // Replaying a deletion costs one scan of all accounts. The first start skips that if the restore has already replayed
 // the gate's whole journal. In every case, the deleted file stays deleted.
-func TestFirstStartSkipsJournalAlreadyReplayedByRestore(t *testing.T) {
+func TestStartupSkipsJournalThatRestoreHasReplayed(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		copyOf func(journal string) string // returns the journal that the restore is given
@@ -81,7 +81,7 @@ func TestFirstStartSkipsJournalAlreadyReplayedByRestore(t *testing.T) {
 		}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := onDirectory(t)
 				backup := s.backup(true)
 				s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
@@ -99,7 +99,7 @@ func TestFirstStartSkipsJournalAlreadyReplayedByRestore(t *testing.T) {
 }
 
 func TestStartAfterCrashScansNoAccounts(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.noError(s.vault.Gate.Crash())
@@ -108,8 +108,8 @@ func TestStartAfterCrashScansNoAccounts(t *testing.T) {
 }
 
 // A restore scans the accounts only once, even if the journal is too long to be replayed in memory or in one batch.
-func TestLongJournalScansAccountsOnce(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestReplayOfLongJournalScansAccountsOnce(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 
 		// Customers 0, 1 and 2 each get the files "0" and "1".
@@ -142,7 +142,7 @@ func (c *listCounter) ListFrom(ctx context.Context, position string, fn func(nam
 
 // Listing all blobs is expensive, so pending erasures share one listing in the background, even with two gates.
 func TestErasuresShareOneBlobListing(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()
 		blobs := &listCounter{Store: s.vault.Config.Blobs.(*dir.Store)}
@@ -184,7 +184,7 @@ func TestErasuresShareOneBlobListing(t *testing.T) {
 }
 
 func TestEraseJobsOfEarlierReleaseAreFinished(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		c := s.vault.Config
 		erased := gate.CustomerID(0)
@@ -194,10 +194,10 @@ func TestEraseJobsOfEarlierReleaseAreFinished(t *testing.T) {
 		s.noError(c.Rows.Update(t.Context(), func(tx storage.Tx) error {
 			const due = "d/00000000000001/"
 			value := must(cbor.Marshal(true))
-			return errors.Join(tx.Put(due+"orphans/"+gate.Alias(erased), value), tx.Put(due+"wipe/", value))
+			return errors.Join(tx.Put(due+"orphans/"+gate.PassportAlias(erased), value), tx.Put(due+"wipe/", value))
 		}))
 
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "")
 		s.equal("pending erasures", must(s.vault.Gate.Backlog(t.Context())).Erasures, 0)
 	})
@@ -213,7 +213,7 @@ func (b slowBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser, er
 
 // The vault has 122 files: a.txt, cut, and 120 more. Each takes a second to open, so 64 workers need two seconds.
 func TestIntegrityCheckOfLargeVaultReadsInParallel(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)
 		ctx := t.Context()
 		s.noError(s.put("cut", "12"))

@@ -24,7 +24,7 @@ func (s *scene) leave() {
 }
 
 func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		journal := filepath.Join(t.TempDir(), "revocations")
 		s := &backupScene{scene: newScene(t, func(c *gate.Config) { c.Revocations = journal })}
@@ -40,7 +40,7 @@ func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 
 		check := func() {
 			t.Helper()
-			s.noError(s.vault.Gate.Sweep(ctx))
+			s.noError(s.vault.Gate.RunMaintenance(ctx))
 			s.wantReason(grant.StrandGone, errOf(s.shopSession(left).Token(ctx)))
 			s.wantReason(grant.Revoked, errOf(s.shopSession(revoked).Token(ctx)))
 			s.wantReason(grant.Revoked, errOf(s.shopSession(listed).Token(ctx)))
@@ -52,7 +52,7 @@ func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 		s.noError(s.vault.Gate.Close())
 		s.vault.Config.Rows = nil
 		s.vault.Config.Blobs = nil
-		s.FillStores(&s.vault.Config)
+		s.CreateMissingStores(&s.vault.Config)
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
 		check()
 
@@ -88,7 +88,7 @@ func TestFolderRemovalRevokesGrantsUnlessHolderHasMoved(t *testing.T) {
 	for removal, remove := range removals {
 		for name, c := range whereabouts {
 			t.Run(removal+", "+name, func(t *testing.T) {
-				gatetest.Bubble(t, func(t *testing.T) {
+				gatetest.RunInSynctest(t, func(t *testing.T) {
 					s := newScene(t, nil)
 					g := s.giveGrant(nil)
 					c.act(s)
@@ -102,7 +102,7 @@ func TestFolderRemovalRevokesGrantsUnlessHolderHasMoved(t *testing.T) {
 }
 
 func TestRemovingMovedFolderKeepsGrantOnOtherStrand(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases)
 		g := s.giveGrant(func(c *grant.Content) { c.Paths = []string{s.path, other.Strand.Path} })
@@ -117,10 +117,10 @@ func TestRemovingMovedFolderKeepsGrantOnOtherStrand(t *testing.T) {
 }
 
 func TestRemoveFolderNeedsRegistryOnlyIfGrantsAreLive(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
-		s.World.SetFault(s.alice.ID, gatetest.RegistryDown)
+		s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable)
 
 		s.wantReason(grant.CountryUnreachable, s.vault.Gate.RemoveFolder(t.Context(), s.path))
 		s.noError(s.read(s.shopSession(g)))
@@ -133,7 +133,7 @@ func TestRemoveFolderNeedsRegistryOnlyIfGrantsAreLive(t *testing.T) {
 // wantErasing requires that Alice's erase has deleted her files, and has not ended her grant.
 func (s *scene) wantErasing(g *grant.Grant) {
 	s.Helper()
-	s.noError(s.vault.Gate.Sweep(s.Context()))
+	s.noError(s.vault.Gate.RunMaintenance(s.Context()))
 	c := must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
 	s.equal("status", c.Status, "erasing")
 	s.equal("files", c.Files, int64(0))
@@ -157,7 +157,7 @@ func TestEraseDuringOutageEndsGrantsOnceRegistryIsBack(t *testing.T) {
 	for _, restored := range []string{"never", "from before the erase", "from during the erase"} {
 		for name, c := range whereabouts {
 			t.Run(name+", restored "+restored, func(t *testing.T) {
-				gatetest.Bubble(t, func(t *testing.T) {
+				gatetest.RunInSynctest(t, func(t *testing.T) {
 					ctx := t.Context()
 					journal := filepath.Join(t.TempDir(), "revocations")
 					s := &backupScene{scene: newScene(t, func(c *gate.Config) { c.Revocations = journal })}
@@ -167,7 +167,7 @@ func TestEraseDuringOutageEndsGrantsOnceRegistryIsBack(t *testing.T) {
 					s.noError(s.vault.Gate.Backup(ctx, &before, true))
 
 					c.act(s.scene)
-					s.World.SetFault(s.alice.ID, gatetest.RegistryDown)
+					s.World.SetFault(s.alice.ID, gatetest.RespondUnavailable)
 					if done := must(s.vault.Gate.Customers().BeginErase(ctx, s.alice.ID)); done.GrantsPending == nil {
 						t.Errorf("got %+v, want GrantsPending", done)
 					}
@@ -179,15 +179,15 @@ func TestEraseDuringOutageEndsGrantsOnceRegistryIsBack(t *testing.T) {
 						s.noError(s.vault.Gate.Close())
 						s.vault.Config.Rows = nil
 						s.vault.Config.Blobs = nil
-						s.FillStores(&s.vault.Config)
+						s.CreateMissingStores(&s.vault.Config)
 						must(s.restore(backup, string(must(os.ReadFile(journal)))))
 					}
-					s.Advance(2 * time.Minute)
+					s.AdvanceClock(2 * time.Minute)
 					s.wantErasing(g)
 
 					s.World.SetFault(s.alice.ID, nil)
-					s.Advance(time.Minute)
-					s.noError(s.vault.Gate.Sweep(ctx))
+					s.AdvanceClock(time.Minute)
+					s.noError(s.vault.Gate.RunMaintenance(ctx))
 					s.wantReason(c.want, errOf(s.shopSession(g).Token(ctx)))
 					s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.alice.ID)))
 				})
@@ -204,7 +204,7 @@ func (noCountry) Registry(context.Context, registry.Country) (resolver.Registry,
 }
 
 func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 		trust := s.vault.Config.Trust
@@ -231,12 +231,12 @@ func TestEraseFinishesIfRegistryRespondsWithoutValidProof(t *testing.T) {
 		world func(testing.TB) *gatetest.World
 		fault func(*scene)
 	}{
-		"a restore has lost a change":  {gatetest.NewRestorable, loseChange},
+		"a restore has lost a change":  {gatetest.NewWithRestorableRegistry, loseChange},
 		"the trust file lacks the log": {gatetest.NewInBubble, loseChange},
-		"a wrong proof":                {gatetest.NewInBubble, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RegistryLying) }},
+		"a wrong proof":                {gatetest.NewInBubble, func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := sceneIn(c.world(t), nil)
 				g := s.giveGrant(nil)
 				c.fault(s)

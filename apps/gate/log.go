@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Alias returns the hash that replaces a passport ID in the server log and the revocation journal, because both are kept after a
+// PassportAlias returns the hash that replaces a passport ID in the server log and the revocation journal, because both are kept after a
 // customer is erased.
-func Alias(passport registry.ID) string { return rows.PassportAlias(passport) }
+func PassportAlias(passport registry.ID) string { return rows.PassportAlias(passport) }
 
 // aliasHandler is a slog.Handler that replaces DIDs in the attributes "error" and "row" with their aliases.
 type aliasHandler struct {
@@ -36,5 +36,5 @@ func (h aliasHandler) replace(id string) string {
 	if id == string(h.provider) {
 		return id
 	}
-	return rows.Alias(id)
+	return rows.HashedAlias(id)
 }

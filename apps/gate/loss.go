@@ -54,12 +54,14 @@ func readConsent(ctx context.Context, s rows.Store, c Config) (consent, error) {
 
 // check returns an error that reports all losses, unless the consent covers each of them. A consent that names no parts applies
 // only if there is exactly one loss.
-func (c *consent) check(now time.Time, losses []rollback.Loss) error {
+func (c *consent) check(now time.Time, losses []rollback.MissingData) error {
 	if !c.at.IsZero() && c.parts == nil && len(losses) == 1 {
 		c.parts = []string{losses[0].Part}
 	}
 
-	uncovered := func(l rollback.Loss) bool { return !slices.Contains(c.parts, l.Part) || l.LastWrite > c.at.Unix() }
+	uncovered := func(l rollback.MissingData) bool {
+		return !slices.Contains(c.parts, l.Part) || l.LastWrite > c.at.Unix()
+	}
 	if slices.ContainsFunc(losses, uncovered) {
 		return rollback.WrongStoreError(now, losses...)
 	}
@@ -81,15 +83,15 @@ func (c consent) use(ctx context.Context, s rows.Store) error {
 		}
 		t.Put(rows.KeyConsents, used)
 
-		if used[PartFiles] > t.AcceptedLoss() {
+		if used[PartFiles] > t.LossAcceptedAt() {
 			t.Put(rows.KeyLoss, used[PartFiles])
 		}
 		return nil
 	})
 }
 
-// AcceptedJournalLoss returns the Config.AcceptLoss time with which the operator last accepted a loss of journal entries.
-func (g *Gate) AcceptedJournalLoss(ctx context.Context) (time.Time, error) {
+// JournalLossAcceptedAt returns the Config.AcceptLoss time with which the operator last accepted a loss of journal entries.
+func (g *Gate) JournalLossAcceptedAt(ctx context.Context) (time.Time, error) {
 	var used usedConsents
 	_, err := g.store.Read(ctx, rows.KeyConsents, &used)
 	return time.Unix(used[PartJournal], 0), err
@@ -100,7 +102,7 @@ func (g *Gate) AcceptedJournalLoss(ctx context.Context) (time.Time, error) {
 func (g *Gate) SuspendGrants(cause string) {
 	const refusal = "this vault may have lost revocations, and waits for its provider: try again later"
 	g.access.BlockErr.Store(new(error(grant.Errorf(vault.Unavailable, refusal))))
-	g.suspended.Store(new(rollback.WrongStoreError(g.now(), rollback.Loss{Part: PartJournal, Cause: cause})))
+	g.suspended.Store(new(rollback.WrongStoreError(g.now(), rollback.MissingData{Part: PartJournal, Cause: cause})))
 }
 
 // CheckGrantsNotSuspended returns nil unless SuspendGrants was called. The error gives the cause, and the flag that accepts the

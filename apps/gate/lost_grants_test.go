@@ -16,8 +16,8 @@ import (
 
 // A restore loses the grants that are newer than its backup. If such a grant has ended, the journal records only its name. The
 // grant's company must still be able to learn that the grant has ended, but no one else may.
-func TestCompanyLearnsThatGrantLostInRestoreHasEnded(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestCompanyLearnsThatLostGrantHasEnded(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		journal := filepath.Join(t.TempDir(), "revocations")
 		s := &backupScene{scene: newScene(t, func(c *gate.Config) { c.Revocations = journal })}
@@ -48,7 +48,7 @@ func TestCompanyLearnsThatGrantLostInRestoreHasEnded(t *testing.T) {
 		s.noError(s.vault.Gate.Close())
 		s.vault.Config.Rows = nil
 		s.vault.Config.Blobs = nil
-		s.FillStores(&s.vault.Config)
+		s.CreateMissingStores(&s.vault.Config)
 		must(s.restore(backup.Bytes(), string(must(os.ReadFile(journal)))))
 
 		s.editRow("g/"+string(damaged.Name), func(row []byte) []byte { return row[1:] })

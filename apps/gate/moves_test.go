@@ -77,8 +77,8 @@ func (zeroes) Read(p []byte) (int, error) {
 }
 
 // The gate that receives a move checks beforehand that the announced files fit the holder's quota.
-func TestMoveDestinationChecksQuotaAndValidatesRequest(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestDestinationGateValidatesMoveAndEnforcesQuota(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {
 			c.Limits.Files = 10
 			c.Limits.Bytes = 100
@@ -98,8 +98,8 @@ func TestMoveDestinationChecksQuotaAndValidatesRequest(t *testing.T) {
 
 		// A move that just fits gets a folder, which Sweep keeps even though it stays empty.
 		place := must(ask(vault.Room{Files: 9, Bytes: 95, Largest: 50}))
-		s.Advance(30 * 24 * time.Hour)
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.AdvanceClock(30 * 24 * time.Hour)
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("from", must(s.holder().Move(t.Context(), "health", vault.PlaceRequest{Path: place.Path, Arrived: true})).From, from)
 
 		// Incomplete or contradictory requests are rejected.
@@ -123,7 +123,7 @@ func TestMoveDestinationChecksQuotaAndValidatesRequest(t *testing.T) {
 }
 
 func TestOnlyHolderCanReadDeletedFile(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		shop := s.shopSession(s.giveGrant(nil))

@@ -15,7 +15,7 @@ import (
 )
 
 // An orphan is stored content that no row refers to, for example after the rows are restored from an older backup.
-// TestWrongStoreDetectionAndErasureOnEachBackend runs this file's check functions on each kind of store.
+// TestEachBackendDetectsWrongStoreAndKeepsErasures runs this file's check functions on each kind of store.
 
 // storedFiles lists what is really stored, regardless of the rows: the contents of blobs, or the file names at an upstream. It
 // omits a.txt, which the scene puts in every folder.
@@ -62,7 +62,7 @@ func checkPurgeSurvivesRestore(s storeScene) {
 	s.noError(s.holder().Delete(ctx, s.path, "late"))
 	s.noError(s.put("overwritten", "new"))
 	s.noError(s.holder().DeletePlace(ctx, "place", place))
-	s.noError(s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
+	s.noError(s.vault.Gate.Customers().PurgeTrash(ctx, s.alice.ID))
 
 	// An upstream server has no trash, and its files are not in the backup.
 	if s.vault.Config.Blobs == nil {
@@ -120,7 +120,7 @@ func checkEraseRemovesOrphans(s storeScene) {
 		s.equal("Erase found the customer", must(g.Customers().Erase(ctx, id)), true)
 	}
 	s.noError(g.CheckIntegrity(ctx))
-	s.noError(g.Sweep(ctx))
+	s.noError(g.RunMaintenance(ctx))
 	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
 
 	// Two orphans remain: the one of unknown origin, and Bob's.
@@ -154,7 +154,7 @@ func checkReplayedEraseRemovesOrphans(s storeScene) {
 // The upstream denies access to everything except Alice's folder. Erasing Alice still works, and only the search for orphans
 // fails.
 func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		dav := webDAV(root)
 		s := newUpstreamScene(t, dav)

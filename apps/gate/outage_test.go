@@ -82,16 +82,16 @@ func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 
 // During a registry outage, the age of the last proof limits what is allowed: 5 minutes for anything new, an hour for reading
 // under a grant, and a day for revoking.
-func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
+func TestProofAgeRestrictsActionsDuringRegistryOutage(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]transportFault{
 		"the auditor is away": func(w http.ResponseWriter, present, _ []byte) { _, _ = w.Write(present) },
 		"only old proofs":     func(w http.ResponseWriter, _, last []byte) { _, _ = w.Write(last) },
-		"the country is down": func(w http.ResponseWriter, _, _ []byte) { gatetest.RegistryDown(w, nil) },
+		"the country is down": func(w http.ResponseWriter, _, _ []byte) { gatetest.RespondUnavailable(w, nil) },
 		"a proxy's page":      func(w http.ResponseWriter, _, _ []byte) { http.Error(w, "blocked", http.StatusForbidden) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s, transport := auditedScene(t)
 				deposit := func(nonce string) (*grant.Grant, error) {
 					c := s.draft()
@@ -106,32 +106,32 @@ func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 				transport.fail(s.alice.ID, fault)
 
 				// After 3 minutes, everything works.
-				s.Advance(3 * time.Minute)
+				s.AdvanceClock(3 * time.Minute)
 				s.noError(s.read(s.holder()))
 				s.noError(errOf(deposit("after 3 minutes")))
 
 				// After 6 minutes, and until an hour, existing grants can still be used.
-				s.Advance(3 * time.Minute)
+				s.AdvanceClock(3 * time.Minute)
 				s.wantReason(grant.CountryUnreachable, s.read(s.holder()))
 				s.wantReason(grant.CountryUnreachable, errOf(deposit("after 6 minutes")))
 				s.wantReason(grant.CountryUnreachable, errOf(s.holder().Place(s.Context(), "another", "")))
 				s.noError(s.read(s.shopSession(read)))
 
-				s.Advance(50 * time.Minute)
+				s.AdvanceClock(50 * time.Minute)
 				s.noError(s.read(s.shopSession(read)))
 
 				// After an hour, the holder can only revoke.
-				s.Advance(10 * time.Minute)
+				s.AdvanceClock(10 * time.Minute)
 				s.wantReason(grant.CountryUnreachable, s.read(s.shopSession(read)))
-				s.Advance(22 * time.Hour)
+				s.AdvanceClock(22 * time.Hour)
 				s.noError(errOf(s.holder().Revoke(s.Context(), early.Name)))
 
 				// After a day, revoking fails too.
-				s.Advance(2 * time.Hour)
+				s.AdvanceClock(2 * time.Hour)
 				s.wantReason(grant.CountryUnreachable, errOf(s.holder().Revoke(s.Context(), late.Name)))
 
 				transport.fail("", nil)
-				s.Advance(6 * time.Minute) // the gate's maximum backoff between lookups
+				s.AdvanceClock(6 * time.Minute) // the gate's maximum backoff between lookups
 				s.noError(s.read(s.shopSession(read)))
 			})
 		})
@@ -140,7 +140,7 @@ func TestRegistryOutageRestrictsActionsByProofAge(t *testing.T) {
 
 // A forged proof is not treated as an outage: reads stop at once instead of after an hour. The holder can still revoke.
 func TestForgedBundleStopsReadsDuringAuditorOutage(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, transport := auditedScene(t)
 		g := s.giveGrant(nil)
 		transport.fail(s.alice.ID, func(w http.ResponseWriter, present, _ []byte) {

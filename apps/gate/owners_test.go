@@ -50,7 +50,7 @@ func (s storeScene) timelineOf(g *gate.Gate) string {
 	return id
 }
 
-func TestGateOnDatabaseDumpDeletesNoFilesUntilPromoted(t *testing.T) {
+func TestClonedGateDeletesNoFilesUntilPromoted(t *testing.T) {
 	for name, dump := range map[string]func(storeScene) gate.Config{
 		"new journal":     func(s storeScene) gate.Config { return s.withNewJournal(s.dump()) },
 		"earlier release": func(s storeScene) gate.Config { return s.withoutOwners(s.withNewJournal(s.dump())) },
@@ -61,7 +61,7 @@ func TestGateOnDatabaseDumpDeletesNoFilesUntilPromoted(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := onHeartbeatDir(t)
 				checkDumpLosesNoFile(s, func() gate.Config { return dump(s) })
 			})
@@ -77,28 +77,28 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	s.noError(s.holder().Delete(ctx, s.path, "undeleted"))
 	c := dump()
 	s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-	s.Advance(gate.KeepDeleted + day)
+	s.AdvanceClock(gate.KeepDeleted + day)
 
 	// Neither restarting nor adding a second gate makes the copy an owner of the bucket.
 	s.noError(s.startIdleGate(c).Close())
 	copies := []*gate.Gate{s.startIdleGate(c), s.startIdleGate(s.withNewJournal(c))}
 	for _, g := range copies {
-		s.noError(g.Sweep(ctx))
+		s.noError(g.RunMaintenance(ctx))
 		s.equal("stored files", s.storedFiles(), "undeleted")
 		s.wantWarning(g, "dcann gate promote", true)
 		s.equal("the copy has production's timeline", s.timelineOf(g) == s.timelineOf(s.vault.Gate), false)
 	}
 	s.wantWarning(s.vault.Gate, "bucket", false)
-	s.errorIs(copies[0].Promote(ctx), gate.ErrBucketInUse)
+	s.errorIs(copies[0].PromoteStore(ctx), gate.ErrBucketInUse)
 
 	// One promotion covers both gates.
 	s.stop()
 	timeline := s.timelineOf(copies[0])
-	s.noError(copies[0].Promote(ctx))
+	s.noError(copies[0].PromoteStore(ctx))
 	for _, g := range copies {
 		s.equal("timeline after the promotion", s.timelineOf(g), timeline)
 	}
-	s.noError(copies[1].Sweep(ctx))
+	s.noError(copies[1].RunMaintenance(ctx))
 	s.wantWarning(copies[1], "dcann gate promote", false)
 	s.equal("stored files", s.storedFiles(), "")
 
@@ -107,9 +107,9 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 }
 
 func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
-		s := storeSceneIn(w, w.FillStores)
+		s := storeSceneIn(w, w.CreateMissingStores)
 		restored := s.withNewJournal(s.configWith(noRows))
 		must(gate.Restore(t.Context(), bytes.NewReader(s.backup(false)), restored.Rows, nil, gate.RestoreOptions{}))
 		s.start(restored)
@@ -120,23 +120,23 @@ func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
 	})
 }
 
-func TestGateOnDatabaseDumpDefersUpstreamEraseUntilPromoted(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestClonedGateErasesNothingUpstreamUntilPromoted(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
 		behind := upstreamOf(t, webDAV(t.TempDir()))
 		s := storeSceneIn(w, func(c *gate.Config) {
 			c.Upstream = behind
-			w.FillStores(c)
+			w.CreateMissingStores(c)
 		})
 		s.noError(s.put("hers", "hers"))
 		s.noError(s.vault.Gate.MarkErasing(t.Context(), s.alice.ID))
 		s.start(s.withNewJournal(s.dump()))
 
-		s.Advance(day)
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.AdvanceClock(day)
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "hers")
-		s.noError(s.vault.Gate.Promote(t.Context()))
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.noError(s.vault.Gate.PromoteStore(t.Context()))
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "")
 	})
 }
@@ -163,7 +163,7 @@ func TestUpgradingMovingOrAddingGateNeedsNoPromotion(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := onHeartbeatDir(t)
 				s.noError(s.put("deleted", "deleted"))
 				s.noError(s.holder().Delete(t.Context(), s.path, "deleted"))
@@ -171,8 +171,8 @@ func TestUpgradingMovingOrAddingGateNeedsNoPromotion(t *testing.T) {
 
 				s.start(change(s))
 				s.wantWarning(s.vault.Gate, "promote", false)
-				s.Advance(gate.KeepDeleted + day)
-				s.noError(s.vault.Gate.Sweep(t.Context()))
+				s.AdvanceClock(gate.KeepDeleted + day)
+				s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 				s.equal("stored files", s.storedFiles(), "")
 			})
 		})
@@ -195,7 +195,7 @@ func (d *prunedDir) PruneHeartbeat(context.Context, string) (int, error) {
 }
 
 func TestHeartbeatPruningBacksOffWhenAccessIsDenied(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
 		c := s.vault.Config
 		bucket := &prunedDir{heartbeatDir: c.Blobs.(*heartbeatDir)}

@@ -45,7 +45,7 @@ func (d *heartbeatDir) WriteHeartbeat(_ context.Context, owner, text string) err
 func onHeartbeatDir(t *testing.T) storeScene {
 	w := gatetest.NewInBubble(t)
 	return storeSceneIn(w, func(c *gate.Config) {
-		w.FillStores(c)
+		w.CreateMissingStores(c)
 		if own, ok := c.Blobs.(*dir.Store); ok {
 			c.Blobs = &heartbeatDir{Store: own}
 		}
@@ -79,7 +79,7 @@ func (s storeScene) startIdleGate(c gate.Config) *gate.Gate {
 	own := s.vault.Config
 	defer func() { s.vault.Config = own }()
 	s.vault.Config = c
-	return s.vault.NewSiblingGate()
+	return s.vault.StartAnotherGate()
 }
 
 // backupDuringUpload makes a backup while the file "late" is being uploaded.
@@ -99,7 +99,7 @@ func (s storeScene) backupDuringUpload() []byte {
 }
 
 func TestRestoredGateDeletesNoFilesUntilPromoted(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) { checkCopyLosesNoFile(onHeartbeatDir(t)) })
+	gatetest.RunInSynctest(t, func(t *testing.T) { checkCopyLosesNoFile(onHeartbeatDir(t)) })
 }
 
 // checkCopyLosesNoFile runs a restored copy on the original's bucket. The copy's store lists one live file as an unfinished
@@ -122,32 +122,32 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.start(s.vault.Config)
 
 	// Both gates run. The copy's sweeps delete neither file.
-	s.Advance(day + time.Hour)
+	s.AdvanceClock(day + time.Hour)
 	restored := s.startIdleGate(c)
 	for range 2 {
-		s.noError(restored.Sweep(ctx))
+		s.noError(restored.RunMaintenance(ctx))
 		s.equal("content of late", must(s.get(s.holder(), "late")), "late")
 		s.equal("content of undeleted", must(s.get(s.holder(), "undeleted")), "undeleted")
-		s.Advance(gate.KeepDeleted)
+		s.AdvanceClock(gate.KeepDeleted)
 	}
 
 	s.wantWarning(restored, "dcann gate promote", true)
 	s.wantWarning(s.vault.Gate, "bucket", false)
-	if err := restored.Promote(ctx); !errors.Is(err, gate.ErrBucketInUse) {
+	if err := restored.PromoteStore(ctx); !errors.Is(err, gate.ErrBucketInUse) {
 		s.Fatalf("a promotion beside the running gate: got %v, want %v", err, gate.ErrBucketInUse)
 	}
 
 	// Once promoted, the copy purges its trash.
 	s.stop()
-	s.noError(restored.Promote(ctx))
-	s.noError(restored.Sweep(ctx))
+	s.noError(restored.PromoteStore(ctx))
+	s.noError(restored.RunMaintenance(ctx))
 	s.wantWarning(restored, "dcann gate promote", false)
 	s.equal("stored files", s.storedFiles(), "late") // an orphan, kept because it may be the holder's only copy
 }
 
 // A copy accepts an erase, but deletes the files only once it is promoted. It warns when the erase is overdue.
 func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
 		s.noError(s.put("hers", "hers"))
 		backup := s.backup(false)
@@ -162,12 +162,12 @@ func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 		}
 		time.Sleep(2 * time.Minute)
 		s.equal("stored files", s.storedFiles(), "hers orphan")
-		s.Advance(8 * day)
+		s.AdvanceClock(8 * day)
 		s.wantWarning(s.vault.Gate, "within a week", true)
 
 		// Any gate on the same store can promote the copy.
 		c.Revocations += "-sibling"
-		s.noError(s.startIdleGate(c).Promote(t.Context()))
+		s.noError(s.startIdleGate(c).PromoteStore(t.Context()))
 		time.Sleep(2 * time.Minute)
 		s.equal("stored files", s.storedFiles(), "")
 		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 0) // two gates that share a store are not a conflict
@@ -175,13 +175,13 @@ func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 }
 
 // The backup has an unfinished erase. The copy leaves the files at the upstream server until it is promoted.
-func TestRestoredGateDefersUpstreamEraseUntilPromoted(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRestoredGateErasesNothingUpstreamUntilPromoted(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
 		behind := upstreamOf(t, webDAV(t.TempDir()))
 		s := storeSceneIn(w, func(c *gate.Config) {
 			c.Upstream = behind
-			w.FillStores(c)
+			w.CreateMissingStores(c)
 		})
 
 		s.noError(s.put("hers", "hers"))
@@ -190,24 +190,24 @@ func TestRestoredGateDefersUpstreamEraseUntilPromoted(t *testing.T) {
 		s.noError(s.restoreInto(s.backup(false), c))
 		s.start(c)
 
-		s.Advance(day)
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.AdvanceClock(day)
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "hers")
-		s.noError(s.vault.Gate.Promote(t.Context()))
-		s.noError(s.vault.Gate.Sweep(t.Context()))
+		s.noError(s.vault.Gate.PromoteStore(t.Context()))
+		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("stored files", s.storedFiles(), "")
 	})
 }
 
 // If the original starts again after its copy was promoted, it deletes nothing, and both gates warn until one stops.
 func TestBothGatesWarnIfOriginalRestartsAfterPromotion(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
 		original := s.vault.Config
 		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.restore(s.backup(false), s.configOfCopy())
 		s.noError(s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
-		s.Advance(5 * day)
+		s.AdvanceClock(5 * day)
 		time.Sleep(13 * time.Second)
 
 		// The original starts again. In its store, a.txt is due to be purged.
@@ -224,7 +224,7 @@ func TestBothGatesWarnIfOriginalRestartsAfterPromotion(t *testing.T) {
 }
 
 func TestMigrationNeedsNoPromotion(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
 		c := s.configWith(noRows)
 		s.restart(func(c *gate.Config) { c.ReadOnly = true })
@@ -236,7 +236,7 @@ func TestMigrationNeedsNoPromotion(t *testing.T) {
 
 // A restore skips the files that were erased, purged or removed since the backup, and those of an unfinished erase.
 func TestRestoreSkipsErasedFiles(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
 		ctx := t.Context()
 		g := s.vault.Gate
@@ -252,7 +252,7 @@ func TestRestoreSkipsErasedFiles(t *testing.T) {
 
 		must(g.Customers().Erase(ctx, erased.ID))
 		s.noError(s.holder().Delete(ctx, s.path, "purged"))
-		s.noError(g.Customers().Purge(ctx, s.alice.ID))
+		s.noError(g.Customers().PurgeTrash(ctx, s.alice.ID))
 		s.noError(g.RemoveFile(ctx, s.path+"/removed"))
 
 		s.vault.Config = s.configWith(noStores)
@@ -262,7 +262,7 @@ func TestRestoreSkipsErasedFiles(t *testing.T) {
 }
 
 func TestRestoreOverwritesBlobOnlyWithVerifiedContent(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
 		s.noError(s.put("b", "precious"))
 		blob := s.blobOf("b")

@@ -22,15 +22,15 @@ func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (resto
 	t.Parallel()
 	for _, name := range []string{"same gate", "sibling"} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
-				s := sceneIn(gatetest.NewRestorable(t), nil)
+			gatetest.RunInSynctest(t, func(t *testing.T) {
+				s := sceneIn(gatetest.NewWithRestorableRegistry(t), nil)
 				test(s, func() func() {
 					backup := s.Backup()
 					return func() {
 						s.Restore(backup)
 						s.ExpireCaches()
 						if name == "sibling" {
-							s.vault.Serve(s.vault.NewSiblingGate())
+							s.vault.Serve(s.vault.StartAnotherGate())
 						}
 					}
 				})
@@ -63,7 +63,7 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 		// The thief's updates do not make the gate trust the record again. Alice can still revoke.
 		s.alice.Record.Record = withPhone
 		for range 3 {
-			s.alice.UpdateBy(phone)
+			s.alice.UpdateWithKey(phone)
 		}
 		s.wantReason(grant.Unverifiable, errOf(s.vault.Client().As(stolen, vault.ScopeHolder).Token(s.Context())))
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(live)))
@@ -79,7 +79,7 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 
 // The gate trusts a record again once its holder has signed a new update, even if the record's history is shorter than before the
 // restore.
-func TestShorterHistoryIsTrustedOnceHolderUpdatesAfterRestore(t *testing.T) {
+func TestRolledBackRecordIsTrustedOnceHolderUpdatesIt(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)
 		restore := backUp()
@@ -103,7 +103,7 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 	afterRegistryRestore(t, func(s *scene, backUp func() func()) {
 		g := s.giveGrant(nil)
 		restore := backUp()
-		s.Advance(time.Minute)
+		s.AdvanceClock(time.Minute)
 		s.shop.Accredit(registry.OrgSuspended, 1)
 		s.ExpireCaches()
 		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
@@ -124,8 +124,8 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 // Unresponsive nodes use up a lookup's whole timeout. The gate must then fall back to its last proof, as it does if the registry
 // was never restored.
 func TestReadsContinueWhileRestoredRegistryTimesOut(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
-		w := gatetest.NewRestorable(t)
+	gatetest.RunInSynctest(t, func(t *testing.T) {
+		w := gatetest.NewWithRestorableRegistry(t)
 		s := sceneIn(w, func(c *gate.Config) {
 			c.Trust = must(resolver.Pinned([]byte(w.TrustFile), w.Node, w.AddNode(), w.AddNode()))
 			c.Resolver.Timeout = 0 // the gate's defaults

@@ -68,7 +68,7 @@ func countedScene(t *testing.T) (*scene, *rowCounter) {
 	w := gatetest.NewInBubble(t)
 	counter := new(rowCounter)
 	s := sceneIn(w, func(c *gate.Config) {
-		w.FillStores(c)
+		w.CreateMissingStores(c)
 		counter.Rows = c.Rows
 		c.Rows = counter
 	})
@@ -85,7 +85,7 @@ func (s *scene) atMost(what string, got, most int64) {
 
 // Two concurrent listings share one rate limit of 100 lookups a second. They write nothing for customers who have not changed.
 func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, counter := countedScene(t)
 		passports := []registry.ID{s.alice.ID}
 		for i := range 19 {
@@ -96,7 +96,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 
 		lookups := func() (n int) {
 			for _, id := range passports {
-				n += s.Lookups(id)
+				n += s.LookupCount(id)
 			}
 			return n
 		}
@@ -105,7 +105,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 		}
 
 		list()
-		s.Advance(time.Hour) // so the stored proofs are old
+		s.AdvanceClock(time.Hour) // so the stored proofs are old
 		before := lookups()
 		counter.reset()
 		began := time.Now()
@@ -125,7 +125,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 // Customers.Each delivers the first customer after reading only one page of rows. If a registry is down, it is not queried for
 // every customer.
 func TestCustomerListingIsPagedAndResumable(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 2500
 		s, counter := countedScene(t)
 		customers := s.vault.Gate.Customers()
@@ -139,7 +139,7 @@ func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 		for _, id := range want {
 			s.World.SetFault(id, func(w http.ResponseWriter, r *http.Request) {
 				lookups.Add(1)
-				gatetest.RegistryDown(w, r)
+				gatetest.RespondUnavailable(w, r)
 			})
 		}
 		slices.Sort(want)
@@ -188,7 +188,7 @@ func (s *scene) addEarlierInvitations(n int) {
 }
 
 func TestInvitationsAreListedByPages(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 4500
 		s, counter := countedScene(t)
 		customers := s.vault.Gate.Customers()
@@ -215,7 +215,7 @@ func TestInvitationsAreListedByPages(t *testing.T) {
 }
 
 func TestCancelInvitationReadsOnlyOneRow(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, counter := countedScene(t)
 		ctx := t.Context()
 		customers := s.vault.Gate.Customers()

@@ -16,12 +16,12 @@ import (
 // With the parameter "before", the gate lists receipts newest first, and an empty value starts at the newest. Any page size must
 // yield each receipt once. Each of Alice's grants leaves one receipt.
 func TestReceiptsCanBePagedNewestFirst(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		answer, body := s.send(s.holder(), "GET", "dcann/receipts?before=", "")
 		s.equal("empty listing", answer.Status+body, "200 OK")
 		for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts of grants, with long gaps between them
-			s.Advance(gap)
+			s.AdvanceClock(gap)
 			for range 8 {
 				s.giveGrant(nil)
 			}
@@ -66,7 +66,7 @@ func TestReceiptsCanBePagedNewestFirst(t *testing.T) {
 
 // In the holder's list of grants, a live grant has no receipt, and a revoked grant has its revocation receipt.
 func TestGrantListIncludesRevocationReceipt(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		name := s.giveGrant(nil).Name
 		s.equal("receipt of a live grant", must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")

@@ -28,7 +28,7 @@ func (r *replicatedRows) Update(ctx context.Context, fn func(storage.Tx) error) 
 }
 
 func TestRetriedRevocationFailsWhileStandbyIsDown(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		file := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { file.Close() })
 		rows := &replicatedRows{Rows: file}

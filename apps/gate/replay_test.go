@@ -19,7 +19,7 @@ import (
 // deletes the file, and "a:back2" undeletes version 2. A rollback loses the later steps. The journals then replay the lost
 // deletes and undeletes, but not the writes.
 func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		// The file must end up as version 1 if the last current version was version 1, or a lost version that had overwritten it.
 		// If the holder deleted version 1 itself, or the last step was a deletion, the file must be absent.
 		cases := []struct {
@@ -93,7 +93,7 @@ func TestReplayOfLostVersionsIsOrderIndependent(t *testing.T) {
 }
 
 func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		a := s.vault.Gate
@@ -122,13 +122,13 @@ func TestLateReplayDoesNotUndoNewerDelete(t *testing.T) {
 
 // The missing journal may have recorded an undelete, so the gate postpones the purge to give the holder time to repeat it.
 func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, withJournal := range []bool{false, true} {
 			s := newJournalScene(t, nil)
 			ctx := t.Context()
 			s.noError(s.put("back", "x"))
 			s.noError(s.holder().Delete(ctx, s.path, "back"))
-			s.Advance(gate.KeepDeleted - time.Hour)
+			s.AdvanceClock(gate.KeepDeleted - time.Hour)
 			var backup bytes.Buffer
 			s.noError(s.vault.Gate.Backup(ctx, &backup, true))
 			s.noError(s.vault.Gate.Close())
@@ -136,8 +136,8 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 			// Restore when the deleted file is due to be purged.
 			c := &s.vault.Config
 			c.Rows, c.Blobs = nil, nil
-			s.FillStores(c)
-			s.Advance(2 * time.Hour)
+			s.CreateMissingStores(c)
+			s.AdvanceClock(2 * time.Hour)
 			if withJournal {
 				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs,
 					gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
@@ -145,15 +145,15 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 				must(gate.Restore(ctx, &backup, c.Rows, c.Blobs, gate.RestoreOptions{}))
 			}
 
-			s.noError(s.start("new").Sweep(ctx))
+			s.noError(s.start("new").RunMaintenance(ctx))
 			s.checkForRollback()
 			if !withJournal {
 				deleted := must(s.holder().Deleted(ctx))
 				if len(deleted) != 1 || deleted[0].Until.Sub(s.Now()) < gate.KeepDeleted-3*time.Hour {
 					t.Fatalf("deleted: %v; want one file for four more days", deleted)
 				}
-				s.Advance(gate.KeepDeleted)
-				s.noError(s.vault.Gate.Sweep(ctx))
+				s.AdvanceClock(gate.KeepDeleted)
+				s.noError(s.vault.Gate.RunMaintenance(ctx))
 			}
 			s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
 		}
@@ -162,8 +162,8 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 
 // Gates a and b are both running at first. The steps "start", "stop" and "revoke" apply to gate b. "look" makes gate a read the
 // store, and "leave" stops gate a. Finally the store is rolled back to the snapshot, and only gate a runs.
-func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRollbackPausesGrantsOnlyIfWritesMayBeMissing(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, c := range []struct {
 			steps string
 			want  grant.Reason // the expected result of a read under a grant that was never revoked
@@ -179,7 +179,7 @@ func TestRollbackPausesGrantsOnlyIfStoppedGateMayHaveWritten(t *testing.T) {
 		} {
 			s := newJournalScene(t, nil)
 			ctx := t.Context()
-			s.Advance(10 * time.Minute) // an offset this large makes clients use the gate's clock
+			s.AdvanceClock(10 * time.Minute) // an offset this large makes clients use the gate's clock
 			a := s.vault.Gate
 			revoked := s.giveGrant(nil)
 			kept := s.giveGrant(nil)

@@ -30,7 +30,7 @@ const (
 // so they do not count against a grant's frequency limit.
 //
 // If a gate has used the bucket, Restore first watches the bucket for half a minute, and fails if that gate is still running.
-// Call Gate.Promote once the restored gate replaces the original.
+// Call Gate.PromoteStore once the restored gate replaces the original.
 //
 // After a failure no gate starts on the store, and Restore can be repeated.
 func Restore(ctx context.Context, from io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (Restored, error) {
@@ -47,8 +47,8 @@ func Migrate(ctx context.Context, from io.Reader, to storage.Rows, blobs storage
 	return backup.Migrate(ctx, from, to, blobs, path)
 }
 
-// BackupProvider reads a backup's header, and returns the provider whose gate made the backup.
-func BackupProvider(r io.Reader) (registry.ID, error) {
+// ReadBackupProviderID reads a backup's header, and returns the provider whose gate made the backup.
+func ReadBackupProviderID(r io.Reader) (registry.ID, error) {
 	h, err := backup.ReadHeader(frames.NewReader(r))
 	return h.Provider, err
 }

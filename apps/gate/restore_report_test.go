@@ -38,12 +38,12 @@ func journalStates(r gate.Restored) string {
 }
 
 func TestRestorePausesGrantsUnlessJournalsAreComplete(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
-		s := storeSceneIn(w, w.FillStores)
+		s := storeSceneIn(w, w.CreateMissingStores)
 		retired := s.journalAfterRevocation()
 		s.start(s.withNewJournal(s.vault.Config))
-		s.Advance(2 * time.Hour)
+		s.AdvanceClock(2 * time.Hour)
 
 		// The backup has two live grants. No heartbeat has recorded the journal's last entries.
 		s.giveGrant(nil)
@@ -81,10 +81,10 @@ func TestRestorePausesGrantsUnlessJournalsAreComplete(t *testing.T) {
 	})
 }
 
-func TestRestoreReportsTruncatedJournalOfAnotherGate(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRestoreDetectsTruncatedJournalOfAnotherGate(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
-		s := storeSceneIn(w, w.FillStores)
+		s := storeSceneIn(w, w.CreateMissingStores)
 		short := s.journalAfterRevocation()
 		whole := s.journalAfterRevocation()
 		s.start(s.withNewJournal(s.vault.Config))
@@ -102,7 +102,7 @@ func TestRestoreReportsTruncatedJournalOfAnotherGate(t *testing.T) {
 }
 
 func TestMigrationRejectsTruncatedJournal(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
 		short := s.journalAfterRevocation()
 		s.journalAfterRevocation()
@@ -119,14 +119,14 @@ func TestMigrationRejectsTruncatedJournal(t *testing.T) {
 }
 
 func TestFlushJournalFailsUntilEntriesAreWritten(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newJournalScene(t, nil)
 		revoked := s.giveGrant(nil)
 		broken := s.vault.Gate
 		s.noError(broken.BreakJournal())
 		must(s.holder().Revoke(ctx, revoked.Name))
-		s.errorIs(broken.Sweep(ctx), os.ErrClosed) // the failure postpones the job's next attempt
+		s.errorIs(broken.RunMaintenance(ctx), os.ErrClosed) // the failure postpones the job's next attempt
 		s.errorIs(broken.FlushJournal(ctx), os.ErrClosed)
 
 		s.errorIs(broken.Close(), os.ErrClosed)

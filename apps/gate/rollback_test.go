@@ -15,8 +15,8 @@ import (
 
 // Each gate keeps a journal outside the shared store, and replays it after a rollback. Here only the journal of the stopped gate
 // b records that a file was undeleted, so gate a must postpone purging that file.
-func TestPurgeWaitsForStoppedGatesJournalAfterRollback(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
 			s := newJournalScene(t, nil)
 			ctx := t.Context()
@@ -31,9 +31,9 @@ func TestPurgeWaitsForStoppedGatesJournalAfterRollback(t *testing.T) {
 			s.noError(a.Close())
 
 			// Roll back when the file is due to be purged, and start only gate a.
-			s.Advance(gate.KeepDeleted + time.Hour)
+			s.AdvanceClock(gate.KeepDeleted + time.Hour)
 			rollBack(withoutReconnect)
-			s.noError(s.start("a").Sweep(ctx))
+			s.noError(s.start("a").RunMaintenance(ctx))
 			s.checkForRollback()
 			if replayed {
 				s.start("b")
@@ -42,16 +42,16 @@ func TestPurgeWaitsForStoppedGatesJournalAfterRollback(t *testing.T) {
 			}
 
 			// If b never returns, the file is purged after another KeepDeleted.
-			s.Advance(gate.KeepDeleted)
-			s.noError(s.vault.Gate.Sweep(ctx))
+			s.AdvanceClock(gate.KeepDeleted)
+			s.noError(s.vault.Gate.RunMaintenance(ctx))
 			s.checkForRollback()
 			s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
 		}
 	})
 }
 
-func TestReplayedUndeleteOfLostVersionKeepsOlderVersion(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestReplayKeepsOlderVersionIfUndeletedOneIsLost(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		s.noError(s.put("overwritten", "first"))
@@ -74,8 +74,8 @@ func TestReplayedUndeleteOfLostVersionKeepsOlderVersion(t *testing.T) {
 
 // Earlier releases wrote the journal before the store, so a crash could leave a revocation only in the journal. They also kept no
 // ".seen" file, and did not record the journal's offset in the store.
-func TestUncommittedLegacyRevocationIsNotMistakenForRollback(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestJournalOfEarlierReleaseCausesNoFalseRollback(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		revoked, live := s.giveGrant(nil), s.giveGrant(nil)
 		s.noError(s.vault.Gate.Close())
@@ -95,7 +95,7 @@ func TestUncommittedLegacyRevocationIsNotMistakenForRollback(t *testing.T) {
 
 // loseAFile uploads a file, rolls the store back to before the upload, and makes the gate detect the rollback.
 func (s *journalScene) loseAFile() {
-	s.Advance(time.Minute)
+	s.AdvanceClock(time.Minute)
 	s.checkForRollback()
 	rollBack := s.snapshot()
 	s.noError(s.put("lost", "x"))
@@ -105,7 +105,7 @@ func (s *journalScene) loseAFile() {
 
 // Gate b is stopped during the first rollback, and runs alone during the second. Each rollback must be reported as a lost period.
 func TestGateStoppedDuringRollbackDetectsNextRollback(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		a := s.vault.Gate
 		s.noError(s.start("b").Close())
@@ -119,7 +119,7 @@ func TestGateStoppedDuringRollbackDetectsNextRollback(t *testing.T) {
 }
 
 func TestSecondGateCannotOpenSameJournal(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		g, err := gate.New(t.Context(), s.vault.Config)
 		if err == nil {
@@ -132,7 +132,7 @@ func TestSecondGateCannotOpenSameJournal(t *testing.T) {
 }
 
 func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		ctx := t.Context()
 		bob := s.Passport()
@@ -146,7 +146,7 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 		s.equal("Alice's lost spans", len(s.lostSpans()), 1)
 
 		// The loss is reported for only 90 days.
-		s.Advance(91 * 24 * time.Hour)
+		s.AdvanceClock(91 * 24 * time.Hour)
 		s.checkForRollback()
 		s.equal("Alice's lost spans after 91 days", len(s.lostSpans()), 0)
 	})

@@ -33,10 +33,10 @@ type router struct {
 	issuers    *lookups.Issuers
 	handlers   *handlers
 	data       *dataHandlers
-	meter      *accounts.Meter
-	readOnly   rows.ReadOnly
-	clients    limit.Clients
-	requests   *limit.Rates // per client address
+	meter      *accounts.UsageMeter
+	readOnly   rows.ReadOnlyMode
+	clients    limit.ClientIdentifier
+	requests   *limit.RateLimiter // per client address
 	now        func() time.Time
 	log        *slog.Logger
 	onResponse func(route string, status int, reason grant.Reason, took time.Duration) // may be nil
@@ -83,7 +83,7 @@ func (rt *router) report(c *call, reason grant.Reason, began time.Time) {
 
 // route runs the checks that apply to all routes, and calls the handler for the request's path.
 func (rt *router) route(c *call) error {
-	rt.clients.WarnOfProxy(c.r, rt.log)
+	rt.clients.WarnIfUntrustedProxy(c.r, rt.log)
 	if c.r.Method == http.MethodOptions {
 		return c.preflight()
 	}
@@ -93,7 +93,7 @@ func (rt *router) route(c *call) error {
 	if rt.provider.Identity() == nil {
 		if err := rt.provider.RequireIdentity(c.r.Context()); err != nil {
 			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
-				RetryAfter: 5 * time.Second, Cause: cause.FromArgs(err)}
+				RetryAfter: 5 * time.Second, Cause: cause.FromFormatArgs(err)}
 		}
 	}
 	c.issuer = rt.issuers.ForRequest(c.r)
@@ -193,7 +193,7 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 		return grant.Errorf(vault.Invalid, "the connection closed before the request was complete: send it again")
 	}
 
-	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.ClaimFailure(c.w), "error", err)
+	rt.log.Error("a request failed", "route", c.route, "request_id", requestlog.SuppressFailureLog(c.w), "error", err)
 
 	// A database or an upstream that fails to respond may still have stored a write.
 	why := cause.Of(err)

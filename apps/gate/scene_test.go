@@ -31,7 +31,7 @@ type scene struct {
 	path   string
 }
 
-// newScene returns a scene that runs on synctest's clock. Call it inside gatetest.Bubble. configure may be nil.
+// newScene returns a scene that runs on synctest's clock. Call it inside gatetest.RunInSynctest. configure may be nil.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
 	return sceneIn(gatetest.NewInBubble(t), configure)
 }
@@ -63,9 +63,9 @@ func newUpstreamScene(t testing.TB, h http.Handler) *scene {
 // withEachStore runs a test twice: with a gate that stores files itself, and with a gate in front of a WebDAV server.
 func withEachStore(t *testing.T, test func(*scene)) {
 	t.Parallel()
-	t.Run("own store", func(t *testing.T) { gatetest.Bubble(t, func(t *testing.T) { test(newScene(t, nil)) }) })
+	t.Run("own store", func(t *testing.T) { gatetest.RunInSynctest(t, func(t *testing.T) { test(newScene(t, nil)) }) })
 	t.Run("upstream", func(t *testing.T) {
-		gatetest.Bubble(t, func(t *testing.T) { test(newUpstreamScene(t, webDAV(t.TempDir()))) })
+		gatetest.RunInSynctest(t, func(t *testing.T) { test(newUpstreamScene(t, webDAV(t.TempDir()))) })
 	})
 }
 

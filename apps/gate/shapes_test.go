@@ -168,7 +168,7 @@ func (d caseInsensitiveDir) OpenFile(ctx context.Context, name string, flag int,
 
 // A file whose stored name has capitals is outside the grant, even if the upstream server finds it in lower case.
 func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &webdav.Handler{FileSystem: caseInsensitiveDir{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
 		shop := s.shopSession(s.giveGrant(limitToShapes))
 		for _, name := range []string{"purchase/2026-01.Private.ndjson", "Viewing/2026-01.netflix.ndjson"} {
@@ -186,7 +186,7 @@ func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 }
 
 func TestListingsFilterByPrefixAndPaginate(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.noError(s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
 			return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
@@ -221,7 +221,7 @@ func TestListingsFilterByPrefixAndPaginate(t *testing.T) {
 
 // An open grant needs no token, but is still limited to its shapes and months.
 func TestOpenGrantIsLimitedToItsShapes(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
 		s.giveGrant(func(c *grant.Content) {
@@ -242,7 +242,7 @@ func TestOpenGrantIsLimitedToItsShapes(t *testing.T) {
 }
 
 func TestSuccessorNeverWidensShapes(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		old := s.giveGrant(limitToShapes)
 		replace := func(since string, shapes ...string) error {
@@ -274,11 +274,11 @@ func formatOf(s *scene, rows storage.Rows) int {
 }
 
 func TestGrantWithShapesSurvivesRestart(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(limitToShapes)
 
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		s.wantReason(vault.NotFound, s.read(s.shopSession(g)))
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")

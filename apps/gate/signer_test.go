@@ -41,7 +41,7 @@ func (m *hardwareModule) configure(c *gate.Config) {
 func allowReadAndAppend(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }
 
 func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var module hardwareModule
 		s := newScene(t, module.configure)
 		g := s.giveGrant(nil)
@@ -55,7 +55,7 @@ func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
 		s.equal("the refusal says that it has ended", err.(*grant.Error).Ended, true)
 		s.wantReason(grant.Revoked, s.read(shop))
 
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		s.wantReason(grant.Revoked, s.read(shop))
 
 		time.Sleep(time.Minute) // virtual time, during which the retries to sign the receipt fail
@@ -66,7 +66,7 @@ func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
 }
 
 func TestCompanyAccessFailsWhileReceiptsCannotBeSigned(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var module hardwareModule
 		root := t.TempDir()
 		s := newScene(t, func(c *gate.Config) {
@@ -89,7 +89,7 @@ func TestCompanyAccessFailsWhileReceiptsCannotBeSigned(t *testing.T) {
 
 // The signer's hook writes to the store, which would deadlock if the gate signed inside a transaction.
 func TestSlowSignerDoesNotBlockOtherWrites(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var module hardwareModule
 		s := newScene(t, module.configure)
 
@@ -116,7 +116,7 @@ func TestSlowSignerDoesNotBlockOtherWrites(t *testing.T) {
 // Forty reads of two strands start at once, under one grant. Together they must cause one signature for each strand, or a single
 // failed attempt while the signer is down.
 func TestParallelReadsShareOneReceiptSignature(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var module hardwareModule
 		s := newScene(t, module.configure)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
@@ -158,7 +158,7 @@ func TestParallelReadsShareOneReceiptSignature(t *testing.T) {
 }
 
 func TestRevocationWaitsForABusySigner(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var module hardwareModule
 		s := newScene(t, module.configure)
 		g := s.giveGrant(nil)
@@ -170,8 +170,8 @@ func TestRevocationWaitsForABusySigner(t *testing.T) {
 	})
 }
 
-func TestReloadedKeyIsUsedOnlyAfterProviderRecordListsIt(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestReloadedKeyIsUsedOnlyOnceRegistered(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var inFile atomic.Pointer[jws.Signer]
 		s := newScene(t, func(c *gate.Config) {
 			inFile.Store(new(c.Key))

@@ -26,7 +26,7 @@ import (
 // Files at an upstream are checked while the gate runs (files/upstream_check.go).
 
 // lossCheck checks whether one part of the gate's data is lost, and returns nil if it is not. It writes nothing.
-type lossCheck func(context.Context, rows.Store, Config) (*rollback.Loss, error)
+type lossCheck func(context.Context, rows.Store, Config) (*rollback.MissingData, error)
 
 // checkLoss runs the given check, and returns an error if it finds a loss that the provider has not accepted. After finding any
 // loss, checkLoss also checks the files, so that the provider learns of all losses at once.
@@ -36,7 +36,7 @@ func (g *Gate) checkLoss(ctx context.Context, find lossCheck) error {
 		return err
 	}
 
-	losses := []rollback.Loss{*loss}
+	losses := []rollback.MissingData{*loss}
 	ofFiles, err := lostFiles(ctx, g.store, g.config)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	}
 
 	if loss != nil {
-		err = g.consent.check(g.now(), []rollback.Loss{*loss})
+		err = g.consent.check(g.now(), []rollback.MissingData{*loss})
 	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
 		g.consent.parts = []string{PartFiles} // startup checks cannot detect lost upstream files
 	}
@@ -75,7 +75,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 // filesLocation is the row at rows.KeyFilesAt. In a shared store, it records where the most recently started gate keeps the
 // files.
 type filesLocation struct {
-	Store     string // rows.Gate.StoreID, so that a restore invalidates the row
+	Store     string // rows.StoreInfo.StoreID, so that a restore invalidates the row
 	Journal   string
 	Directory string // storage.LocalBlobs.ID; empty for a bucket or an upstream
 }
@@ -83,7 +83,7 @@ type filesLocation struct {
 // claimFiles rejects a gate whose files directory differs from that of another gate on the same store, because neither gate would
 // find the other's uploads. lostFiles detects that mistake only once files exist.
 func (g *Gate) claimFiles(ctx context.Context) (err error) {
-	if _, exclusive := g.config.Rows.(storage.Exclusive); exclusive {
+	if _, exclusive := g.config.Rows.(storage.SingleProcessStore); exclusive {
 		return nil
 	}
 
@@ -100,10 +100,10 @@ func (g *Gate) claimFiles(ctx context.Context) (err error) {
 
 		ofOtherGate := last.Store == own.Store && last.Journal != own.Journal
 		if ofOtherGate && own.Directory != "" && own.Directory != last.Directory {
-			loss := rollback.Loss{Part: PartFiles, Cause: "another gate on this database does not use this gate's files directory. " +
+			loss := rollback.MissingData{Part: PartFiles, Cause: "another gate on this database does not use this gate's files directory. " +
 				"To run several gates, give all of them the same bucket or upstream. " +
 				"If this gate replaces the other, copy that gate's whole files directory here"}
-			if err := g.consent.check(g.now(), []rollback.Loss{loss}); err != nil {
+			if err := g.consent.check(g.now(), []rollback.MissingData{loss}); err != nil {
 				return err
 			}
 		}
@@ -115,16 +115,16 @@ func (g *Gate) claimFiles(ctx context.Context) (err error) {
 // lostJournal reports a loss if the gate has run before but its journal is missing. Starting a second journal would be unsafe: a
 // restore with the first journal would lack the revocations in the second. The check is skipped on a shared store, where each new
 // gate starts its own journal.
-func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
+func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.MissingData, error) {
 	if _, err := os.Stat(c.Revocations); !c.SoleJournal || !errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 
-	var storeRow rows.Gate
+	var storeRow rows.StoreInfo
 	if _, err := s.Read(ctx, rows.KeyGate, &storeRow); storeRow.Secret == nil || err != nil { // the store is new, or just restored
 		return nil, err
 	}
-	return &rollback.Loss{Part: PartJournal, Cause: "the gate has run before, but its revocation journal " + c.Revocations +
+	return &rollback.MissingData{Part: PartJournal, Cause: "the gate has run before, but its revocation journal " + c.Revocations +
 		" does not exist. Mount its disk, or correct the setting revocations. If you accept its loss, make a backup afterwards",
 	}, checkStoreRow(storeRow, c)
 }
@@ -132,7 +132,7 @@ func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, e
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that describes the
 // store, and the gate's last stored URL and key, which may be zero. It writes nothing to a store that it rejects, so that a
 // restore can still fill that store.
-func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.Gate, last rows.Identity, _ error) {
+func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.StoreInfo, last rows.Identity, _ error) {
 	// Read the heartbeat before the store. Otherwise a running gate could write a heartbeat with a stamp that the transaction
 	// does not see yet.
 	lastHeartbeat, err := heartbeatAtStartup(ctx, c)
@@ -141,7 +141,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 	}
 
 	err = s.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		storeRow = rows.Gate{Format: rows.FormatNewest, Provider: c.Provider}
+		storeRow = rows.StoreInfo{Format: rows.FormatNewest, Provider: c.Provider}
 		t.Get(rows.KeyGate, &storeRow)
 		if err := checkStoreRow(storeRow, c); err != nil {
 			return err
@@ -151,11 +151,11 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 			storeRow.Secret = rows.NewSecret()
 			t.Put(rows.KeyGate, storeRow)
 			// In a restored store, rows.KeyCopy still keeps all gates from deleting files.
-			rollback.AddOwners(t, storeRow.StoreID(), journal, rollback.OwnersBranch(t, storeRow.StoreID()))
+			rollback.AddStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseBranch(t, storeRow.StoreID()))
 		}
 
 		ownership.PromoteIfMigrated(t, storeRow.StoreID(), journal)
-		ownership.DemoteIfBehind(t, storeRow.StoreID(), journal, lastHeartbeat)
+		ownership.MarkAsCopyIfBehind(t, storeRow.StoreID(), journal, lastHeartbeat)
 		t.Get(rows.KeyIdentity, &last)
 		return nil
 	})
@@ -178,7 +178,7 @@ func heartbeatAtStartup(ctx context.Context, c Config) (ownership.Heartbeat, err
 }
 
 // checkStoreRow compares the store's gate row with the configuration.
-func checkStoreRow(storeRow rows.Gate, c Config) error {
+func checkStoreRow(storeRow rows.StoreInfo, c Config) error {
 	if err := rows.CheckFormat("the gate's store", storeRow.Format, rows.FormatNewest); err != nil {
 		return err
 	}
@@ -197,8 +197,8 @@ func checkStoreRow(storeRow rows.Gate, c Config) error {
 
 // lostStore returns the check that compares the store with the marker file of the gate's last run.
 func lostStore(marker rollback.MarkerFile) lossCheck {
-	return func(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
-		storeRow := rows.Gate{Format: rows.FormatNewest, Provider: c.Provider}
+	return func(ctx context.Context, s rows.Store, c Config) (*rollback.MissingData, error) {
+		storeRow := rows.StoreInfo{Format: rows.FormatNewest, Provider: c.Provider}
 		used, err := s.Read(ctx, rows.KeyGate, &storeRow)
 		if err := cmp.Or(err, checkStoreRow(storeRow, c)); err != nil {
 			return nil, err
@@ -211,7 +211,7 @@ func lostStore(marker rollback.MarkerFile) lossCheck {
 
 		var cause string
 		switch {
-		case lacksWrites && storeRow.Unused():
+		case lacksWrites && storeRow.IsStoreUnused():
 			cause = "the store is empty, but the gate with the journal " + c.Revocations + " had customers"
 		case lacksWrites:
 			cause = "the gate with the journal " + c.Revocations + " last ran on another store, and this one lacks its latest writes"
@@ -221,7 +221,7 @@ func lostStore(marker rollback.MarkerFile) lossCheck {
 		if cause == "" {
 			return nil, err
 		}
-		return &rollback.Loss{Part: PartStore, Cause: cause + ". " + findStore, LastWrite: time.UnixMicro(marker.LastWrite).Unix()}, nil
+		return &rollback.MissingData{Part: PartStore, Cause: cause + ". " + findStore, LastWrite: time.UnixMicro(marker.LastWrite).Unix()}, nil
 	}
 }
 
@@ -237,7 +237,7 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	if c.Blobs != nil {
 		probes := 0
 		err := c.Blobs.ListFrom(ctx, "", func(name, _ string) error {
-			if (files.Origin{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
+			if (files.NameOwner{Provider: c.Provider}).Matches(name) { // a blob's name includes a hash of its provider
 				sign = "the bucket or the files directory has this gate's files"
 			}
 			probes++
@@ -262,16 +262,16 @@ func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 
 // lostFiles reports a loss if all of the store's files are missing from the configured directory, bucket or upstream. A few
 // missing files count as damage, and do not stop the gate.
-func lostFiles(ctx context.Context, s rows.Store, c Config) (*rollback.Loss, error) {
-	lost := func(cause string) *rollback.Loss { return &rollback.Loss{Part: PartFiles, Cause: cause} }
-	if folders, err := files.KnownFolders(ctx, s); err != nil {
+func lostFiles(ctx context.Context, s rows.Store, c Config) (*rollback.MissingData, error) {
+	lost := func(cause string) *rollback.MissingData { return &rollback.MissingData{Part: PartFiles, Cause: cause} }
+	if folders, err := files.ExpectedUpstreamFolders(ctx, s); err != nil {
 		return nil, err
 	} else if len(folders) > 0 && c.Upstream == nil {
 		return lost("the customers' files are at an upstream, but the setting upstream is empty. Set it again"), nil
 	}
 
 	// Finding one existing blob is enough: it clears the loss and ends the sampling.
-	var loss *rollback.Loss
+	var loss *rollback.MissingData
 	err := sampleFiles(ctx, s, func(f rows.File) error {
 		if c.Blobs == nil {
 			loss = lost("the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
@@ -306,16 +306,16 @@ func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) er
 
 	scanned := 0
 	probes := 0
-	return rows.IgnoreStop(rows.EachReadable(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
+	return rows.IgnoreStop(rows.EachUndamaged(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
 		scanned++
 		if scanned > maxProbes*rows.PageSize { // bound the scan, because an accepted loss may skip every row
 			return rows.ErrStopIteration
 		}
 		inSample := probes < maxProbes/2 || scanned%rows.PageSize == 0
-		if !inSample || f.Modified <= lossAcceptedUntil || storage.CheckName(f.Blob) != nil {
+		if !inSample || f.Modified <= lossAcceptedUntil || storage.CheckBlobName(f.Blob) != nil {
 			return nil
 		}
-		if damaged, err := s.Read(ctx, rows.PrefixDamage+rows.PrefixFile+route, new(rows.Raw)); damaged || err != nil {
+		if damaged, err := s.Read(ctx, rows.PrefixDamage+rows.PrefixFile+route, new(rows.RawValue)); damaged || err != nil {
 			return err
 		}
 

@@ -47,18 +47,18 @@ var storeRules = map[string]func(storeScene){
 
 // A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore never brings back erased
 // data. Each rule runs twice: with the files in a directory, and with the files at an upstream WebDAV server.
-func TestWrongStoreDetectionAndErasureOnEachBackend(t *testing.T) {
+func TestEachBackendDetectsWrongStoreAndKeepsErasures(t *testing.T) {
 	t.Parallel()
 	for name, rule := range storeRules {
 		for _, files := range []string{"directory", "upstream"} {
 			t.Run(name+"/"+files, func(t *testing.T) {
-				gatetest.Bubble(t, func(t *testing.T) {
+				gatetest.RunInSynctest(t, func(t *testing.T) {
 					w := gatetest.NewInBubble(t)
 					rule(storeSceneIn(w, func(c *gate.Config) {
 						if files == "upstream" && c.Upstream == nil {
 							c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
 						}
-						w.FillStores(c)
+						w.CreateMissingStores(c)
 					}))
 				})
 			})
@@ -67,11 +67,11 @@ func TestWrongStoreDetectionAndErasureOnEachBackend(t *testing.T) {
 }
 
 func TestWrongFileStorageIsRefusedWithSharedDatabase(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
 		checkWrongFilesRefused(storeSceneIn(w, func(c *gate.Config) {
-			w.FillStores(c)
-			c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.Exclusive
+			w.CreateMissingStores(c)
+			c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.SingleProcessStore
 		}))
 	})
 }
@@ -99,7 +99,7 @@ func (s storeScene) start(c gate.Config) {
 	s.Helper()
 	s.stop()
 	s.vault.Config = c
-	s.vault.Gate = s.vault.NewSiblingGate()
+	s.vault.Gate = s.vault.StartAnotherGate()
 	s.vault.Serve(s.vault.Gate)
 	s.ExpireCaches()
 }
@@ -132,8 +132,8 @@ func (s storeScene) restore(backup []byte, c gate.Config) {
 	must(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs,
 		gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(must(os.ReadFile(c.Revocations)))}}))
 	s.start(c)
-	s.noError(s.vault.Gate.Promote(s.Context()))
-	s.noError(s.vault.Gate.Sweep(s.Context()))
+	s.noError(s.vault.Gate.PromoteStore(s.Context()))
+	s.noError(s.vault.Gate.RunMaintenance(s.Context()))
 }
 
 // checkWrongStoreRefused checks that a gate which has had customers starts neither on an empty store nor on a replaced one.
@@ -189,7 +189,7 @@ func checkWrongFilesRefused(s storeScene) {
 		s.wantStartRefused(other, "would hide")
 		s.wantStartRefused(s.configWith(noFiles), "not in the bucket or the files directory")
 	} else {
-		s.FillStores(&other)
+		s.CreateMissingStores(&other)
 		s.wantStartRefused(other, "at an upstream")
 		s.start(s.configWith(noFiles))
 		checkUpstreamDataLoss(s.scene)
@@ -251,7 +251,7 @@ func checkAcceptLoss(s storeScene) {
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
 	// Go back to the first stores, which lack the file b. The time in between is reported as lost.
-	s.Advance(time.Second) // this store has already consumed an AcceptLoss with the current time
+	s.AdvanceClock(time.Second) // this store has already consumed an AcceptLoss with the current time
 	first.AcceptLoss, first.LostParts = s.Now(), []string{gate.PartStore, gate.PartFiles}
 	s.start(first)
 	s.noError(s.read(s.shopSession(live)))
@@ -266,7 +266,7 @@ func checkAcceptLossIsScoped(s storeScene) {
 	withFiles.Revocations += "-lost"
 	withoutFiles := withFiles
 	noFiles(&withoutFiles)
-	s.FillStores(&withoutFiles)
+	s.CreateMissingStores(&withoutFiles)
 
 	s.wantStartRefused(withFiles, "Z/journal")
 	s.wantStartRefused(withoutFiles, "Z/journal+files")
@@ -346,9 +346,9 @@ func checkEmptiedStoreRefused(s storeScene) {
 
 // Without customers there is nothing to lose, so a start on new, empty stores succeeds.
 func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
-		s := storeScene{&scene{TB: t, World: w}, w.FillStores}
+		s := storeScene{&scene{TB: t, World: w}, w.CreateMissingStores}
 		s.vault = w.Vault(func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
 		s.start(s.configWith(noStores))
 	})
@@ -361,7 +361,7 @@ func TestSecondGateMustShareFileStorage(t *testing.T) {
 	newFiles := func(w *gatetest.World, c *gate.Config) {
 		c.Blobs = nil
 		c.Upstream = nil
-		w.FillStores(c)
+		w.CreateMissingStores(c)
 	}
 	for name, test := range map[string]struct {
 		atUpstream, ownJournal, ownFiles, acceptsLoss bool
@@ -375,15 +375,15 @@ func TestSecondGateMustShareFileStorage(t *testing.T) {
 		"the loss is accepted":      {ownJournal: true, ownFiles: true, acceptsLoss: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				w := gatetest.NewInBubble(t)
 				first := w.Vault(func(c *gate.Config) {
 					if test.atUpstream {
 						c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
 					}
-					w.FillStores(c)
+					w.CreateMissingStores(c)
 					newJournal(w, c)
-					c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.Exclusive
+					c.Rows = struct{ storage.Rows }{c.Rows} // hides storage.SingleProcessStore
 				})
 
 				c := first.Config

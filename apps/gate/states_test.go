@@ -78,8 +78,8 @@ func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 // down returns a step that takes the registry of the given ID offline, and advances the clock by the given duration.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
-		s.World.SetFault(id(s), gatetest.RegistryDown)
-		s.Advance(lasting)
+		s.World.SetFault(id(s), gatetest.RespondUnavailable)
+		s.AdvanceClock(lasting)
 	}
 }
 
@@ -170,14 +170,14 @@ var states = []struct {
 	{"provider's country away for 10 minutes", down(provider, 10*time.Minute),
 		outcomes{add: unreachable, deposit: unreachable, folder: unreachable}},
 	{"provider's country away for 2 hours", down(provider, 2*time.Hour), grantRefused(unreachable).and(outcomes{folder: unreachable})},
-	{"holder's country lies", func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RegistryLying) }, allButRevoking(grant.Unverifiable)},
+	{"holder's country lies", func(s *scene) { s.World.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) }, allButRevoking(grant.Unverifiable)},
 	{"country suspended", func(s *scene) { s.vault.Config.Trust.(*suspendable).suspended.Store(true) },
 		allButRevoking(grant.CountrySuspended)},
 	{"a restart while all countries are away", func(s *scene) {
 		for _, id := range []registry.ID{s.alice.ID, s.shop.ID, s.vault.ID} {
-			s.World.SetFault(id, gatetest.RegistryDown)
+			s.World.SetFault(id, gatetest.RespondUnavailable)
 		}
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 	}, allButRevoking(unreachable)},
 }
 
@@ -186,7 +186,7 @@ func TestAccessDecisionForEveryStateAndAction(t *testing.T) {
 	t.Parallel()
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} })
 				ctx := t.Context()
 				g := s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
@@ -229,8 +229,8 @@ func TestAccessDecisionForEveryStateAndAction(t *testing.T) {
 
 // A thief with the holder's phone replaces the passport's keys, and destroys the files. A recovery of the passport makes the
 // grants work again, and the gate's trash has the files.
-func TestPassportRecoveryAfterTheftRestoresGrantsAndFiles(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGrantsAndFilesAreRecoverableAfterDeviceTheft(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.giveGrant(nil)
@@ -247,8 +247,8 @@ func TestPassportRecoveryAfterTheftRestoresGrantsAndFiles(t *testing.T) {
 		s.wantReason(grant.KeyGone, s.read(s.shopSession(g)))
 
 		// Three days later, the thief begins an upload.
-		s.Advance(3 * day)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(3 * day)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		thief = s.vault.Client().As(stolen, vault.ScopeHolder)
 		content, sender := io.Pipe()
 		late := make(chan error)
@@ -278,7 +278,7 @@ func TestPassportRecoveryAfterTheftRestoresGrantsAndFiles(t *testing.T) {
 
 // A client assertion can be exchanged for a token only once. Even a second gate on the same store rejects a replay.
 func TestClientAssertionCannotBeReplayed(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		form := tokenForm(vault.ScopeOf(s.giveGrant(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
 		status := func() int {
@@ -288,23 +288,23 @@ func TestClientAssertionCannotBeReplayed(t *testing.T) {
 
 		s.equal("status of the first use", status(), http.StatusOK)
 		s.equal("status of the replay", status(), http.StatusUnauthorized)
-		sibling := s.vault.NewSiblingGate()
+		sibling := s.vault.StartAnotherGate()
 		s.vault.Serve(sibling)
 
 		for range 4 { // until well after the assertion has expired
-			s.noError(sibling.Sweep(t.Context()))
+			s.noError(sibling.RunMaintenance(t.Context()))
 			s.equal("status of a replay at the second gate", status(), http.StatusUnauthorized)
-			s.Advance(55 * time.Second)
+			s.AdvanceClock(55 * time.Second)
 		}
 	})
 }
 
 func TestTokenExpires(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		shop := s.shopSession(s.giveGrant(nil))
 		must(shop.Token(t.Context()))
-		s.Advance(gate.TokenLife)
+		s.AdvanceClock(gate.TokenLife)
 		answer, _ := s.send(shop, "GET", s.path+"/a.txt", "")
 		s.equal("HTTP status", answer.StatusCode, http.StatusUnauthorized)
 		s.equal("WWW-Authenticate", answer.Header.Get("WWW-Authenticate"), `Bearer realm="dcann", error="invalid_token"`)
@@ -312,7 +312,7 @@ func TestTokenExpires(t *testing.T) {
 }
 
 func TestTokenRequestForUnknownGrantSkipsRegistryLookup(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 		stranger := s.Company(nil)
@@ -325,12 +325,12 @@ func TestTokenRequestForUnknownGrantSkipsRegistryLookup(t *testing.T) {
 		}
 
 		s.equal("response", answers[0], answers[1])
-		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
+		s.equal("registry lookups", s.LookupCount(stranger.ID), 0)
 	})
 }
 
-func TestRateLimitsPerClientAddress(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRateLimitAppliesPerClientAddress(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()
 		g := s.giveGrant(nil)
@@ -338,11 +338,11 @@ func TestRateLimitsPerClientAddress(t *testing.T) {
 		// Limit the client's address to a single registry lookup.
 		s.vault.Config.LimitLoopback = true
 		s.vault.Config.Limits.LookupsPerSecond = 1e-6
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		must(s.Passport().SessionAt(s.vault).Token(ctx))
 		stranger := s.Passport()
 		s.wantReason(vault.RateLimited, errOf(stranger.SessionAt(s.vault).Token(ctx)))
-		s.equal("registry lookups", s.Lookups(stranger.ID), 0)
+		s.equal("registry lookups", s.LookupCount(stranger.ID), 0)
 
 		holder := s.holder()
 		s.noError(s.read(holder)) // an existing customer's record is cached, so it needs no lookup
@@ -351,7 +351,7 @@ func TestRateLimitsPerClientAddress(t *testing.T) {
 
 		// Limit the client's address to a single request. Revocations are exempt from the limit.
 		s.vault.Config.Limits.RequestsPerSecond = 1e-6
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		s.noError(s.read(holder))
 		s.wantReason(vault.RateLimited, s.read(holder))
 		s.noError(errOf(holder.Revoke(ctx, g.Name)))
@@ -359,7 +359,7 @@ func TestRateLimitsPerClientAddress(t *testing.T) {
 }
 
 func TestDiscoverRejectsGateOfAnotherProvider(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		impostor := s.Provider(s.vault.URL)
 		s.wantReason(vault.WrongGate, errOf(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
@@ -368,7 +368,7 @@ func TestDiscoverRejectsGateOfAnotherProvider(t *testing.T) {
 
 // When the provider registers a new URL, the running gate serves under it without a restart.
 func TestGateAdoptsNewEndpointURLWithoutRestart(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
 		s.vault.URL += "people/data/"

@@ -16,13 +16,13 @@ import (
 // These tests send what stock JWT libraries and generated clients send.
 
 func TestGrantWithHighSSignatureIsNormalisedToLowS(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		signer := s.alice.AddKey("p256", registry.UseGrant, jws.ES256)
 		s.alice.Update()
 		s.ExpireCaches()
 		g := must(s.DraftGrant(s.vault, s.shop, s.path).Sign(signer))
-		high := testkit.HighS(must(jws.Parse([]byte(g.Text()), len(g.Text()))))
+		high := testkit.WithHighSSignature(must(jws.Parse([]byte(g.Text()), len(g.Text()))))
 
 		answer, body := s.send(s.holder(), "POST", vault.PathGrants, high, "Content-Type", "application/jwt")
 		s.equal("status of the deposit, with "+body, answer.StatusCode, http.StatusCreated)

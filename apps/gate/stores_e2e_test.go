@@ -28,7 +28,7 @@ import (
 
 // Two gates share only a PostgreSQL server and an S3 bucket. Requests alternate between them, as behind a load balancer.
 func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
-	endpoint := storagetest.S3(t)
+	endpoint := storagetest.StartS3(t)
 	database := storagetest.Postgres(t)
 	connect := func(t *testing.T, c *gate.Config, url string) {
 		rows := must(postgres.Open(t.Context(), url))
@@ -49,7 +49,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 			url := database(t)
 			s := sceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
 			connect(t, &s.vault.Config, url)
-			gates := [2]*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
+			gates := [2]*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()}
 			s.roundRobin(gates)
 			test(s, gates)
 		})
@@ -179,15 +179,15 @@ func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	s.noError(gates[1].Backup(s.Context(), &backup, true))
 	c := &s.vault.Config
 	c.Rows, c.Blobs = nil, nil
-	s.FillStores(c)
+	s.CreateMissingStores(c)
 	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{})))
-	s.vault.Serve(s.vault.NewSiblingGate())
+	s.vault.Serve(s.vault.StartAnotherGate())
 	s.ExpireCaches() // assertions from before a restore are refused
 	s.noError(s.read(s.holder()))
 }
 
 func TestRevocationSurvivesPostgresFailover(t *testing.T) {
-	pair := storagetest.PostgresPair(t)
+	pair := storagetest.StartPrimaryAndStandby(t)
 	rows := must(postgres.Open(t.Context(), pair.URL))
 	t.Cleanup(func() { rows.Close() })
 	s := sceneIn(gatetest.New(t), func(c *gate.Config) {
@@ -210,7 +210,7 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	})
 
 	s.wantReason(grant.Revoked, err)
-	s.Advance(3 * time.Second)
+	s.AdvanceClock(3 * time.Second)
 
 	// The gate reports to the holder one period in which writes may have been lost.
 	s.equal("lost spans", len(s.lostSpans()), 1)
@@ -233,7 +233,7 @@ func TestInvitationCodeIsSingleUseOnPostgres(t *testing.T) {
 
 	s := sceneIn(gatetest.New(t), connect)
 	connect(&s.vault.Config)
-	s.roundRobin([2]*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()})
+	s.roundRobin([2]*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()})
 	for _, folder := range folders {
 		checkCodeWorksOnce(s, folder)
 	}

@@ -18,7 +18,7 @@ import (
 
 // A gate can store its files on an upstream WebDAV server. Listings report the files that the gate cannot serve as omitted.
 func TestGateInFrontOfWebDAVServer(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		behind := upstreamOf(t, webDAV(root))
 		quirksOf(t, behind)

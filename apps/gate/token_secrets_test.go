@@ -54,7 +54,7 @@ func (s *scene) wantToken(token string, status int) {
 }
 
 func TestNewStoreAcceptsNoPermanentTokenSecret(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		s.equal("store format", formatOf(s.scene, s.rows), 3)
 		s.wantSecret(s.storedSecrets().Secret, http.StatusUnauthorized)
@@ -64,15 +64,15 @@ func TestNewStoreAcceptsNoPermanentTokenSecret(t *testing.T) {
 
 // Two gates issue tokens in turn, for over two hours. Each token must work at both gates, at once and four minutes later.
 func TestTokenSecretRotatesWithoutFailingRequests(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		gates := []*gate.Gate{s.vault.Gate, s.vault.NewSiblingGate()}
+		gates := []*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()}
 		first := s.currentSecret()
 		seen := map[string]bool{}
 
 		last := must(s.holder().Token(t.Context())).AccessToken
 		for i := range 32 {
-			s.Advance(4 * time.Minute)
+			s.AdvanceClock(4 * time.Minute)
 			s.vault.Serve(gates[i%2])
 			token := must(s.holder().Token(t.Context())).AccessToken
 			seen[string(s.storedSecrets().Tokens[0].Key)] = true
@@ -93,10 +93,10 @@ func TestTokenSecretRotatesWithoutFailingRequests(t *testing.T) {
 func TestRetiredTokenSecretIsRejectedByAllGates(t *testing.T) {
 	for name, prepare := range map[string]func(*journalScene) (end func()){
 		"65 minutes without a sign-in": func(s *journalScene) func() {
-			return func() { s.Advance(65 * time.Minute) }
+			return func() { s.AdvanceClock(65 * time.Minute) }
 		},
 		"the provider's command": func(s *journalScene) func() {
-			return func() { s.noError(s.vault.Gate.RotateSecret(s.Context())) }
+			return func() { s.noError(s.vault.Gate.RotateTokenSecret(s.Context())) }
 		},
 		"a stolen sign key": func(s *journalScene) func() {
 			s.vault.AddKey("spare", registry.UseSign, jws.Ed25519)
@@ -110,14 +110,14 @@ func TestRetiredTokenSecretIsRejectedByAllGates(t *testing.T) {
 		"a rollback to before the command": func(s *journalScene) func() {
 			rollBack := s.snapshot()
 			return func() {
-				s.noError(s.vault.Gate.RotateSecret(s.Context()))
+				s.noError(s.vault.Gate.RotateTokenSecret(s.Context()))
 				rollBack(withReconnect)
 				s.checkForRollback()
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
 				a := s.vault.Gate
 				leaked := s.currentSecret()
@@ -147,18 +147,18 @@ func TestRetiredTokenSecretIsRejectedByAllGates(t *testing.T) {
 func (s *journalScene) lowerFormat() []byte {
 	s.noError(s.vault.Gate.Close())
 	s.noError(rows.NewStore(s.rows).Update(s.Context(), rows.KeyGate, func(t *rows.Txn) error {
-		var row rows.Gate
+		var row rows.StoreInfo
 		t.Get(rows.KeyGate, &row)
-		t.Put(rows.KeyGate, rows.Gate{Format: rows.FormatFirst, Provider: row.Provider, Secret: row.Secret})
+		t.Put(rows.KeyGate, rows.StoreInfo{Format: rows.FormatFirst, Provider: row.Provider, Secret: row.Secret})
 		return nil
 	}))
 	return s.storedSecrets().Secret
 }
 
-func TestStartupInvalidatesLegacyPermanentTokenSecret(t *testing.T) {
+func TestStartupInvalidatesTokenSecretOfEarlierRelease(t *testing.T) {
 	for name, readOnly := range map[string]bool{"writable": false, "read-only": true} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newJournalScene(t, nil)
 				history := must(s.vault.Gate.Timeline(t.Context()))
 				permanent := s.lowerFormat()
@@ -183,7 +183,7 @@ func TestStartupInvalidatesLegacyPermanentTokenSecret(t *testing.T) {
 }
 
 func TestStoreFormatUpgradeIsRetriedAfterFullDisk(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		permanent := s.lowerFormat()
 
@@ -199,7 +199,7 @@ func TestStoreFormatUpgradeIsRetriedAfterFullDisk(t *testing.T) {
 }
 
 func TestBackupOmitsTokenSecret(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		secret := s.currentSecret()
 		var backup bytes.Buffer
@@ -210,7 +210,7 @@ func TestBackupOmitsTokenSecret(t *testing.T) {
 		t.Cleanup(func() { restored.Close() })
 		s.noError(errOf(gate.Restore(t.Context(), &backup, restored, nil, gate.RestoreOptions{})))
 		s.vault.Config.Rows = restored
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		s.wantSecret(secret, http.StatusUnauthorized)
 		s.noError(s.read(s.holder()))
 	})

@@ -23,10 +23,10 @@ const smallFile = 16 << 10
 // Between chunks it rechecks the access (RunDueChecks), and stops if the grant was revoked. It turns every error status into a Go
 // error, so that the router responds in the gate's own error format.
 type transfer struct {
-	*call                        // the request, the real ResponseWriter w, and the status and number of bytes sent so far
-	uploads.Monitor              // decides when the next check is due
-	begin           func() error // runs before a successful response, such as to store a receipt; may be nil
-	err             error        // the first failure; nothing is sent after it
+	*call                                // the request, the real ResponseWriter w, and the status and number of bytes sent so far
+	uploads.TransferMonitor              // decides when the next check is due
+	begin                   func() error // runs before a successful response, such as to store a receipt; may be nil
+	err                     error        // the first failure; nothing is sent after it
 }
 
 func (t *transfer) Header() http.Header { return t.w.Header() }

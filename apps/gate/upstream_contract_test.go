@@ -205,11 +205,11 @@ func (c *contractServer) count(prefix string) (n int) {
 	return n
 }
 
-func TestUpstreamCheckReportsEachContractViolation(t *testing.T) {
+func TestUpstreamCheckDetectsEachContractViolation(t *testing.T) {
 	t.Parallel()
 	for _, mistake := range append(slices.Sorted(maps.Keys(mistakes)), "") {
 		t.Run(cmp.Or(mistake, "none"), func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				server := &contractServer{mistake: mistake, recursive: true, files: map[string]string{"/s/a": "a customer's"}}
 				var failures error
 				var notes string
@@ -297,7 +297,7 @@ func TestFaultyUpstreamCausesNoDataLossInMoveOrErasure(t *testing.T) {
 		}
 		for _, recursive := range []bool{true, false} {
 			t.Run(fmt.Sprint(mistake, ", recursive ", recursive), func(t *testing.T) {
-				gatetest.Bubble(t, func(t *testing.T) {
+				gatetest.RunInSynctest(t, func(t *testing.T) {
 					s, server := newContractScene(t, mistake, recursive)
 					if mistake == noFolders || mistake == onlyRoot { // such a server would never have reported the folder
 						s.noError(s.vault.Config.Rows.Update(t.Context(), forgetFolder(s.path)))
@@ -325,7 +325,7 @@ func checkMoveIsRefused(s *scene, mistake string) {
 	}
 
 	s.noError(s.read(s.shopSession(s.giveGrant(nil))))
-	s.Advance(10 * time.Second)
+	s.AdvanceClock(10 * time.Second)
 	warned := strings.Contains(fmt.Sprint(warningsOf(s.vault.Gate.Checks(ctx))), "run dcann gate check")
 	s.equal("a warning of the failed test", warned, mistake != noFolders)
 }
@@ -347,13 +347,13 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 	}
 
 	server.with(func() { clear(server.files) })
-	s.equal("confirmed folders", fmt.Sprint(must(customers.ConfirmDeleted(ctx, s.alice.ID))), "["+s.path+"/]")
+	s.equal("confirmed folders", fmt.Sprint(must(customers.ConfirmFoldersDeleted(ctx, s.alice.ID))), "["+s.path+"/]")
 	s.noError(errOf(customers.Erase(ctx, s.alice.ID)))
 	s.equal("rows of the folder", rowsWith(s.vault.Config.Rows, s.path+"/"), "")
 }
 
-func TestMoveTestsUpstreamOnceAndDeletesFilesIndividually(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestMoveProbesUpstreamOnceAndDeletesFilesIndividually(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		s.equal("copied files", must(s.moveAway()), aliceFiles(""))
 		s.equal("files after the move", server.count("/"), 0)
@@ -370,7 +370,7 @@ func TestMoveTestsUpstreamOnceAndDeletesFilesIndividually(t *testing.T) {
 // A small folder can move immediately. A large one must wait for the full upstream test, which outlasts the request that starts
 // it.
 func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})
 		small.equal("copied files", must(small.moveAway()), 1)
 
@@ -382,7 +382,7 @@ func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 
 // An upstream that passed the quick test, when a small folder was deleted, still needs the full test before a large folder moves.
 func TestLargeFolderNeedsFullTestOfUpstream(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
 		other := must(s.holder().Place(t.Context(), "other", ""))
 		s.noError(s.holder().DeletePlace(t.Context(), "other", other.Path))
@@ -410,7 +410,7 @@ func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
 	t.Parallel()
 	for _, room := range []int{0, 50} {
 		t.Run(fmt.Sprint("room for ", room), func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s, server := newContractScene(t, "", true)
 				server.fillUp(aliceFiles("") + room)
 				copied, err := s.moveAway()
@@ -428,7 +428,7 @@ func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
 
 // Deleting the folder frees enough space for the upstream test, which the gate needs to confirm the deletion.
 func TestHolderCanDeleteFolderOnFullUpstream(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
 		server.with(func() { server.mistake = "" })
 		server.fillUp(aliceFiles(stopsAt1000) + 10)
@@ -438,7 +438,7 @@ func TestHolderCanDeleteFolderOnFullUpstream(t *testing.T) {
 }
 
 func TestMoveSucceedsIfUpstreamAllowsOnlyCustomerFolders(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		server.with(func() {
 			server.refuses = func(_, path string) int {
@@ -460,7 +460,7 @@ func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				server := &contractServer{files: map[string]string{}}
 				s := newUpstreamScene(t, server)
 				perSecond := map[int64]int{}
@@ -482,21 +482,21 @@ func TestMoveAtUpstreamWithRateLimit(t *testing.T) {
 }
 
 func TestEraseSucceedsAfterUpstreamRepairWithoutRestart(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, keepsFiles, true)
 		customers := s.vault.Gate.Customers()
 		s.wantReason(vault.UpstreamFailed, s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.errorIs(errOf(customers.Erase(t.Context(), s.alice.ID)), gate.ErrFilesMayRemain)
 
 		server.with(func() { server.mistake = "" })
-		s.Advance(time.Minute)
+		s.AdvanceClock(time.Minute)
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 		s.equal("files after the erase", server.count("/s/"), 0)
 	})
 }
 
 func TestGateServesFilesFromUpstreamWithoutFolderListings(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &contractServer{mistake: noFolders, files: map[string]string{}})
 		customers := s.vault.Gate.Customers()
 		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
@@ -504,7 +504,7 @@ func TestGateServesFilesFromUpstreamWithoutFolderListings(t *testing.T) {
 		s.noError(s.put("2026/März.txt", "c"))
 		s.wantReason(vault.FilesRemain, s.holder().DeletePlace(t.Context(), "purchases", s.path))
 		s.noError(s.holder().DeletePlace(t.Context(), "purchases", s.path))
-		s.equal("folders confirmed before the erase", len(must(customers.ConfirmDeleted(t.Context(), s.alice.ID))), 0)
+		s.equal("folders confirmed before the erase", len(must(customers.ConfirmFoldersDeleted(t.Context(), s.alice.ID))), 0)
 
 		_, err := customers.Erase(t.Context(), s.alice.ID)
 		s.errorIs(err, gate.ErrFilesMayRemain)
@@ -513,7 +513,7 @@ func TestGateServesFilesFromUpstreamWithoutFolderListings(t *testing.T) {
 		// The folder cannot be assigned to another customer until the provider confirms that its files are deleted.
 		bob := s.Passport().ID
 		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path)))
-		must(customers.ConfirmDeleted(t.Context(), s.alice.ID))
+		must(customers.ConfirmFoldersDeleted(t.Context(), s.alice.ID))
 		must(s.vault.Gate.AddFolder(t.Context(), bob, "purchases", s.path))
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 	})

@@ -14,7 +14,7 @@ import (
 )
 
 // An upstream with a harmless quirk must still pass "dcann gate check", a move and an erasure. The check must report the quirk.
-func TestQuirkyUpstreamPassesCheckMoveAndErasure(t *testing.T) {
+func TestHarmlessUpstreamQuirksAreTolerated(t *testing.T) {
 	t.Parallel()
 	for quirk, note := range map[string]string{
 		refusesPercent: `"5% more.txt"`,
@@ -24,7 +24,7 @@ func TestQuirkyUpstreamPassesCheckMoveAndErasure(t *testing.T) {
 		bareETags:      "lack quotes",
 	} {
 		t.Run(quirk, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				server := &contractServer{mistake: quirk, files: map[string]string{}}
 				s := newUpstreamScene(t, server)
 				var notes string
@@ -50,7 +50,7 @@ func TestQuirkyUpstreamPassesCheckMoveAndErasure(t *testing.T) {
 
 // A wallet sends If-Match with the ETag exactly as it received it, even with a proxy's "-gzip" suffix or without quotes.
 func TestIfMatchAcceptsUnquotedAndGzipSuffixedETags(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		gzipped := func(etag string) string { return strings.TrimSuffix(etag, `"`) + `-gzip"` }
 		for _, c := range []struct {
 			*scene
@@ -71,7 +71,7 @@ func TestIfMatchAcceptsUnquotedAndGzipSuffixedETags(t *testing.T) {
 }
 
 func TestMoveCannotFinishWhileUncopiedFilesRemain(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, "", true)
 		ctx := t.Context()
 		end := func(as *vault.Session, copied vault.Copied, names ...string) error {
@@ -95,7 +95,7 @@ func TestMoveCannotFinishWhileUncopiedFilesRemain(t *testing.T) {
 // A folder that may still hold files after a move stays reserved for its former customer, even if the operator tries to unassign
 // it.
 func TestFolderWithLeftoverFilesCannotBeUnassigned(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		server := &contractServer{mistake: hidesDotFiles, recursive: true, files: map[string]string{}}
 		s := newJournalScene(t, upstreamOf(t, server))
 		server.with(func() { server.files["/"+s.path+"/.hidden"] = "x" })
@@ -107,8 +107,8 @@ func TestFolderWithLeftoverFilesCannotBeUnassigned(t *testing.T) {
 	})
 }
 
-func TestFolderWithLeftoverFilesIsStillReservedAfterRollback(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRollbackDoesNotReleaseFolderWithLeftoverFiles(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		server := &contractServer{mistake: hidesDotFiles, recursive: true, files: map[string]string{}}
 		s := newJournalScene(t, upstreamOf(t, server))
 		ctx := t.Context()
@@ -118,8 +118,8 @@ func TestFolderWithLeftoverFilesIsStillReservedAfterRollback(t *testing.T) {
 		rollBack(withReconnect)
 		s.checkForRollback()
 
-		s.Advance(30 * 24 * time.Hour)
-		s.noError(s.vault.Gate.Sweep(ctx))
+		s.AdvanceClock(30 * 24 * time.Hour)
+		s.noError(s.vault.Gate.RunMaintenance(ctx))
 		s.equal("orphans", fmt.Sprint(must(s.vault.Gate.Orphans(ctx, ""))), "[]")
 		_, err := s.vault.Gate.AddFolder(ctx, s.Passport().ID, "purchases", s.path)
 		s.equal("the folder is reserved", errors.Is(err, vault.Conflict) && strings.Contains(err.Error(), "earlier customer"), true)

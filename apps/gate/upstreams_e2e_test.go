@@ -25,7 +25,7 @@ func TestUpstreamContract(t *testing.T) {
 		{name: "Apache", start: storagetest.ApacheWebDAV, habits: []string{"labels .gz", "deletes a folder"}},
 		{name: "sabre", start: storagetest.SabreWebDAV},
 		{name: "rclone", start: storagetest.RcloneWebDAV, habits: []string{`"CASE"`}},
-		{name: "Solid", start: storagetest.Solid, habits: []string{`"a:b"`}},
+		{name: "Solid", start: storagetest.StartSolidServer, habits: []string{`"a:b"`}},
 	} {
 		t.Run(server.name, func(t *testing.T) {
 			t.Parallel()

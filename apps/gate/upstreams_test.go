@@ -210,8 +210,8 @@ func checkRevisions(s *scene) {
 	s.equal("remaining rows", rowsWith(s.vault.Config.Rows, first.Series), "")
 }
 
-func TestFileRevisionIsHolderOnlyAndRemovedByErasure(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestFileRevisionIsVisibleOnlyToHolderAndErasable(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, webDAV(t.TempDir()))
 		revision := s.revision(s.holder(), "a.txt")
 		s.equal("revision number", revision.Number, int64(1))
@@ -222,8 +222,8 @@ func TestFileRevisionIsHolderOnlyAndRemovedByErasure(t *testing.T) {
 	})
 }
 
-func TestFileRevisionsRestartAfterUpstreamEditOrRestore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRevisionNumberIsResetAfterUpstreamEditOrRestore(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		edits := make(chan string, 1)
 		server := webDAV(root)
@@ -251,7 +251,7 @@ func TestFileRevisionsRestartAfterUpstreamEditOrRestore(t *testing.T) {
 		s.noError(s.vault.Gate.Backup(t.Context(), &backup, false))
 		s.restart(func(c *gate.Config) {
 			empty := gate.Config{}
-			s.FillStores(&empty)
+			s.CreateMissingStores(&empty)
 			c.Rows = empty.Rows
 			must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{}))
 		})
@@ -272,7 +272,7 @@ func checkUpstreamOutage(s *scene) {
 	s.equal("a write's outcome is unknown", cause.Of(s.put("a.txt", "x")) == cause.OutcomeUnknown, true)
 	s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)
 
-	s.Advance(10 * time.Second)
+	s.AdvanceClock(10 * time.Second)
 	if warnings := warningsOf(s.vault.Gate.Checks(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
 		s.Errorf("the warnings are %q, want one of the upstream", warnings)
 	}
@@ -285,7 +285,7 @@ func newInterceptedScene(t *testing.T, through func(w http.ResponseWriter, r *ht
 }
 
 func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var down atomic.Bool
 		s := newInterceptedScene(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
 			if down.Load() {
@@ -298,13 +298,13 @@ func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
 		down.Store(true)
 		checkUpstreamOutage(s)
 		down.Store(false)
-		s.Advance(10 * time.Second)
+		s.AdvanceClock(10 * time.Second)
 		s.equal("warnings after the outage", len(warningsOf(s.vault.Gate.Checks(s.Context()))), 0)
 	})
 }
 
 func TestUploadFailsIfUpstreamTruncatesIt(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, moves := range []bool{true, false} {
 			// The server stores only five bytes. The gate can protect an existing file only if the server supports MOVE.
 			s := newInterceptedScene(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
@@ -332,7 +332,7 @@ func TestUploadFailsIfUpstreamTruncatesIt(t *testing.T) {
 }
 
 func TestUndeleteIsNotAdvertisedWithUpstream(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		own := newScene(t, nil).vault.Client()
 		proxy := newUpstreamScene(t, webDAV(t.TempDir())).vault.Client()
 		if !own.Has(vault.FeatureDeleted) {

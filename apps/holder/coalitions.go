@@ -22,9 +22,9 @@ type Coalitions struct {
 	record      *record
 	parties     *parties
 	grants      *Grants
-	revocations *Revocations
+	revocations *GrantRevoker
 	vaults      *Vaults
-	edits       *Edits
+	edits       *StrandEditor
 	consent     *Consent
 }
 
@@ -99,7 +99,7 @@ func (co *Coalitions) usableGrant(ctx context.Context, c *compare.Coalition, str
 	err = endEach(grants, func(g *Grant) error {
 		switch {
 		case g.Grantee != c.ID || !g.names(strand) || !co.grants.store.toRevoke(g):
-		case found == nil && g.Status == vault.Live && c.WouldCount(g.grant, co.device.now()):
+		case found == nil && g.Status == vault.Live && c.IsGrantEligible(g.grant, co.device.now()):
 			found = g
 		default:
 			return co.revocations.awaitingVault().revokeOne(ctx, g)
@@ -138,7 +138,7 @@ func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.Coalition) (_ c
 	grants, err := co.grants.at(ctx, d.Strand.Provider)
 	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
 	counts = slices.ContainsFunc(grants,
-		func(g *Grant) bool { return g.Status == vault.Live && c.WouldCount(g.grant, co.device.now()) })
+		func(g *Grant) bool { return g.Status == vault.Live && c.IsGrantEligible(g.grant, co.device.now()) })
 	answer, _ := c.Questions.ParseAnswer(text) // nil if the file answers other questions
 	return answer, counts, err
 }

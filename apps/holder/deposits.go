@@ -22,7 +22,7 @@ type deposits struct {
 	device      *Device
 	store       *grantStore
 	grants      *Grants
-	revocations *Revocations
+	revocations *GrantRevoker
 }
 
 type depositNote struct {

@@ -71,17 +71,17 @@ type Device struct {
 type Passport struct {
 	Receipts    *Receipts
 	Grants      *Grants
-	Revocations *Revocations
+	Revocations *GrantRevoker
 	Vaults      *Vaults
 	Trash       *Trash
-	Links       *Links
+	Links       *IdentityLinks
 	Consent     *Consent
-	Successors  *Successors
-	Edits       *Edits
-	Moves       *Moves
-	Exports     *Exports
-	Rescues     *Rescues
-	Closing     *Closing
+	Successors  *GrantReplacer
+	Edits       *StrandEditor
+	Moves       *StrandMover
+	Exports     *Exporter
+	Rescues     *StrandRescuer
+	Closing     *PassportCloser
 	Coalitions  *Coalitions
 	Recovery    *Recovery
 }
@@ -123,17 +123,17 @@ func newPassport(rec *record) *Passport {
 	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
 	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, &formerFolders{device: dev, record: rec}, map[registry.ID]bool{},
 		nil, listing{}}
-	p.Revocations = &Revocations{device: dev, record: rec, gates: gs, store: store, grants: p.Grants}
+	p.Revocations = &GrantRevoker{device: dev, record: rec, gates: gs, store: store, grants: p.Grants}
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
 	p.Trash = &Trash{dev, rec, gs, p.Vaults}
-	p.Links = &Links{dev, rec, orgs, p.Vaults}
+	p.Links = &IdentityLinks{dev, rec, orgs, p.Vaults}
 	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults, &deposits{dev, store, p.Grants, p.Revocations}}
-	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
-	p.Edits = &Edits{dev, rec, p.Grants, p.Vaults, p.Successors}
-	p.Moves = &Moves{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
-	p.Exports = &Exports{dev, rec, gs, store, p.Receipts, p.Grants, p.Trash, nil}
-	p.Rescues = &Rescues{dev, rec, orgs, gs, store, p.Receipts, p.Grants, p.Vaults, p.Successors}
-	p.Closing = &Closing{dev, rec, orgs, gs, p.Grants, p.Revocations, p.Exports}
+	p.Successors = &GrantReplacer{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
+	p.Edits = &StrandEditor{dev, rec, p.Grants, p.Vaults, p.Successors}
+	p.Moves = &StrandMover{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
+	p.Exports = &Exporter{dev, rec, gs, store, p.Receipts, p.Grants, p.Trash, nil}
+	p.Rescues = &StrandRescuer{dev, rec, orgs, gs, store, p.Receipts, p.Grants, p.Vaults, p.Successors}
+	p.Closing = &PassportCloser{dev, rec, orgs, gs, p.Grants, p.Revocations, p.Exports}
 	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Edits, p.Consent}
 	p.Recovery = &Recovery{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Trash, p.Links, p.Successors}
 	return p
@@ -218,7 +218,7 @@ func (dev *Device) operationsInCachedProof(id registry.ID) (all []registry.Accep
 }
 
 // clocks compares this machine's clock with the registry's.
-func (dev *Device) clocks() skew.Reading { return skew.Read(dev.Wallet.Now(), dev.Client) }
+func (dev *Device) clocks() skew.Reading { return skew.CompareClocks(dev.Wallet.Now(), dev.Client) }
 
 // now returns the time corrected for clock skew. Use it for timestamps that other parties set or check: requests,
 // sign-ins, links and grants. Use Wallet.Now, the local clock, for the age of proofs and to date operations and the

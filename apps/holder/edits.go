@@ -12,19 +12,19 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Edits changes the settings of strands, and handles the grants that a change affects.
-type Edits struct {
+// StrandEditor changes the settings of strands, and handles the grants that a change affects.
+type StrandEditor struct {
 	device     *Device
 	record     *record
 	grants     *Grants
 	vaults     *Vaults
-	successors *Successors
+	successors *GrantReplacer
 }
 
 // Edit changes the classes, tags or visibility of a strand. A grant keeps working if it covers all of the strand's new
 // classes. edit receives the strand from the latest record, so that another device's recent changes are preserved.
 // A change of visibility ends the strand's open grants. The other strands of those grants stay open.
-func (ed *Edits) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
+func (ed *StrandEditor) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
 	d, err := ed.record.strand(name)
 	if err != nil {
 		return Strand{}, err
@@ -68,7 +68,7 @@ func (ed *Edits) Edit(ctx context.Context, name string, edit func(*registry.Stra
 }
 
 // confirmClasses prompts for confirmation if one of the strand's grants would not cover its new classes.
-func (ed *Edits) confirmClasses(ctx context.Context, strand registry.Strand, class []string) error {
+func (ed *StrandEditor) confirmClasses(ctx context.Context, strand registry.Strand, class []string) error {
 	if slices.Equal(strand.Class, class) {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (ed *Edits) confirmClasses(ctx context.Context, strand registry.Strand, cla
 
 // keepOthersOpen replaces each open grant that covers the strand with a grant for only its other public strands, if there are
 // any.
-func (ed *Edits) keepOthersOpen(ctx context.Context, strand registry.Strand) error {
+func (ed *StrandEditor) keepOthersOpen(ctx context.Context, strand registry.Strand) error {
 	grants, err := ed.grants.at(ctx, strand.Provider)
 	if err != nil && !ed.grants.runsNoGate(strand.Provider, err) {
 		return err
@@ -113,7 +113,7 @@ func (ed *Edits) keepOthersOpen(ctx context.Context, strand registry.Strand) err
 		if others == nil {
 			continue
 		}
-		if _, err := ed.successors.succeed(ctx, g, g.Provider, unique(others)); err != nil && !LacksOnlyReceipt(err) {
+		if _, err := ed.successors.succeed(ctx, g, g.Provider, unique(others)); err != nil && !IsRevokedWithoutReceipt(err) {
 			return err
 		}
 	}
@@ -121,7 +121,7 @@ func (ed *Edits) keepOthersOpen(ctx context.Context, strand registry.Strand) err
 }
 
 // askToAccept warns the holder that a changed strand has no endpoint until its provider, which runs no gate, accepts it again.
-func (ed *Edits) askToAccept(name string) {
+func (ed *StrandEditor) askToAccept(name string) {
 	d, _ := ed.record.strand(name) // update has just found it
 	ed.device.say("WARNING: %v", advice.AcceptanceNeeded.Wrap(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),
 		ed.device.Owner.Passport, d.Text))

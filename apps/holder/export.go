@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// CopySummary describes an exported copy of the holder's data.
-type CopySummary struct {
+// ExportSummary describes an exported copy of the holder's data.
+type ExportSummary struct {
 	File    string    `json:"file"`
 	Made    time.Time `json:"made"`
 	Whole   bool      `json:"whole"` // every vault responded, and every file was read
@@ -32,16 +32,16 @@ type CopySummary struct {
 
 // copyNote is the content of copy.json.
 type copyNote struct {
-	V    int          `json:"v"`
-	Last *CopySummary `json:"last"`
+	V    int            `json:"v"`
+	Last *ExportSummary `json:"last"`
 
 	Deleted map[string]time.Time `json:"deleted,omitempty"` // fileKey -> time at which this device deleted the file
 }
 
 func copyNotePath(dir wallet.Dir) string { return walletdir.Path(dir, "copy.json") }
 
-// LastCopy returns the summary of the last copy that this device has exported, or nil.
-func LastCopy(dir wallet.Dir) (*CopySummary, error) {
+// LastExport returns the summary of the last copy that this device has exported, or nil.
+func LastExport(dir wallet.Dir) (*ExportSummary, error) {
 	note, err := readCopyNote(dir)
 	return note.Last, err
 }
@@ -66,8 +66,8 @@ func FormatAge(made, now time.Time) string {
 	}
 }
 
-// Exports writes a copy of the holder's data (FORMAT.md, "The holder's copy").
-type Exports struct {
+// Exporter writes a copy of the holder's data (FORMAT.md, "The holder's copy").
+type Exporter struct {
 	device   *Device
 	record   *record
 	gates    *gates
@@ -101,7 +101,7 @@ type export struct {
 // path has data that a vault seems to have lost, the new copy is saved under another name. In all these cases, Export returns
 // both a result and an error. If the new copy is incomplete and is a subset of the existing one, Export discards it and returns
 // no result.
-func (ex *Exports) Export(ctx context.Context, path string) (*CopySummary, error) {
+func (ex *Exporter) Export(ctx context.Context, path string) (*ExportSummary, error) {
 	e, err := ex.begin(path)
 	if err != nil {
 		return nil, err
@@ -129,7 +129,7 @@ func (ex *Exports) Export(ctx context.Context, path string) (*CopySummary, error
 }
 
 // begin starts an export. It fails if path exists and is not a copy of this passport.
-func (ex *Exports) begin(path string) (e *export, err error) {
+func (ex *Exporter) begin(path string) (e *export, err error) {
 	e = &export{path: path}
 	if older, err := ex.openOlder(path); err == nil {
 		older.Close()
@@ -143,7 +143,7 @@ func (ex *Exports) begin(path string) (e *export, err error) {
 }
 
 // write fills and commits a copy. After an error, no file has changed.
-func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*CopySummary, error) {
+func (ex *Exporter) write(ctx context.Context, e *export, sources []source) (*ExportSummary, error) {
 	for _, from := range sources {
 		if err := ex.addStrand(ctx, e, from); err != nil {
 			return nil, err
@@ -156,7 +156,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 		return nil, err
 	}
 
-	made := &CopySummary{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
+	made := &ExportSummary{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
 	made.File, _ = filepath.Abs(e.path)           // cannot fail: the file was just written, so the working directory exists
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // a damaged note is replaced
 	for _, s := range e.Strands {
@@ -180,7 +180,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 }
 
 // addStrand copies a vault folder. Vault failures are recorded in e.gaps. It returns only local errors.
-func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error {
+func (ex *Exporter) addStrand(ctx context.Context, e *export, from source) error {
 	s := &copyfile.Strand{Strand: from.Strand}
 	s.ID = from.as
 	e.Strands = append(e.Strands, s)
@@ -235,7 +235,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 
 // list returns the files in a vault folder, and the number of entries that the vault omitted because of unsupported
 // names.
-func (ex *Exports) list(ctx context.Context, at registry.Strand,
+func (ex *Exporter) list(ctx context.Context, at registry.Strand,
 	s *copyfile.Strand) (place folder, files []vault.Item, omitted int, err error) {
 	place, err = ex.gates.folder(ctx, at)
 	if err == nil {
@@ -250,7 +250,7 @@ func (ex *Exports) list(ctx context.Context, at registry.Strand,
 }
 
 // addFile copies one file. unread is an error from the vault, and err is a local error.
-func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, from folder, f vault.Item) (unread, err error) {
+func (ex *Exporter) addFile(ctx context.Context, e *export, s *copyfile.Strand, from folder, f vault.Item) (unread, err error) {
 	answer, unread := from.open(ctx, f)
 	if unread != nil {
 		return unread, nil
@@ -267,7 +267,7 @@ func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, f
 }
 
 // addGrants adds all grants that the vaults list or the wallet has saved, with their receipts.
-func (ex *Exports) addGrants(ctx context.Context, e *export) error {
+func (ex *Exporter) addGrants(ctx context.Context, e *export) error {
 	if err := ex.store.open(); err != nil {
 		return err
 	}

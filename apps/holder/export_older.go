@@ -19,7 +19,7 @@ import (
 )
 
 // openOlder opens the existing copy at path. The error is fs.ErrNotExist if there is no such file.
-func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
+func (ex *Exporter) openOlder(path string) (*copyfile.Reader, error) {
 	if _, err := os.Lstat(path); err != nil {
 		return nil, fs.ErrNotExist
 	}
@@ -35,16 +35,16 @@ func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
 // commit moves the new copy to its final name. Data that only the older copy has is preserved, unless the holder is
 // known to have deleted or overwritten it. If there is evidence of data loss, the older copy keeps its name, and e.path
 // changes. An incomplete optional copy is discarded if it has only a subset of the older copy.
-func (ex *Exports) commit(ctx context.Context, e *export) error {
-	var lack copyfile.Difference
+func (ex *Exporter) commit(ctx context.Context, e *export) error {
+	var lack copyfile.MissingData
 	var replaced string // the archive of the older files that the new copy lacks
-	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.Verdict, error) {
+	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.CheckResult, error) {
 		older, err := ex.openOlder(e.path) // reopen it, since another export may have finished in the meantime
 		if errors.Is(err, fs.ErrNotExist) {
-			return outfile.Verdict{Existing: outfile.Refuse}, nil
+			return outfile.CheckResult{Existing: outfile.Refuse}, nil
 		}
 		if err != nil {
-			return outfile.Verdict{}, err
+			return outfile.CheckResult{}, err
 		}
 		defer older.Close()
 
@@ -53,20 +53,20 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		incomplete := e.optional && e.gaps != nil
 		switch {
 		case incomplete && lack.What != "" && older.Contains(ctx, written):
-			return outfile.Verdict{}, fmt.Errorf("the existing copy %s was not replaced. The new copy was discarded, "+
+			return outfile.CheckResult{}, fmt.Errorf("the existing copy %s was not replaced. The new copy was discarded, "+
 				"since it adds nothing and is incomplete: %w", e.path, e.gaps)
 		case lack.Lost:
-			return outfile.Verdict{Existing: outfile.KeepBoth, Time: e.Made}, nil
+			return outfile.CheckResult{Existing: outfile.KeepBoth, Time: e.Made}, nil
 		case lack.What != "":
 			if some := written.ReplacedFiles(older, deleted); some != nil {
-				if saved, err := older.SaveReplaced(ctx, e.path, some); err == nil { // on failure, keep the whole older copy
+				if saved, err := older.ArchiveReplacedFiles(ctx, e.path, some); err == nil { // on failure, keep the whole older copy
 					replaced = saved
 					break
 				}
 			}
-			return outfile.Verdict{Existing: outfile.SetAside, Time: older.Made}, nil
+			return outfile.CheckResult{Existing: outfile.SetAside, Time: older.Made}, nil
 		}
-		return outfile.Verdict{Existing: outfile.Replace}, nil
+		return outfile.CheckResult{Existing: outfile.Replace}, nil
 	})
 
 	switch {
@@ -89,7 +89,7 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 // deletedSince returns a function that reports whether the holder has deleted or overwritten a file since an older copy was
 // exported. made is the time of that export. The function checks the deletions that this device has recorded, and looks for the
 // file's version in the trash at the strand's vaults.
-func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
+func (ex *Exporter) deletedSince(ctx context.Context, made time.Time,
 	newer *copyfile.Index) func(*copyfile.Strand, copyfile.File) bool {
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // without the note, the older copy is kept, which is safe
 	trash := map[string]map[string][]TrashItem{}  // by strand and name

@@ -36,7 +36,7 @@ type Grant struct {
 
 	grant    *grant.Grant
 	key      jws.Multikey // the key that signed it
-	held     string       // the status that the vault reports: see lifecycle.Facts.Held
+	held     string       // the status that the vault reports: see lifecycle.GrantFacts.Held
 	dropped  bool
 	revoking bool             // this device has started revoking it, in this command or in an earlier, unanswered attempt
 	renewals []depositNote    // successors that this device has sent to the same vault

@@ -276,7 +276,7 @@ func (gr *Grants) assess(g *Grant) {
 		return
 	}
 
-	f := lifecycle.Facts{Now: gr.device.now(), Held: g.held, Dropped: g.dropped, Key: g.key, Passport: gr.record.current,
+	f := lifecycle.GrantFacts{Now: gr.device.now(), Held: g.held, Dropped: g.dropped, Key: g.key, Passport: gr.record.current,
 		Strands: gr.record.strands(), Offline: gr.parties.proved[g.Provider].Unproved != nil,
 		Provider: gr.parties.provedParty(g.Provider), Company: gr.parties.provedParty(g.Grantee)}
 	if end := g.end(); end != nil {

@@ -53,7 +53,7 @@ func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
 			continue
 		}
 		err := gr.repeatEnding(ctx, g)
-		if LacksOnlyReceipt(err) { // continue, since the command may have other grants to revoke
+		if IsRevokedWithoutReceipt(err) { // continue, since the command may have other grants to revoke
 			gr.device.say("WARNING: %v", missingReceipt(g, err))
 			continue
 		}

@@ -72,7 +72,7 @@ func (dev *Device) mayInit(o walletdir.Owner) error {
 	case o.Ready():
 		return advice.DirectoryInUse.Wrap(invalid("the wallet directory %s has a passport already, %s", dev.Wallet.Dir, o.Passport))
 	case o.Unfinished == "recover":
-		return advice.DirectoryInUse.Wrap(o.InterruptedError(dev.Wallet.Dir))
+		return advice.DirectoryInUse.Wrap(o.UnfinishedSetupError(dev.Wallet.Dir))
 	}
 	return nil
 }

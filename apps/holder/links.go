@@ -28,8 +28,8 @@ const (
 	linkWarning = 14 * 24 * time.Hour
 )
 
-// Link is an identity link: an attestation about the passport's holder.
-type Link struct {
+// IdentityLink is an identity link: an attestation about the passport's holder.
+type IdentityLink struct {
 	grant.Attested
 	Name    string    `json:"name"`   // its file name, without the extension
 	By      string    `json:"by"`     // the attestor's name in the registry
@@ -40,8 +40,8 @@ type Link struct {
 	refusal     error
 }
 
-// Links stores the holder's identity links, and selects the claims that a grant discloses.
-type Links struct {
+// IdentityLinks stores the holder's identity links, and selects the claims that a grant discloses.
+type IdentityLinks struct {
 	device  *Device
 	record  *record
 	parties *parties
@@ -49,8 +49,8 @@ type Links struct {
 }
 
 // verify verifies an attestation in the same way as a company will, and returns it as a Link.
-func (ls *Links) verify(ctx context.Context, a *grant.Attestation) *Link {
-	l := &Link{Attested: a.Attested, Name: string(a.Kind) + "-" + string(a.Iss[len(a.Iss)-16:]), By: string(a.Iss),
+func (ls *IdentityLinks) verify(ctx context.Context, a *grant.Attestation) *IdentityLink {
+	l := &IdentityLink{Attested: a.Attested, Name: string(a.Kind) + "-" + string(a.Iss[len(a.Iss)-16:]), By: string(a.Iss),
 		Status: vault.Live, Expires: time.Unix(a.Exp, 0).UTC(), attestation: a}
 	attestor, err := ls.parties.party(ctx, a.Iss)
 	if attestor.Record != nil {
@@ -68,7 +68,7 @@ func (ls *Links) verify(ctx context.Context, a *grant.Attestation) *Link {
 }
 
 // List returns the holder's links, latest expiry first. It warns about files that are not valid links.
-func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
+func (ls *IdentityLinks) List(ctx context.Context) (list []*IdentityLink, err error) {
 	if _, err := ls.record.strand(LinksStrand); err != nil {
 		return nil, nil
 	}
@@ -108,12 +108,12 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 		list = append(list, l)
 	}
 
-	slices.SortStableFunc(list, func(a, b *Link) int { return cmp.Compare(b.Exp, a.Exp) })
+	slices.SortStableFunc(list, func(a, b *IdentityLink) int { return cmp.Compare(b.Exp, a.Exp) })
 	return list, nil
 }
 
 // WarnIfExpiring prints a warning if a link has expired, or expires soon.
-func (ls *Links) WarnIfExpiring(l *Link) {
+func (ls *IdentityLinks) WarnIfExpiring(l *IdentityLink) {
 	left := l.Expires.Sub(ls.device.now())
 	verb := "ends"
 	if left <= 0 {
@@ -125,14 +125,14 @@ func (ls *Links) WarnIfExpiring(l *Link) {
 	}
 }
 
-// LinksVault specifies the vault in which to create the strand for identity links, if that strand does not exist yet.
-type LinksVault struct {
+// IdentityLinkVault specifies the vault in which to create the strand for identity links, if that strand does not exist yet.
+type IdentityLinkVault struct {
 	Provider   registry.ID // default: the provider of the holder's other strands
 	Invitation string
 }
 
 // linksStrand creates the strand for identity links, or validates the existing one.
-func (ls *Links) linksStrand(ctx context.Context, at LinksVault) error {
+func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVault) error {
 	d, err := ls.record.strand(LinksStrand)
 	switch {
 	case err != nil:
@@ -150,7 +150,7 @@ func (ls *Links) linksStrand(ctx context.Context, at LinksVault) error {
 }
 
 // Add verifies an attestation and stores it. It replaces an older link of the same kind from the same attestor.
-func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinksVault) (*Link, error) {
+func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, at IdentityLinkVault) (*IdentityLink, error) {
 	l := ls.verify(ctx, a)
 	if l.refusal != nil {
 		return nil, l.refusal
@@ -181,10 +181,10 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinksVault) (
 		vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "application/" + grant.TypAttestation})
 }
 
-// Obtain lets the holder log in at an attestor, and stores the identity link that the attestor issues. kind may be empty if the
+// ObtainFromAttestor lets the holder log in at an attestor, and stores the identity link that the attestor issues. kind may be empty if the
 // attestor offers only one kind. The callback open receives the login URL, and wait is the timeout for the login.
-func (ls *Links) Obtain(ctx context.Context, id registry.ID, kind grant.LinkKind, at LinksVault, wait time.Duration,
-	open func(name, url string)) (*Link, error) {
+func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID, kind grant.LinkKind, at IdentityLinkVault, wait time.Duration,
+	open func(name, url string)) (*IdentityLink, error) {
 	p, err := ls.parties.party(ctx, id)
 	switch {
 	case err != nil:
@@ -232,13 +232,13 @@ func (ls *Links) Obtain(ctx context.Context, id registry.ID, kind grant.LinkKind
 }
 
 // Remove deletes an identity link. word is the link's name, or its kind if the holder has only one link of that kind.
-func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
+func (ls *IdentityLinks) Remove(ctx context.Context, word string) (*IdentityLink, error) {
 	list, err := ls.List(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	list = slices.DeleteFunc(list, func(l *Link) bool { return !l.is(word) })
+	list = slices.DeleteFunc(list, func(l *IdentityLink) bool { return !l.is(word) })
 	switch {
 	case len(list) == 0:
 		return nil, errNoLink(word)
@@ -254,7 +254,7 @@ func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 	return list[0], s.Delete(ctx, path, list[0].Name+linkEnding)
 }
 
-func (l *Link) is(word string) bool { return l.Name == word || string(l.Kind) == word }
+func (l *IdentityLink) is(word string) bool { return l.Name == word || string(l.Kind) == word }
 
 func errNoLink(word string) error {
 	return advice.NoLink.Wrap(registry.Errorf(registry.NotFound, "you have no link %.40q", word))

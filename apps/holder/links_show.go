@@ -22,7 +22,7 @@ type LinkChoices struct {
 
 // show returns the attestations that a request asks for. Each discloses only the required claims and the optional
 // claims that the holder agreed to.
-func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing LinkChoices) (texts []string, err error) {
+func (ls *IdentityLinks) show(ctx context.Context, asked []grant.LinkAsk, showing LinkChoices) (texts []string, err error) {
 	for _, claim := range showing.Claims {
 		asks := func(l grant.LinkAsk) bool {
 			return slices.Contains(l.Optional, claim) || slices.Contains(l.Claims, claim)
@@ -40,7 +40,7 @@ func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing LinkCh
 		return nil, err
 	}
 	for _, name := range showing.Links {
-		if !slices.ContainsFunc(kept, func(l *Link) bool { return l.is(name) }) {
+		if !slices.ContainsFunc(kept, func(l *IdentityLink) bool { return l.is(name) }) {
 			return nil, errNoLink(name)
 		}
 	}
@@ -60,9 +60,9 @@ func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing LinkCh
 	return texts, nil
 }
 
-func (showing LinkChoices) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
-	kept = slices.DeleteFunc(slices.Clone(kept), func(l *Link) bool { return l.Kind != want.Kind })
-	named := func(l *Link) bool { return slices.ContainsFunc(showing.Links, l.is) }
+func (showing LinkChoices) choose(kept []*IdentityLink, want grant.LinkAsk) (*IdentityLink, error) {
+	kept = slices.DeleteFunc(slices.Clone(kept), func(l *IdentityLink) bool { return l.Kind != want.Kind })
+	named := func(l *IdentityLink) bool { return slices.ContainsFunc(showing.Links, l.is) }
 
 	why := ""
 	for _, l := range kept {
@@ -83,7 +83,7 @@ func (showing LinkChoices) choose(kept []*Link, want grant.LinkAsk) (*Link, erro
 		"the request asks for an identity link of the kind %s, and you have none that matches%s", want.Kind, why))
 }
 
-func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing LinkChoices) (claims []string, err error) {
+func (ls *IdentityLinks) agreedClaims(l *IdentityLink, want grant.LinkAsk, showing LinkChoices) (claims []string, err error) {
 	claims = slices.Clone(want.Claims)
 	for _, claim := range want.Optional {
 		one := l.Attested
@@ -107,7 +107,7 @@ func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing LinkChoices) 
 // currentLinks returns the identity links for a grant's successor. These are the holder's current links from the same attestors,
 // with the same values. It fails with Conflict if a link has expired, was removed or has different values, since the holder has
 // not agreed to disclose new values.
-func (ls *Links) currentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
+func (ls *IdentityLinks) currentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
 	if old.grant.Links == nil {
 		return nil, nil
 	}
@@ -130,7 +130,7 @@ func (ls *Links) currentLinks(ctx context.Context, old *Grant) (texts []string, 
 }
 
 // currentLink returns a currently valid link with the same attestor and values as shown, or the reason why there is none.
-func currentLink(kept []*Link, shown *grant.Attestation) (_ *Link, why string) {
+func currentLink(kept []*IdentityLink, shown *grant.Attestation) (_ *IdentityLink, why string) {
 	why = "is removed"
 	for _, l := range kept {
 		same := l.Assurance == shown.Assurance

@@ -336,7 +336,7 @@ func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 // transfer copies a file from either folder to the target, and preserves its modification time. It overwrites a file
 // only if the target's last listing had it.
 func (c *copier) transfer(ctx context.Context, from folder, f vault.Item, as string) (sum string, err error) {
-	err = c.device.RetryTemporary(ctx, func() error {
+	err = c.device.RetryOnTemporaryError(ctx, func() error {
 		answer, err := from.open(ctx, f)
 		if err != nil {
 			return vanished(err)

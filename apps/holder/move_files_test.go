@@ -30,7 +30,7 @@ type moveFixture struct {
 
 // afterFirstCopy runs a test once the source's only file, "f" with the content "first", has been copied.
 func afterFirstCopy(t *testing.T, test func(m moveFixture)) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewInBubble(t)
 		gate := w.Vault(nil)
 		session := w.Passport().SessionAt(gate)
@@ -95,7 +95,7 @@ func (m moveFixture) copyAndWant(want map[string]string) {
 	}
 }
 
-func TestMoveKeepsFileEditedAtTargetUnderConflictName(t *testing.T) {
+func TestMoveKeepsConflictingFileUnderNewName(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		m.put(m.target, "f", "edited")
 		m.copyAndWant(map[string]string{"f": "first", conflictName("f", digestOf("edited")): "edited"})

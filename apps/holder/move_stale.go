@@ -96,7 +96,7 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 
 // copyDeleted overwrites the target's file with a deleted version of the source.
 func (c *copier) copyDeleted(ctx context.Context, d vault.Deleted) error {
-	return c.device.RetryTemporary(ctx, func() error {
+	return c.device.RetryOnTemporaryError(ctx, func() error {
 		answer, err := c.source.GetDeleted(ctx, d.ID)
 		if err == nil {
 			_, err = c.target.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer)})

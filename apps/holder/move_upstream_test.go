@@ -130,7 +130,7 @@ func TestMoveFromFaultyUpstreamLosesNoFile(t *testing.T) {
 	t.Parallel()
 	for run := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", testkit.FaultSeed(), " run ", run), func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) { moveFromFaultyUpstream(t, rand.New(rand.NewPCG(testkit.FaultSeed(), run))) })
+			gatetest.RunInSynctest(t, func(t *testing.T) { moveFromFaultyUpstream(t, rand.New(rand.NewPCG(testkit.FaultSeed(), run))) })
 		})
 	}
 }
@@ -179,8 +179,8 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	}
 
 	// A month later, the folder's row is purged.
-	w.Advance(30 * 24 * time.Hour)
-	rogue.Must(0, old.Gate.Sweep(ctx))
+	w.AdvanceClock(30 * 24 * time.Hour)
+	rogue.Must(0, old.Gate.RunMaintenance(ctx))
 	bob := w.Passport().ID
 	for _, overlapping := range []string{oldFolder, "accounts", oldFolder + "/2025"} {
 		if _, err := old.Gate.AddFolder(ctx, bob, "purchases", overlapping); !errors.Is(err, vault.Conflict) {

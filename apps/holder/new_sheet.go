@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// NewSheet is a recovery sheet that will replace the passport's current one. It is saved before anything is signed, and a
+// PendingRecoverySheet is a recovery sheet that will replace the passport's current one. It is saved before anything is signed, and a
 // repeated command reads it back, so the passport never depends on a key that exists only in memory.
-type NewSheet struct {
+type PendingRecoverySheet struct {
 	File  string                  // for messages
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
@@ -31,8 +31,10 @@ type NewSheet struct {
 	settled bool // the passport lists the key, or the key was refused
 }
 
-// Unconfirmed reports whether File contains a sheet that is not known to work. The holder must then be warned.
-func (n *NewSheet) Unconfirmed() bool { return (n.Saved != nil || n.written) && !n.settled }
+// IsUnconfirmed reports whether File contains a sheet that is not known to work. The holder must then be warned.
+func (n *PendingRecoverySheet) IsUnconfirmed() bool {
+	return (n.Saved != nil || n.written) && !n.settled
+}
 
 // SheetReplacement is the result of replacing a recovery sheet.
 type SheetReplacement struct {
@@ -40,10 +42,10 @@ type SheetReplacement struct {
 	FinalAt time.Time `json:"finalAt,omitzero"` // until then, a stronger key can undo the replacement
 }
 
-func (n *NewSheet) multikey() jws.Multikey { return n.key.Public().Multikey() }
+func (n *PendingRecoverySheet) multikey() jws.Multikey { return n.key.Public().Multikey() }
 
 // open reads the key of the saved sheet, or makes a new sheet in memory.
-func (n *NewSheet) open(rec *record) (err error) {
+func (n *PendingRecoverySheet) open(rec *record) (err error) {
 	passport := rec.device.Owner.Passport
 	if n.Saved == nil {
 		n.paper, n.key, err = sheet.New()
@@ -54,7 +56,7 @@ func (n *NewSheet) open(rec *record) (err error) {
 	if n.Saved.Passport != passport {
 		return n.refuse("is the sheet of another passport, " + string(n.Saved.Passport))
 	}
-	if n.key, err = n.Saved.UnlistedKey(); err != nil {
+	if n.key, err = n.Saved.KeyWithoutPassportCheck(); err != nil {
 		n.settled = true
 		return fmt.Errorf("the new sheet in %s: %w", n.File, err)
 	}
@@ -64,7 +66,7 @@ func (n *NewSheet) open(rec *record) (err error) {
 // checkUnused rejects a sheet that the passport has used before, so that a mix-up of file names cannot reinstate an old sheet. It
 // accepts the current sheet, so that the command can be repeated. It also accepts a sheet that a registry restore has dropped
 // from the passport.
-func (n *NewSheet) checkUnused(rec *record) error {
+func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 	key := n.multikey()
 	if rec.current.Rotation[0] == key {
 		return nil
@@ -82,8 +84,8 @@ func (n *NewSheet) checkUnused(rec *record) error {
 
 // checkRepeatsLost applies if a registry restore has lost an earlier replacement of the sheet. It then rejects any sheet other
 // than the lost replacement, unless n.Abandon is set.
-func (n *NewSheet) checkRepeatsLost(rec *record) error {
-	lost := walletdir.LostFirstKey(rec.replay, rec.device.Wallet.Dir)
+func (n *PendingRecoverySheet) checkRepeatsLost(rec *record) error {
+	lost := walletdir.FirstKeyLostInRestore(rec.replay, rec.device.Wallet.Dir)
 	if lost == "" || lost == n.multikey() {
 		return nil
 	}
@@ -98,18 +100,18 @@ func (n *NewSheet) checkRepeatsLost(rec *record) error {
 		"and vaults that saw it may accept only the sheet with the key %s", lost))
 }
 
-func (n *NewSheet) refuse(reason string) error {
+func (n *PendingRecoverySheet) refuse(reason string) error {
 	n.settled = true
 	return advice.NewSheetFileUnusable.Wrap(invalid("%s %s", n.File, reason))
 }
 
 // replaces reports whether record r lists this sheet as its strongest key, and no longer lists the key old.
-func (n *NewSheet) replaces(old jws.Multikey, r *registry.Record) bool {
+func (n *PendingRecoverySheet) replaces(old jws.Multikey, r *registry.Record) bool {
 	return r.Rotation[0] == n.multikey() && !r.Entitled(old)
 }
 
 // keep saves the sheet, unless its file exists.
-func (n *NewSheet) keep(dev *Device) error {
+func (n *PendingRecoverySheet) keep(dev *Device) error {
 	if n.Saved != nil || n.written {
 		return nil
 	}
@@ -123,7 +125,7 @@ func (n *NewSheet) keep(dev *Device) error {
 }
 
 // confirm checks that the passport lists the sheet's key, and tells the user whether the change is final.
-func (n *NewSheet) confirm(rec *record) (*SheetReplacement, error) {
+func (n *PendingRecoverySheet) confirm(rec *record) (*SheetReplacement, error) {
 	history := rec.replay
 	if rec.current.Rotation[0] != n.multikey() {
 		return nil, advice.SheetDisplaced.Wrap(registry.Errorf(registry.Conflict, "another change has just displaced the new sheet"))
@@ -170,7 +172,7 @@ func checkActive(history *registry.Replay) error {
 
 // ReplaceLostSheet replaces the passport's recovery key with a new sheet's key, signing with this device's key. All other keys
 // stay. Anyone who has the lost sheet can undo the change within the recovery window.
-func (dev *Device) ReplaceLostSheet(ctx context.Context, next *NewSheet) (*SheetReplacement, error) {
+func (dev *Device) ReplaceLostSheet(ctx context.Context, next *PendingRecoverySheet) (*SheetReplacement, error) {
 	rec, err := dev.newRecord()
 	if err != nil {
 		return nil, err
@@ -208,7 +210,7 @@ func (dev *Device) noteNewSheet(key jws.Multikey) error {
 	return stored.Write(dev.Wallet.Dir)
 }
 
-func draftWithoutLostSheet(rec *record, history *registry.Replay, next *NewSheet) (*wallet.Draft, error) {
+func draftWithoutLostSheet(rec *record, history *registry.Replay, next *PendingRecoverySheet) (*wallet.Draft, error) {
 	dev := rec.device
 	rotation := rec.current.Rotation
 	if rotation[0] == next.multikey() {
@@ -243,7 +245,7 @@ func draftWithoutLostSheet(rec *record, history *registry.Replay, next *NewSheet
 
 	d := wallet.Update(history)
 	d.Record.Rotation = append([]jws.Multikey{next.multikey()}, rotation[rank:]...)
-	inv, _ := walletdir.NewInventory(history, dev.Wallet.Dir) // no strand changes, so a damaged strand file does not matter
+	inv, _ := walletdir.NewStrandInventory(history, dev.Wallet.Dir) // no strand changes, so a damaged strand file does not matter
 	if err := dev.Preview(inv.PreviewEffects(d.Content)); err != nil {
 		return nil, err
 	}

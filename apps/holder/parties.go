@@ -111,8 +111,8 @@ func (ps *parties) fetchProof(ctx context.Context, home *client.Client, id regis
 	}
 
 	t, err := ps.wallet().ProveAnyAge(ctx, home, id)
-	clocks := skew.Read(ps.device.Wallet.Now(), home)
-	if _, noSigners := errors.AsType[signersError](err); noSigners && clocks.Differs() {
+	clocks := skew.CompareClocks(ps.device.Wallet.Now(), home)
+	if _, noSigners := errors.AsType[signersError](err); noSigners && clocks.ClocksDiffer() {
 		ps.untimely[id] = err
 		return t, registry.Errorf(registry.Unavailable, "%v", err)
 	}
@@ -187,8 +187,8 @@ func (ps *parties) noteCompany(id registry.ID, name string) {
 func unique[T ~string](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
 // inventory returns the wallet's inventory of strands for a history from record.history.
-func (ps *parties) inventory(ctx context.Context, history *registry.Replay) *walletdir.Inventory {
-	inv, _ := walletdir.NewInventory(history, ps.device.Wallet.Dir) // record.history has already reported this error
+func (ps *parties) inventory(ctx context.Context, history *registry.Replay) *walletdir.StrandInventory {
+	inv, _ := walletdir.NewStrandInventory(history, ps.device.Wallet.Dir) // record.history has already reported this error
 	inv.Name = func(provider registry.ID) string { return ps.nameOf(ctx, provider) }
 	return inv
 }

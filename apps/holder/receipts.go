@@ -26,8 +26,8 @@ type Receipt struct {
 	Text    string      `json:"receipt"`
 }
 
-// Owed is the money that a company has promised for one grant so far.
-type Owed struct {
+// AmountOwed is the money that a company has promised for one grant so far.
+type AmountOwed struct {
 	Grant    grant.Name `json:"grant"`
 	Company  string     `json:"company"`
 	Amount   string     `json:"amount"`
@@ -36,8 +36,8 @@ type Owed struct {
 
 // ReceiptReport holds the verified receipts of some grants, oldest first, and the amounts owed under those grants.
 type ReceiptReport struct {
-	Receipts []Receipt `json:"receipts"`
-	Owed     []Owed    `json:"owed"`
+	Receipts []Receipt    `json:"receipts"`
+	Owed     []AmountOwed `json:"owed"`
 }
 
 // Receipts fetches, verifies and saves the receipts of the holder's grants.
@@ -75,8 +75,8 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out ReceiptRepo
 		}
 
 		if c := g.grant.Consideration; c != nil && c.Kind == "money" {
-			out.Owed = append(out.Owed, Owed{g.Name, g.Company,
-				debts.Owed(&g.grant.Content, g.receipts, rc.device.now()), c.Currency})
+			out.Owed = append(out.Owed, AmountOwed{g.Name, g.Company,
+				debts.AmountOwed(&g.grant.Content, g.receipts, rc.device.now()), c.Currency})
 		}
 	}
 
@@ -180,7 +180,7 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 		_, err := rc.Check(ctx, grants)
 		faults = errors.Join(faults, err)
 		for _, g := range grants {
-			line := debts.LineOf(g.Name, &g.grant.Content, g.receipts, rc.device.now())
+			line := debts.NewLine(g.Name, &g.grant.Content, g.receipts, rc.device.now())
 			begun := len(g.receipts) > 0 && g.receipts[0].Seq == 0
 			line.Company = g.Company
 			line.Complete = err == nil && g.held != lifecycle.Unknown && begun

@@ -32,7 +32,7 @@ type RecoverOptions struct {
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
 
 	// NewSheet, if set, replaces the key that Key returns, and all stronger keys. KeepKeys must be false.
-	NewSheet *NewSheet
+	NewSheet *PendingRecoverySheet
 }
 
 // UndoChoice is the holder's decision about which recent changes a recovery undoes.
@@ -68,11 +68,11 @@ type Recovery struct {
 	record      *record
 	parties     *parties
 	grants      *Grants
-	revocations *Revocations
+	revocations *GrantRevoker
 	vaults      *Vaults
 	trash       *Trash
-	links       *Links
-	successors  *Successors
+	links       *IdentityLinks
+	successors  *GrantReplacer
 }
 
 // Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's strands. If the
@@ -241,7 +241,7 @@ func (re *Recovery) keepPresentKeys(record *registry.Record) {
 // outrank key. A recovery keeps them, because they may be the holder's own.
 func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	history := re.record.replay
-	if warning := walletdir.CheckRevivedSheet(history, re.device.Wallet.Dir); warning != nil {
+	if warning := walletdir.CheckRecoverySheetNotRevived(history, re.device.Wallet.Dir); warning != nil {
 		re.device.say("WARNING: %v", warning)
 	}
 
@@ -258,7 +258,7 @@ func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	return stronger
 }
 
-func changes(inv *walletdir.Inventory, able []registry.EffectiveOperation) (list []UndoableChange) {
+func changes(inv *walletdir.StrandInventory, able []registry.EffectiveOperation) (list []UndoableChange) {
 	history := inv.History
 	for _, s := range able {
 		op := history.Operations()[s.Seq].Operation

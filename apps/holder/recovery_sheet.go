@@ -16,7 +16,7 @@ import (
 
 // deviceKeys returns the device keys that the recovery adds to the passport. They are new, unless the command repeats a finished
 // sheet replacement. next may be nil.
-func (re *Recovery) deviceKeys(old jws.Multikey, next *NewSheet) (keys, error) {
+func (re *Recovery) deviceKeys(old jws.Multikey, next *PendingRecoverySheet) (keys, error) {
 	dev := re.device
 	if next == nil {
 		return dev.begin("recover")
@@ -39,7 +39,7 @@ func (re *Recovery) deviceKeys(old jws.Multikey, next *NewSheet) (keys, error) {
 	return dev.readKeys(dev.Owner.Keys)
 }
 
-func replacedElsewhere(next *NewSheet) error {
+func replacedElsewhere(next *PendingRecoverySheet) error {
 	next.settled = true
 	return advice.DeviceNotInPassport.Wrap(
 		invalid("the sheet in %s has replaced this one already, but the passport does not list this device", next.File))
@@ -47,7 +47,7 @@ func replacedElsewhere(next *NewSheet) error {
 
 // checkReplacement validates the new sheet before the holder reviews the recent changes. It returns errDone if an earlier run has
 // already replaced the sheet.
-func (re *Recovery) checkReplacement(history *registry.Replay, old jws.Multikey, next *NewSheet) error {
+func (re *Recovery) checkReplacement(history *registry.Replay, old jws.Multikey, next *PendingRecoverySheet) error {
 	if next.replaces(old, re.record.current) {
 		if !re.record.current.Entitled(re.record.keys.rotation.Public().Multikey()) {
 			return replacedElsewhere(next)
@@ -62,7 +62,7 @@ func (re *Recovery) checkReplacement(history *registry.Replay, old jws.Multikey,
 }
 
 // approveReplacement shows what d changes, and saves the new sheet if the holder agrees.
-func (re *Recovery) approveReplacement(inv *walletdir.Inventory, d *wallet.Draft, next *NewSheet) error {
+func (re *Recovery) approveReplacement(inv *walletdir.StrandInventory, d *wallet.Draft, next *PendingRecoverySheet) error {
 	if d.Undo == "" {
 		if err := checkActive(inv.History); err != nil {
 			return err
@@ -81,7 +81,7 @@ func (re *Recovery) approveReplacement(inv *walletdir.Inventory, d *wallet.Draft
 // If the new sheet's file existed before this run, the run may be repeating a replacement that a registry restore has lost. Gates
 // that saw the lost replacement reject the passport until the new sheet has signed an operation. So finishReplacement signs a
 // no-op update with it.
-func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, next *NewSheet) (*SheetReplacement, error) {
+func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, next *PendingRecoverySheet) (*SheetReplacement, error) {
 	done, err := next.confirm(re.record)
 	if err != nil || next.Saved == nil || !re.mayBeRestored(ctx) {
 		return done, err

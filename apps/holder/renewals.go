@@ -49,7 +49,7 @@ func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
 
 // send uploads g as the successor of old. If an equivalent renewal is in flight, it resends that renewal instead. It returns the
 // grant that it sent, even on error.
-func (su *Successors) send(ctx context.Context, old, g *Grant) (*Grant, error) {
+func (su *GrantReplacer) send(ctx context.Context, old, g *Grant) (*Grant, error) {
 	if g.Provider != old.Provider { // a move tracks its own state, so no renewal is recorded
 		return g, su.grants.send(ctx, g)
 	}

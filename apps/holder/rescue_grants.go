@@ -14,7 +14,7 @@ import (
 
 // oldGrants returns the grants on the old folders, from both the copy and the wallet directory. It also fetches the new
 // vault's grants, which may include successors from an earlier attempt.
-func (rs *Rescues) oldGrants(ctx context.Context, from *copyfile.Reader, moves []*move, o RescueOptions) ([]*Grant, error) {
+func (rs *StrandRescuer) oldGrants(ctx context.Context, from *copyfile.Reader, moves []*move, o RescueOptions) ([]*Grant, error) {
 	if err := rs.grants.merge(ctx, o.To); err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (rs *Rescues) oldGrants(ctx context.Context, from *copyfile.Reader, moves [
 }
 
 // take adds a grant from the copy to the in-memory store, with its valid receipts. It returns the first receipt error.
-func (rs *Rescues) take(ctx context.Context, g *Grant, receipts []string) (void error) {
+func (rs *StrandRescuer) take(ctx context.Context, g *Grant, receipts []string) (void error) {
 	if _, err := rs.parties.party(ctx, g.Provider); err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (rs *Rescues) take(ctx context.Context, g *Grant, receipts []string) (void 
 
 // choose returns the grants to reissue: those that the holder selects, and those that already have a successor at the
 // new vault.
-func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o RescueOptions) (along []*Grant, _ error) {
+func (rs *StrandRescuer) choose(ctx context.Context, old []*Grant, moves []*move, o RescueOptions) (along []*Grant, _ error) {
 	carried := func(g *Grant) bool { return rs.successorAt(ctx, g, o.To) != nil }
 	named, err := find(old, nil, o.Grants, func(g *Grant) bool { return !g.Ended() || carried(g) })
 	if err != nil {
@@ -93,7 +93,7 @@ func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o Re
 }
 
 // successorAt returns the successor that a grant has in force at a provider, or nil.
-func (rs *Rescues) successorAt(ctx context.Context, g *Grant, provider registry.ID) *Grant {
+func (rs *StrandRescuer) successorAt(ctx context.Context, g *Grant, provider registry.ID) *Grant {
 	for _, next := range rs.grants.describe(ctx, onlyAt(provider, rs.store.successors[g.Name])) {
 		if !next.Ended() {
 			return next
@@ -103,7 +103,7 @@ func (rs *Rescues) successorAt(ctx context.Context, g *Grant, provider registry.
 }
 
 // obstacle returns the reason why a grant cannot be reissued, or "".
-func (rs *Rescues) obstacle(g *Grant, moves []*move) string {
+func (rs *StrandRescuer) obstacle(g *Grant, moves []*move) string {
 	switch before := rs.store.byName[g.Replaces]; {
 	case g.Ended(), g.unreadable:
 		return "it is " + g.Status
@@ -120,7 +120,7 @@ func (rs *Rescues) obstacle(g *Grant, moves []*move) string {
 }
 
 // carry issues successors for grants at the new provider, and returns them. It continues after a failure.
-func (rs *Rescues) carry(ctx context.Context, grants []*Grant, moves []*move,
+func (rs *StrandRescuer) carry(ctx context.Context, grants []*Grant, moves []*move,
 	to registry.ID) (successors []*Grant, failed error) {
 	for _, old := range grants {
 		if next := rs.successorAt(ctx, old, to); next != nil {
@@ -145,7 +145,7 @@ func (rs *Rescues) carry(ctx context.Context, grants []*Grant, moves []*move,
 
 // endOld makes one attempt to end the old grants. It returns the successors that their companies cannot discover, and
 // prints a warning for each.
-func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Grant) (untold []*Grant) {
+func (rs *StrandRescuer) endOld(ctx context.Context, moves []*move, successors []*Grant) (untold []*Grant) {
 	var providers []registry.ID
 	for _, m := range moves {
 		providers = append(providers, m.from.Provider)

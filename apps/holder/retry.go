@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// RetryTemporary calls try again while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
+// RetryOnTemporaryError calls try again while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
 // Callers need it only for uploads: sessions retry all other requests, but only the caller can read an upload's content again.
-func (dev *Device) RetryTemporary(ctx context.Context, try func() error) error {
+func (dev *Device) RetryOnTemporaryError(ctx context.Context, try func() error) error {
 	began := time.Now()
 	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
@@ -31,7 +31,7 @@ func (dev *Device) RetryTemporary(ctx context.Context, try func() error) error {
 	return retry.Run(ctx, retry.Policy{For: max(dev.RetryTimeout, dev.StallLimit), If: temporary}, try)
 }
 
-// retrying is an http.RoundTripper that retries like Device.RetryTemporary, if the request's body can be replayed.
+// retrying is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be replayed.
 type retrying struct {
 	next   http.RoundTripper
 	device *Device
@@ -62,7 +62,7 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 	var inDoubt bool
 
 	// The caller gets the last attempt's response and error, so the callback returns an error only for the retryable statuses.
-	_ = t.device.RetryTemporary(r.Context(), func() error {
+	_ = t.device.RetryOnTemporaryError(r.Context(), func() error {
 		if answer != nil {
 			answer.Body.Close()
 			answer = nil

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Revocations revokes grants permanently.
-type Revocations struct {
+// GrantRevoker revokes grants permanently.
+type GrantRevoker struct {
 	device *Device
 	record *record
 	gates  *gates
@@ -28,7 +28,7 @@ type Revocations struct {
 }
 
 // awaitingVault returns a copy of rv with awaitsVault set. Use it for a revocation that leaves the strand in the passport.
-func (rv *Revocations) awaitingVault() *Revocations {
+func (rv *GrantRevoker) awaitingVault() *GrantRevoker {
 	other := *rv
 	other.awaitsVault = true
 	return &other
@@ -36,7 +36,7 @@ func (rv *Revocations) awaitingVault() *Revocations {
 
 // Revoke permanently ends a grant and all its successors. It also ends any predecessor that an interrupted renewal or
 // move has left in force. It returns the grants that have ended.
-func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+func (rv *GrantRevoker) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	rv = rv.awaitingVault()
 	ended, failed = rv.revokeChain(ctx, g)
 	for old := rv.store.byName[g.Replaces]; old != nil; old = rv.store.byName[old.Replaces] {
@@ -53,9 +53,9 @@ func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, fa
 }
 
 // revokeStrays revokes the successors of old in list that old's ending receipt does not name.
-func (rv *Revocations) revokeStrays(ctx context.Context, old *Grant, list []*Grant) (failed error) {
+func (rv *GrantRevoker) revokeStrays(ctx context.Context, old *Grant, list []*Grant) (failed error) {
 	byName, successors := old.successorsIn(list)
-	for _, name := range lifecycle.StraySuccessors(old.ending(), successors) {
+	for _, name := range lifecycle.SuccessorsToRevoke(old.ending(), successors) {
 		_, err := rv.revokeChain(ctx, byName[name])
 		failed = errors.Join(failed, err)
 	}
@@ -63,7 +63,7 @@ func (rv *Revocations) revokeStrays(ctx context.Context, old *Grant, list []*Gra
 }
 
 // revokeChain ends a grant and its whole chain of successors.
-func (rv *Revocations) revokeChain(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
+func (rv *GrantRevoker) revokeChain(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
 		err := rv.end(ctx, line[0]) // rv.successors, below, handles its in-flight renewals
 		if err == nil {
@@ -78,7 +78,7 @@ func (rv *Revocations) revokeChain(ctx context.Context, g *Grant) (ended []*Gran
 
 // successors returns the grants that replace g, including renewals in flight. It queries the successor's vault if
 // needed, since another device may have issued the successor at a vault that the holder has since left.
-func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
+func (rv *GrantRevoker) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
 	err := rv.store.open()
 	end := g.end()
 	if err == nil && end != nil { // only g's vault knows whether an interrupted renewal left a successor
@@ -106,7 +106,7 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 }
 
 // revokeOne ends a grant and its renewals in flight. It does not revoke successors that a vault has confirmed.
-func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
+func (rv *GrantRevoker) revokeOne(ctx context.Context, g *Grant) error {
 	renewals := rv.store.cancelRenewals(g)
 	return endEach(append([]*Grant{g}, renewals...), func(next *Grant) error {
 		if next != g {
@@ -116,12 +116,12 @@ func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 	})
 }
 
-// endEach calls end for each grant, and stops at the first error. The exception is an error for which LacksOnlyReceipt is true:
+// endEach calls end for each grant, and stops at the first error. The exception is an error for which IsRevokedWithoutReceipt is true:
 // endEach then continues, since the other grants must end too. Such errors are returned only if there is no other error.
 func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	for _, g := range grants {
 		err := end(g)
-		if err != nil && !LacksOnlyReceipt(err) {
+		if err != nil && !IsRevokedWithoutReceipt(err) {
 			return err
 		}
 		missing = errors.Join(missing, err)
@@ -131,7 +131,7 @@ func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 
 // end revokes a single grant, for revokeOne and revokeChain. If the gate does not respond, the revocation is completed when the
 // vault's grants are next listed.
-func (rv *Revocations) end(ctx context.Context, g *Grant) error {
+func (rv *GrantRevoker) end(ctx context.Context, g *Grant) error {
 	var err error
 	if g.end() == nil && !g.dropped || g.atGate() {
 		g.revoking = true
@@ -140,7 +140,7 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	}
 
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
-		if LacksOnlyReceipt(err) {
+		if IsRevokedWithoutReceipt(err) {
 			rv.device.say("WARNING: %v", missingReceipt(g, err))
 		} else {
 			rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
@@ -150,7 +150,7 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 		g.Status = lifecycle.Dropped
 		return rv.store.write(g)
 	}
-	if LacksOnlyReceipt(err) {
+	if IsRevokedWithoutReceipt(err) {
 		return missingReceipt(g, err)
 	}
 	if vault.Temporary(err) {
@@ -166,13 +166,13 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	return err
 }
 
-// LacksOnlyReceipt reports whether err means that the gate has ended the grant, but cannot issue the receipt yet.
-func LacksOnlyReceipt(err error) bool {
+// IsRevokedWithoutReceipt reports whether err means that the gate has ended the grant, but cannot issue the receipt yet.
+func IsRevokedWithoutReceipt(err error) bool {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	return ok && refusal.Ended
 }
 
-// missingReceipt rewords an error that satisfies LacksOnlyReceipt for the holder.
+// missingReceipt rewords an error that satisfies IsRevokedWithoutReceipt for the holder.
 func missingReceipt(g *Grant, refusal error) error {
 	detail := fmt.Sprintf("the vault says that it has ended grant %s, and only its receipt is still missing: "+
 		"try again later to get the receipt", g.Name)
@@ -181,7 +181,7 @@ func missingReceipt(g *Grant, refusal error) error {
 
 // endAtGate asks a gate to end a grant, and saves the receipt. If the gate has lost the grant, endAtGate uploads it again first.
 // If the gate rejects that upload, the wallet drops the grant. That is safe, because only the holder can upload a grant.
-func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.Session) (*grant.Receipt, error)) error {
+func (rv *GrantRevoker) endAtGate(ctx context.Context, g *Grant, end func(*vault.Session) (*grant.Receipt, error)) error {
 	s, err := rv.gates.session(ctx, g.Provider)
 	if err != nil {
 		return err
@@ -221,7 +221,7 @@ func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.
 
 // checkVaultKnowsHolder returns an error if the gate has none of the holder's folders, although the grant could still work there.
 // Such a gate may have started before its disk was mounted, and would honour the grant again afterwards.
-func (rv *Revocations) checkVaultKnowsHolder(ctx context.Context, g *Grant) error {
+func (rv *GrantRevoker) checkVaultKnowsHolder(ctx context.Context, g *Grant) error {
 	listsStrand := slices.ContainsFunc(rv.record.strands(), func(d registry.Disclosure) bool { return g.names(d.Strand) })
 	if !rv.awaitsVault || !listsStrand || g.Status == string(grant.KeyGone) || g.expired(rv.device.now()) {
 		return nil
@@ -236,7 +236,7 @@ func (rv *Revocations) checkVaultKnowsHolder(ctx context.Context, g *Grant) erro
 
 // RevokeStrandGrants revokes the grants on the first current strand that matches pick, if any. Call it before removing the
 // strand, because a recovery that restores the strand would otherwise reactivate its grants.
-func (rv *Revocations) RevokeStrandGrants(ctx context.Context, pick func(registry.Disclosure) bool) error {
+func (rv *GrantRevoker) RevokeStrandGrants(ctx context.Context, pick func(registry.Disclosure) bool) error {
 	strands := rv.record.strands()
 	at := slices.IndexFunc(strands, pick)
 	if at < 0 {
@@ -248,12 +248,12 @@ func (rv *Revocations) RevokeStrandGrants(ctx context.Context, pick func(registr
 
 // revokeOpenGrants revokes the open grants on a strand whose visibility is changing. An open grant has no effect while its strand
 // is private. If it were kept, it would expose the private files to everybody as soon as the strand became public again.
-func (rv *Revocations) revokeOpenGrants(ctx context.Context, s registry.Strand) error {
+func (rv *GrantRevoker) revokeOpenGrants(ctx context.Context, s registry.Strand) error {
 	return rv.awaitingVault().revokeOn(ctx, s, func(g *Grant) bool { return g.Grantee == grant.Anyone })
 }
 
 // revokeOn revokes the grants on a strand that match pick.
-func (rv *Revocations) revokeOn(ctx context.Context, s registry.Strand, pick func(*Grant) bool) error {
+func (rv *GrantRevoker) revokeOn(ctx context.Context, s registry.Strand, pick func(*Grant) bool) error {
 	grants, err := rv.grants.at(ctx, s.Provider)
 	if err != nil && !rv.grants.runsNoGate(s.Provider, err) {
 		return err
@@ -270,9 +270,9 @@ func (rv *Revocations) revokeOn(ctx context.Context, s registry.Strand, pick fun
 	})
 }
 
-// Postpone records the revocations that RevokeStrandGrants could not finish, so that they are completed when the vault's grants
+// QueueUnfinished records the revocations that RevokeStrandGrants could not finish, so that they are completed when the vault's grants
 // are next listed. It returns the affected grants that this wallet knows of.
-func (rv *Revocations) Postpone(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
+func (rv *GrantRevoker) QueueUnfinished(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
 	strands := rv.record.strands()
 	at := slices.IndexFunc(strands, pick)
 	if at < 0 {

@@ -24,7 +24,7 @@ func TestRevokeContinuesAfterMissingReceipt(t *testing.T) {
 			calls++
 			return c.answers[calls-1]
 		})
-		if calls != c.calls || !errors.Is(err, c.want) || LacksOnlyReceipt(err) != c.onlyReceipt {
+		if calls != c.calls || !errors.Is(err, c.want) || IsRevokedWithoutReceipt(err) != c.onlyReceipt {
 			t.Errorf("answers %v: got %v after %d calls, want %v after %d", c.answers, err, calls, c.want, c.calls)
 		}
 	}

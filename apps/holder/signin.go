@@ -87,7 +87,7 @@ func (cs *Consent) emptyStrand(ask grant.Ask) registry.Strand {
 
 // confirmSignIn prompts the holder, and signs in without a new grant. g is the grant that covers the request, or nil if
 // the request asks for no data.
-func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (Answer, error) {
+func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (ConsentResponse, error) {
 	lines := []string{company + " asks you to sign in.", samePassport}
 	if g == nil {
 		lines = append(lines, "They get none of your files by this.")
@@ -96,23 +96,23 @@ func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (An
 			g.Name, g.Expires.Format("2 January 2006")))
 	}
 	if yes, err := cs.device.Confirm(lines, "Do you sign in?"); err != nil || !yes {
-		return Answer{Link: r.Denied()}, err
+		return ConsentResponse{Link: r.Denied()}, err
 	}
 	return cs.signIn(r, g)
 }
 
 // signIn returns the Answer that signs the holder in. g is as for confirmSignIn.
-func (cs *Consent) signIn(r *grant.Request, g *Grant) (Answer, error) {
+func (cs *Consent) signIn(r *grant.Request, g *Grant) (ConsentResponse, error) {
 	by, err := cs.record.signer(cs.record.keys.grant, registry.UseGrant)
 	if err != nil {
-		return Answer{}, err
+		return ConsentResponse{}, err
 	}
 	var named *grant.Grant
 	if g != nil {
 		named = g.grant
 	}
 	link, err := r.SignedIn(by, named, cs.device.now())
-	return Answer{Link: link, Grant: g, SignedIn: true}, err
+	return ConsentResponse{Link: link, Grant: g, SignedIn: true}, err
 }
 
 // checkKept returns an error if the holder's choices are narrower than g, since the sign-in reuses g unchanged.

@@ -13,21 +13,21 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Successors replaces grants, for a renewal, a move or a recovery.
-type Successors struct {
+// GrantReplacer replaces grants, for a renewal, a move or a recovery.
+type GrantReplacer struct {
 	device      *Device
 	parties     *parties
 	gates       *gates
 	store       *grantStore
 	grants      *Grants
-	revocations *Revocations
-	links       *Links
+	revocations *GrantRevoker
+	links       *IdentityLinks
 	consent     *Consent
 }
 
 // Renew replaces a grant with a successor that starts now, if the holder confirms. A life of 0 means the original
 // grant's lifetime.
-func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
+func (su *GrantReplacer) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
 	if old.end() != nil || old.Status == lifecycle.Dropped {
 		return nil, advice.NoGrant.Wrap(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
 			old.Name, old.Status))
@@ -75,7 +75,7 @@ func expiredError(old *Grant) error {
 
 // firstLife returns the lifetime of g's earliest known predecessor, or of g itself. A successor's own lifetime may have
 // been shortened by a move.
-func (su *Successors) firstLife(g *Grant) registry.Days {
+func (su *GrantReplacer) firstLife(g *Grant) registry.Days {
 	for su.store.byName[g.Replaces] != nil {
 		g = su.store.byName[g.Replaces]
 	}
@@ -87,7 +87,7 @@ var errOvertaken = registry.Errorf(registry.Conflict, "the grant was revoked or 
 	"so this wallet has not replaced it")
 
 // succeed replaces a grant with a successor for these paths at a provider. The successor has the same expiry.
-func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
+func (su *GrantReplacer) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
 	c, err := su.moved(ctx, old, provider, paths)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry
 }
 
 // deposit issues a replacement grant like succeed, but does not end the old grant or contact its vault.
-func (su *Successors) deposit(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
+func (su *GrantReplacer) deposit(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
 	c, err := su.moved(ctx, old, provider, paths)
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (su *Successors) deposit(ctx context.Context, old *Grant, provider registry
 }
 
 // moved returns the content of a grant's successor at the given provider and paths.
-func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.ID, paths []string) (c grant.Content, _ error) {
+func (su *GrantReplacer) moved(ctx context.Context, old *Grant, provider registry.ID, paths []string) (c grant.Content, _ error) {
 	s, err := su.gates.session(ctx, provider)
 	if err != nil {
 		return c, err
@@ -130,17 +130,17 @@ func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.I
 	return c, err
 }
 
-// replace replaces old with want, following the steps of lifecycle.NextStep. If a step fails after the successor is live, replace
+// replace replaces old with want, following the steps of lifecycle.NextReplacementStep. If a step fails after the successor is live, replace
 // returns both the successor and the error. If it returns errOvertaken, any successor that it uploaded has been revoked.
-func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
+func (su *GrantReplacer) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
 	there, err := su.grants.successorsAt(ctx, want.Aud, old)
 	if err != nil {
 		return nil, err
 	}
 
-	next := func() (lifecycle.Step, *Grant) {
+	next := func() (lifecycle.ReplacementStep, *Grant) {
 		byName, successors := old.successorsIn(there)
-		step, name := lifecycle.NextStep(old.ending(), &want, successors)
+		step, name := lifecycle.NextReplacementStep(old.ending(), &want, successors)
 		return step, byName[name]
 	}
 	step, g := next()
@@ -165,7 +165,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	if step == lifecycle.Replace {
 		err := su.revocations.endAtGate(ctx, old,
 			func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
-		if LacksOnlyReceipt(err) {
+		if IsRevokedWithoutReceipt(err) {
 			return g, fmt.Errorf("grant %s replaces the grant to %s: %w", g.Name, old.Company, missingReceipt(old, err))
 		}
 		if err != nil {

@@ -20,7 +20,7 @@ func deletedVersion(id string, stored, deleted time.Time) TrashItem {
 }
 
 // Each case restores a folder to its state at 12:00.
-func TestRestoreToTimeChoosesVersionThatWasCurrent(t *testing.T) {
+func TestPointInTimeRestoreChoosesRightVersion(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		present     []vault.Item

@@ -267,7 +267,7 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 	})
 }
 
-func TestListLimitTrimsLargestCompanyFirst(t *testing.T) {
+func TestFullListDropsOffersOfLargestCompanyFirst(t *testing.T) {
 	offer := strings.Repeat("x", 1000)
 	all := []Company{
 		{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},

@@ -21,7 +21,7 @@ import (
 
 // openWithProbes opens the application. Opening can take longer than a startup probe allows, for example when a gate replays its
 // revocation journal. Meanwhile, a temporary listener on the monitoring address reports the server as alive but not ready.
-func (s *Server) openWithProbes(ctx context.Context, open Opener) (*Parts, error) {
+func (s *Server) openWithProbes(ctx context.Context, open Opener) (*AppHooks, error) {
 	var answering sync.WaitGroup
 	defer answering.Wait()
 	opening, opened := context.WithCancel(ctx)
@@ -53,7 +53,7 @@ const slowOpening = 250 * time.Millisecond
 
 // listenPrivately binds the admin socket and the monitoring address. It adds the jobs that serve them to the given Parts, and
 // returns the bound addresses in the format of the ready file.
-func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error) {
+func (s *Server) listenPrivately(own *AppHooks) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {
 		private := httpservice.HTTPServer(httpservice.NoStoreByDefault(s.Probes(readiness.Operator, metrics, next)), s.Log)
@@ -67,7 +67,7 @@ func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error)
 		if socket, err = httpservice.ListenAdmin(bound.Admin); err != nil {
 			return bound, err
 		}
-		httpservice.LogCalls(serve(socket, own.Admin), s.Log)
+		httpservice.LogAdminRequests(serve(socket, own.Admin), s.Log)
 	}
 
 	if s.MonitorAddress != "" {
@@ -76,7 +76,7 @@ func (s *Server) listenPrivately(own *Parts) (bound server.Addresses, err error)
 			if socket != nil {
 				_ = socket.Close() // no request has been served yet
 			}
-			return bound, httpservice.OpenError("monitor "+s.MonitorAddress, err)
+			return bound, httpservice.ClassifyOpenError("monitor "+s.MonitorAddress, err)
 		}
 		bound.Monitor = "http://" + l.Addr().String()
 		serve(l, http.NotFoundHandler())

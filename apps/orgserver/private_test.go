@@ -38,9 +38,9 @@ func TestSlowStartupServesProbes(t *testing.T) {
 	}
 
 	s := &Server{HTTP: &server.HTTP{Process: &server.Process{Log: slog.New(slog.DiscardHandler)}}, MonitorAddress: testkit.FreeAddress(t)}
-	_, err := s.openWithProbes(t.Context(), func(context.Context, *Server) (*Parts, error) {
-		testkit.Until(t, func() error { return expectStatus("http://"+s.MonitorAddress+"/livez", http.StatusOK) })
-		return new(Parts), expectStatus("http://"+s.MonitorAddress+"/readyz", http.StatusServiceUnavailable)
+	_, err := s.openWithProbes(t.Context(), func(context.Context, *Server) (*AppHooks, error) {
+		testkit.RetryUntilOK(t, func() error { return expectStatus("http://"+s.MonitorAddress+"/livez", http.StatusOK) })
+		return new(AppHooks), expectStatus("http://"+s.MonitorAddress+"/readyz", http.StatusServiceUnavailable)
 	})
 	check(err)
 

@@ -36,11 +36,11 @@ func OpenWhenKeyVerified(open Opener, rate float64) Opener {
 type proved struct {
 	openRole Opener
 	rate     float64
-	parts    atomic.Pointer[Parts] // nil until openRole has succeeded
-	waiting  atomic.Pointer[error] // the reason why parts is still nil
+	parts    atomic.Pointer[AppHooks] // nil until openRole has succeeded
+	waiting  atomic.Pointer[error]    // the reason why parts is still nil
 }
 
-func (p *proved) open(_ context.Context, s *Server) (*Parts, error) {
+func (p *proved) open(_ context.Context, s *Server) (*AppHooks, error) {
 	options := s.Registries.Options
 	options.Cache = newCache(options.Cache)
 	options.Backoff = true
@@ -52,7 +52,7 @@ func (p *proved) open(_ context.Context, s *Server) (*Parts, error) {
 	s.Metrics.MustRegister(s.traffic)
 
 	p.waiting.Store(new(fmt.Errorf("the server %w", readiness.ErrStarting)))
-	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Middleware: p.front(s), Checks: p.checks,
+	return &AppHooks{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Middleware: p.front(s), Checks: p.checks,
 		Run: func(ctx context.Context) error { return p.run(ctx, s) },
 		Describe: func(r *server.Addresses) {
 			if parts := p.parts.Load(); parts != nil && parts.Describe != nil {
@@ -68,9 +68,9 @@ func (p *proved) open(_ context.Context, s *Server) (*Parts, error) {
 		}}, nil
 }
 
-// NewOutageResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, it serves cached
+// NewOutageTolerantResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, it serves cached
 // proofs up to maxStale old. The caller must close it.
-func (s *Server) NewOutageResolver(maxStale time.Duration) *resolver.Resolver {
+func (s *Server) NewOutageTolerantResolver(maxStale time.Duration) *resolver.Resolver {
 	options := s.resolving
 	options.MaxStale = maxStale
 	r := resolver.New(s.Registries.Trust, options)
@@ -84,14 +84,14 @@ func (p *proved) front(s *Server) func(http.Handler) http.Handler {
 		Help: "Requests to the public address, by status."}, []string{"code"})
 	s.Metrics.MustRegister(requests)
 
-	var rates *limit.Rates
+	var rates *limit.RateLimiter
 	if p.rate > 0 {
-		rates = limit.NewRates(p.rate, max(1, 5*p.rate))
+		rates = limit.NewRateLimiter(p.rate, max(1, 5*p.rate))
 	}
 
 	return func(next http.Handler) http.Handler {
 		return promhttp.InstrumentHandlerCounter(requests, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			s.Clients.WarnOfProxy(r, s.Log)
+			s.Clients.WarnIfUntrustedProxy(r, s.Log)
 			if wait := rates.Take(s.Clients.Source(r), 1, time.Now()); wait > 0 {
 				w.Header().Set("Retry-After", strconv.Itoa(int(wait/time.Second)+1))
 				server.WriteText(w, http.StatusTooManyRequests, "too many requests from this address")

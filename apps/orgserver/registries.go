@@ -22,8 +22,8 @@ import (
 // resolverDir is the subdirectory of a server's data directory that holds the resolver's cache.
 const resolverDir = "resolver"
 
-// Registries describes which registries a server trusts, and holds the options and cache for resolving their records.
-type Registries struct {
+// TrustedRegistries describes which registries a server trusts, and holds the options and cache for resolving their records.
+type TrustedRegistries struct {
 	File        *trustfile.File
 	Zone        federation.Config // if Zone.Root is nil, only the trust file is used
 	ZoneRefresh time.Duration
@@ -36,7 +36,7 @@ type Registries struct {
 }
 
 // open sets up the cache, Trust and the root zone follower. The caller must hold the lock on the data directory.
-func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.Logger) (err error) {
+func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log *slog.Logger) (err error) {
 	r.cache = resolver.Dir(filepath.Join(data, resolverDir))
 	r.damaged.Store(new(error))
 
@@ -59,29 +59,29 @@ func (r *Registries) open(data string, metrics prometheus.Registerer, log *slog.
 
 // checks returns the readiness checks for the cache, the trust file and the root zone. fault is the severity of a damaged cache,
 // from Parts.FaultLevel.
-func (r *Registries) checks(fault readiness.Level) readiness.List {
+func (r *TrustedRegistries) checks(fault readiness.Level) readiness.List {
 	list := readiness.List{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
-		readiness.Warn.Texts("trust", r.File.Warnings()...),
+		readiness.Warn.CheckFromMessages("trust", r.File.Warnings()...),
 	}
 	return append(list, zonewatch.Checks(r.zone, time.Now())...)
 }
 
 // CacheDir returns the directory of the cached proofs.
-func (r *Registries) CacheDir() string { return string(r.cache) }
+func (r *TrustedRegistries) CacheDir() string { return string(r.cache) }
 
 // checkCache looks for a damaged cache file, which would make every lookup in a country fail, and records the result in
 // r.damaged.
-func (r *Registries) checkCache() { r.damaged.Store(new(r.cache.Check())) }
+func (r *TrustedRegistries) checkCache() { r.damaged.Store(new(r.cache.Check())) }
 
-func (r *Registries) close() {
+func (r *TrustedRegistries) close() {
 	if r.zone != nil {
 		r.zone.Close()
 	}
 }
 
 // Countries returns the countries of the root zone, or else those of the trust file.
-func (r *Registries) Countries() (all []registry.Country) {
+func (r *TrustedRegistries) Countries() (all []registry.Country) {
 	if r.zone == nil {
 		for _, log := range r.File.Signers().Logs() {
 			all = append(all, log.Country)

@@ -28,8 +28,8 @@ const pathDomain = "/.well-known/dcann-organisation"
 type Server struct {
 	*server.HTTP
 	Signer     grant.Signer // KeyID is empty unless the settings or OpenWhenKeyVerified set it
-	Registries *Registries
-	Clients    *limit.Clients
+	Registries *TrustedRegistries
+	Clients    *limit.ClientIdentifier
 
 	RoleName       string // the key for the organisation's ID in the server log, such as "provider"
 	Contact        string // the e-mail address to publish at pathDomain, or ""
@@ -38,18 +38,18 @@ type Server struct {
 
 	Resolver  *resolver.Resolver          // set by OpenWhenKeyVerified; caches passports only in memory
 	resolving resolver.Options            // the options that Resolver was created with
-	traffic   *telemetry.TransportMetrics // covers Resolver and the resolvers from NewOutageResolver
+	traffic   *telemetry.TransportMetrics // covers Resolver and the resolvers from NewOutageTolerantResolver
 }
 
-// Parts holds the handlers and hooks that an application adds to a Server. Public, Admin, Run, Checks and Close are required.
+// AppHooks holds the handlers and hooks that an application adds to a Server. Public, Admin, Run, Checks and Close are required.
 // Describe is optional only with OpenWhenKeyVerified.
-type Parts struct {
+type AppHooks struct {
 	server.Parts
 	Admin http.Handler // serves the admin socket: see package adminrpc
 }
 
 // Opener opens an application's data, and returns its handlers. The context is cancelled when the server stops.
-type Opener func(context.Context, *Server) (*Parts, error)
+type Opener func(context.Context, *Server) (*AppHooks, error)
 
 // Open opens the application, and returns its parts combined with those that all organisations' servers share. The public address
 // serves no metrics, because they would reveal when customers are active.
@@ -79,7 +79,7 @@ func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
 	parts.Checks = func() readiness.List { return append(s.Registries.checks(own.FaultLevel), own.Checks()...) }
 	parts.Jobs = append(parts.Jobs, server.AsJob(s.watch))
 	if r := s.Registries; r.zone != nil {
-		follow := func(ctx context.Context) { r.zone.Run(ctx, r.ZoneRefresh, zonewatch.RefreshLogger(r.zone, s.Log)) }
+		follow := func(ctx context.Context) { r.zone.Run(ctx, r.ZoneRefresh, zonewatch.NewRefreshLogger(r.zone, s.Log)) }
 		parts.Jobs = append(parts.Jobs, server.AsJob(follow))
 	}
 
@@ -106,7 +106,7 @@ func (s *Server) watch(ctx context.Context) {
 		case err == nil && !ready:
 			said = ""
 			ready = true
-			s.Announce()
+			s.AnnounceReady()
 		case err != nil && !errors.Is(err, readiness.ErrStarting) && err.Error() != said:
 			said = err.Error()
 			ready = false

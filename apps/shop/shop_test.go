@@ -52,7 +52,7 @@ func TestShopRejectsWalletResponseFromAnotherBrowser(t *testing.T) {
 
 // Sign-out and device removal delete the session on the server, so that a copied cookie stops working. Other sessions are
 // unaffected, and other errors end no session.
-func TestSignOutAndDeviceRemovalDeleteSession(t *testing.T) {
+func TestSessionIsDeletedOnSignOutOrDeviceRemoval(t *testing.T) {
 	failWith := func(reason grant.Reason) func(*Shop, http.ResponseWriter, *http.Request) {
 		return func(s *Shop, w http.ResponseWriter, r *http.Request) {
 			s.fail(w, r, Page{Err: grant.Errorf(reason, "refused")})
@@ -84,7 +84,7 @@ func TestSignOutAndDeviceRemovalDeleteSession(t *testing.T) {
 }
 
 // The sum is 2.50 + 38 + 2. File b is included despite its byte order mark, and file c is reported as unreadable.
-func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
+func TestPageShowsTotalAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
 	ShowHTML(answer, nil, Page{
 		Vault: "<i>Vault", Country: "xy",

@@ -42,8 +42,8 @@ func NewerFormatError(found, known int) error {
 	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, known)
 }
 
-// MaxKey is the maximum length of a row key, in bytes.
-const MaxKey = 2048
+// MaxKeyLength is the maximum length of a row key, in bytes.
+const MaxKeyLength = 2048
 
 // Rows is an ordered, transactional key-value store for small values. A function that is passed to one of its methods must
 // not call the store's methods itself.
@@ -71,8 +71,8 @@ type Reconnector interface {
 	Generation() uint64
 }
 
-// Exclusive is implemented by a Rows that only one process can open at a time, so no other gate can share it.
-type Exclusive interface{ Exclusive() }
+// SingleProcessStore is implemented by a Rows that only one process can open at a time, so no other gate can share it.
+type SingleProcessStore interface{ Exclusive() }
 
 // Wiper is implemented by a Rows whose file retains deleted and replaced values until Wipe overwrites them.
 type Wiper interface {
@@ -139,16 +139,16 @@ type LocalBlobs interface {
 	ID(ctx context.Context) (string, error)
 }
 
-// CheckKey returns an error unless key is 1 to MaxKey bytes long.
+// CheckKey returns an error unless key is 1 to MaxKeyLength bytes long.
 func CheckKey(key string) error {
-	if len(key) == 0 || len(key) > MaxKey {
-		return fmt.Errorf("the key of a row has %d bytes: it must have 1 to %d", len(key), MaxKey)
+	if len(key) == 0 || len(key) > MaxKeyLength {
+		return fmt.Errorf("the key of a row has %d bytes: it must have 1 to %d", len(key), MaxKeyLength)
 	}
 	return nil
 }
 
-// CheckName returns an error unless name is a valid blob name: 26 characters from a-z and 2-7, which is 130 bits in base32.
-func CheckName(name string) error {
+// CheckBlobName returns an error unless name is a valid blob name: 26 characters from a-z and 2-7, which is 130 bits in base32.
+func CheckBlobName(name string) error {
 	if len(name) != 26 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz234567") != "" {
 		return fmt.Errorf("%.40q is not the name of a blob: a name has 26 characters of a-z and 2-7", name)
 	}
@@ -160,15 +160,15 @@ type SettingError string
 
 func (e SettingError) Error() string { return string(e) }
 
-// Discard is a no-op Rows and Tx. It discards all writes, and is always empty.
-type Discard struct{}
+// NopStore is a no-op Rows and Tx. It discards all writes, and is always empty.
+type NopStore struct{}
 
-func (d Discard) View(_ context.Context, fn func(Reader) error) error     { return fn(d) }
-func (d Discard) Snapshot(_ context.Context, fn func(Reader) error) error { return fn(d) }
-func (d Discard) Update(_ context.Context, fn func(Tx) error) error       { return fn(d) }
-func (Discard) Close() error                                              { return nil }
-func (Discard) Get(string) ([]byte, error)                                { return nil, ErrNotFound }
-func (Discard) Scan(string, string, func(string, []byte) bool) error      { return nil }
-func (Discard) Lock(string) error                                         { return nil }
-func (Discard) Put(key string, _ []byte) error                            { return CheckKey(key) }
-func (Discard) Delete(string) error                                       { return nil }
+func (d NopStore) View(_ context.Context, fn func(Reader) error) error     { return fn(d) }
+func (d NopStore) Snapshot(_ context.Context, fn func(Reader) error) error { return fn(d) }
+func (d NopStore) Update(_ context.Context, fn func(Tx) error) error       { return fn(d) }
+func (NopStore) Close() error                                              { return nil }
+func (NopStore) Get(string) ([]byte, error)                                { return nil, ErrNotFound }
+func (NopStore) Scan(string, string, func(string, []byte) bool) error      { return nil }
+func (NopStore) Lock(string) error                                         { return nil }
+func (NopStore) Put(key string, _ []byte) error                            { return CheckKey(key) }
+func (NopStore) Delete(string) error                                       { return nil }

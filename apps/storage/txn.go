@@ -42,7 +42,7 @@ func (t *Txn) Get(key string, v any) bool {
 
 // Bytes returns a row without decoding it, and reports whether the row exists.
 func (t *Txn) Bytes(key string) ([]byte, bool) {
-	if t.err != nil || len(key) > MaxKey {
+	if t.err != nil || len(key) > MaxKeyLength {
 		return nil, false
 	}
 	value, err := t.Reader.Get(key)

@@ -38,7 +38,7 @@ func checkCrowd(t *testing.T, h *Host) {
 	defer close(resume)
 
 	for _, path := range paths {
-		request := httptest.NewRequest(http.MethodGet, "http://"+LocalName+path, nil)
+		request := httptest.NewRequest(http.MethodGet, "http://"+LocalHostname+path, nil)
 		request.RemoteAddr = "198.51.100.1:1234"
 		request.Header.Set("Accept-Encoding", "gzip")
 

@@ -71,8 +71,8 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 // A host responds with 421 (Misdirected Request) to any host name but its own, except on the health and metrics paths. Plain
 // localhost works only if all its countries are test countries. xz is a test country, and fr is not.
 func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
-	testOnly := newHost(t, LocalName, "xz")
-	mixed := newHost(t, LocalName, "xz", "fr")
+	testOnly := newHost(t, LocalHostname, "xz")
+	mixed := newHost(t, LocalHostname, "xz", "fr")
 	public := newHost(t, "wallet.example", "fr")
 
 	tests := []struct {
@@ -115,14 +115,14 @@ func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	}
 
 	const countries = `"countries":[{"code":"fr","test":false,"registries":["https://fr.example"]},{"code":"xz","test":true,`
-	if facts := get(mixed, LocalName+pathFacts).Body.String(); !strings.Contains(facts, countries) {
+	if facts := get(mixed, LocalHostname+pathFacts).Body.String(); !strings.Contains(facts, countries) {
 		t.Errorf("got the facts %s, want %s", facts, countries)
 	}
 }
 
 // The subtests share one host, because New compresses all files, which is slow.
 func TestStaticFiles(t *testing.T) {
-	h := newHost(t, LocalName, "xz")
+	h := newHost(t, LocalHostname, "xz")
 	t.Run("are served as listed", func(t *testing.T) { checkDigestsAndCompression(t, h) })
 	t.Run("have their types", func(t *testing.T) { checkContentTypes(t, h) })
 	t.Run("are cached only under a digest", func(t *testing.T) { checkCaching(t, h) })
@@ -132,12 +132,12 @@ func TestStaticFiles(t *testing.T) {
 
 func checkDigestsAndCompression(t *testing.T, h *Host) {
 	for path, f := range h.files {
-		plain := get(h, LocalName+path, "Accept-Encoding", "gzip;q=0")
-		packed := get(h, LocalName+path, "Accept-Encoding", "br, gzip")
+		plain := get(h, LocalHostname+path, "Accept-Encoding", "gzip;q=0")
+		packed := get(h, LocalHostname+path, "Accept-Encoding", "br, gzip")
 		if sum := fmt.Sprintf("%x", sha256.Sum256(plain.Body.Bytes())); sum != f.SHA256 {
 			t.Errorf("%s has the SHA-256 %s, and is listed with %s", path, sum, f.SHA256)
 		}
-		if again := get(h, LocalName+path, "If-None-Match", plain.Header().Get("Etag")); again.Code != http.StatusNotModified {
+		if again := get(h, LocalHostname+path, "If-None-Match", plain.Header().Get("Etag")); again.Code != http.StatusNotModified {
 			t.Errorf("%s with its ETag: got %d, want 304", path, again.Code)
 		}
 		if f.Size < 1000 {
@@ -156,7 +156,7 @@ func checkDigestsAndCompression(t *testing.T, h *Host) {
 
 func checkContentTypes(t *testing.T, h *Host) {
 	for name, want := range map[string]string{"manifest.webmanifest": "application/manifest+json", "icon-512.png": "image/png"} {
-		if got := get(h, LocalName+pathPage+name).Header().Get("Content-Type"); got != want {
+		if got := get(h, LocalHostname+pathPage+name).Header().Get("Content-Type"); got != want {
 			t.Errorf("%s has the type %q, want %q", name, got, want)
 		}
 	}
@@ -177,7 +177,7 @@ func TestStaticImports(t *testing.T) {
 // checkCaching checks that only code is immutable, and that its path changes with its content.
 func checkCaching(t *testing.T, h *Host) {
 	for path := range h.files {
-		cache := get(h, LocalName+path).Header().Get("Cache-Control")
+		cache := get(h, LocalHostname+path).Header().Get("Cache-Control")
 		if strings.Contains(cache, "immutable") != isCode(path) || isCode(path) != strings.HasPrefix(path, pathRelease) {
 			t.Errorf("%s has Cache-Control %q, want immutable exactly for code, which must be below %s", path, cache, pathRelease)
 		}

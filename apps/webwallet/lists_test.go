@@ -156,7 +156,7 @@ func TestFailingBackgroundScansBackOffToHourly(t *testing.T) {
 }
 
 // If scans are fast, the first visitor triggers a fresh scan, whether the earlier prefetch succeeded or failed.
-func TestFirstVisitorTriggersFreshScanIfScansAreFast(t *testing.T) {
+func TestFirstVisitorGetsFreshScanIfScansAreFast(t *testing.T) {
 	for name, down := range map[string]bool{"succeeded": false, "failed": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

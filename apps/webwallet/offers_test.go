@@ -15,23 +15,23 @@ import (
 )
 
 func TestOfferListIsCacheableAndRejectsQueries(t *testing.T) {
-	h := newHost(t, LocalName, "xz")
-	empty := get(h, LocalName+offers.Path)
+	h := newHost(t, LocalHostname, "xz")
+	empty := get(h, LocalHostname+offers.Path)
 	if want := `{"v":1,"companies":[]}`; empty.Body.String() != want {
 		t.Errorf("empty list: got %s, want %s", empty.Body, want)
 	}
-	if got := get(h, LocalName+offers.Path+"?tag=bicycle").Code; got != 400 {
+	if got := get(h, LocalHostname+offers.Path+"?tag=bicycle").Code; got != 400 {
 		t.Errorf("with a query: got status %d, want 400", got)
 	}
 
 	company := offers.Company{Record: []byte("{}"), Offers: []string{strings.Repeat("x", 5000)}}
 	h.publishOffers(offers.List{V: 1, Companies: []offers.Company{company}})
-	packed := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", empty.Header().Get("Etag"))
+	packed := get(h, LocalHostname+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", empty.Header().Get("Etag"))
 	if packed.Code != 200 || packed.Header().Get("Content-Encoding") != "gzip" || packed.Body.Len() > 1000 {
 		t.Errorf("a new list: got %d with %d bytes, want 200 with at most 1000 bytes of gzip", packed.Code, packed.Body.Len())
 	}
 
-	again := get(h, LocalName+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", packed.Header().Get("Etag"))
+	again := get(h, LocalHostname+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", packed.Header().Get("Etag"))
 	if again.Code != 304 {
 		t.Errorf("the same list: got %d, want 304", again.Code)
 	}
@@ -54,8 +54,8 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 		return err
 	}
 
-	testOnly := newHost(t, LocalName, "xz")
-	mixed := newHost(t, LocalName, "xz", "fr")
+	testOnly := newHost(t, LocalHostname, "xz")
+	mixed := newHost(t, LocalHostname, "xz", "fr")
 	for _, err := range []error{fetchAt(testOnly, address), fetchAt(mixed, address), fetchAt(mixed, "localhost:"+port)} {
 		if !errors.Is(err, registry.Unavailable) || dialled.Load() > 0 {
 			t.Fatalf("got %v, and the server was dialled: %v, want Unavailable and no connection", err, dialled.Load() > 0)

@@ -93,30 +93,30 @@ type Progress struct {
 	Subjects int       `json:"subjects"` // number of distinct subjects (records, strands and so on) in the log
 	Time     wire.Time `json:"time"`     // time of the last audited leaf
 
-	Activity  Activity `json:"-"`
-	Rechecked int64    `json:"-"` // leaves read so far by the current pass of RecheckLeaves
+	Activity  MaintenanceTask `json:"-"`
+	Rechecked int64           `json:"-"` // leaves read so far by the current pass of RecheckLeaves
 }
 
-// Activity identifies a long-running operation on the auditor's local state, during which it approves no checkpoint. The zero
+// MaintenanceTask identifies a long-running operation on the auditor's local state, during which it approves no checkpoint. The zero
 // value means that none is running.
-type Activity int
+type MaintenanceTask int
 
 const (
-	Replaying  Activity = iota + 1 // loading, rebuilding or rewinding the state
-	Confirming                     // rebuilding the state to confirm a suspected rule violation
+	Replaying  MaintenanceTask = iota + 1 // loading, rebuilding or rewinding the state
+	Confirming                            // rebuilding the state to confirm a suspected rule violation
 )
 
-// Finding is the error for a log that has provably misbehaved. Its kind is Unverifiable.
-type Finding struct {
+// MisbehaviourError is the error for a log that has provably misbehaved. Its kind is Unverifiable.
+type MisbehaviourError struct {
 	Detail   string
 	Evidence string // path of the evidence file
 	Final    bool   // the log will never be approved again; false if only the registry's clock is wrong
 }
 
-func (f *Finding) Error() string { return f.Detail }
+func (f *MisbehaviourError) Error() string { return f.Detail }
 
 // Unwrap returns registry.Unverifiable, for errors.Is.
-func (f *Finding) Unwrap() error { return registry.Unverifiable }
+func (f *MisbehaviourError) Unwrap() error { return registry.Unverifiable }
 
 // New returns an Auditor. It does no I/O.
 func New(c Config) *Auditor {
@@ -185,7 +185,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 	for _, c := range all {
 		a.status.timelineNumber.Store(all[len(all)-1].Epoch) // from here on, Audit rejects checkpoints of older timelines
 		err = a.Audit(ctx, c.Note)
-		if f, found := errors.AsType[*Finding](err); found && f.Final {
+		if f, found := errors.AsType[*MisbehaviourError](err); found && f.Final {
 			break
 		}
 	}

@@ -76,7 +76,7 @@ func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 
 // file returns the path of one of the auditor's files for the current log.
 func (f *fixture) file(name string) string {
-	return rogue.Must(witness.MakeDir(f.config.Data, f.Origin)).File(name)
+	return rogue.Must(witness.MakeLogDir(f.config.Data, f.Origin)).File(name)
 }
 
 // An interrupted audit continues after the last complete batch, without fetching the earlier tiles again.
@@ -86,7 +86,7 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	early := f.Seal()
 	f.expectAudit(early, nil, "")
 
-	f.Grow(batchLeaves + 1000)
+	f.AppendFillerLeaves(batchLeaves + 1000)
 	v := f.Seal()
 	withoutTile := func(tile string) http.HandlerFunc {
 		return func(out http.ResponseWriter, r *http.Request) {
@@ -136,23 +136,23 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 		// These three are forks that are shorter than, as long as, and longer than the audited log of 607 leaves.
 		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.View { return earlier.Seal() },
 		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.View {
-			earlier.Grow(600)
+			earlier.AppendFillerLeaves(600)
 			return earlier.Seal()
 		},
 		"size 907 does not begin": func(_, earlier *rogue.Registry) rogue.View {
-			earlier.Grow(900)
+			earlier.AppendFillerLeaves(900)
 			return earlier.Seal()
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			f := newFixture(t)
 			earlier := f.Fork()
-			f.Grow(600)
+			f.AppendFillerLeaves(600)
 			honest := f.Seal()
 			f.expectAudit(honest, nil, "")
 
 			f.restart()
-			found := f.expectAudit(misbehave(f.Registry, earlier), registry.Unverifiable, want).(*Finding)
+			found := f.expectAudit(misbehave(f.Registry, earlier), registry.Unverifiable, want).(*MisbehaviourError)
 			proved, err := audit.Check(bytes.NewReader(rogue.Must(os.ReadFile(found.Evidence))), f.config.Trust)
 			if err != nil || proved.Detail != found.Detail || !found.Final {
 				t.Errorf("got the finding %+v, whose evidence proves %v, %v, want a final finding with the same detail", found, proved, err)

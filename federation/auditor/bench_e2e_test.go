@@ -100,7 +100,7 @@ func newBenchCountry(b *testing.B) *benchCountry {
 
 func (c *benchCountry) grow(passports int) {
 	c.passports = c.ledger.addPassports(passports, c.passports)
-	c.view = c.view.GrownTo(c.ledger.leaves)
+	c.view = c.view.WithExtendedLog(c.ledger.leaves)
 }
 
 // publish appends a seal with the same map root and the current time, and serves the log.
@@ -110,7 +110,7 @@ func (c *benchCountry) publish() {
 	g.now = time.Now().UnixMilli()
 	g.leaves = append(g.leaves, rogue.Must(merkle.NewSeal(root, g.timeline, g.now)))
 
-	c.view = c.view.GrownTo(g.leaves)
+	c.view = c.view.WithExtendedLog(g.leaves)
 	c.node.SetHandler(c.view)
 	mustSucceed(os.WriteFile(c.trustFile, []byte("log "+c.VerifierKey()+"\nquorum none\n"), 0o600))
 }
@@ -170,15 +170,15 @@ func (c *benchCountry) killAfterAudit(p *program) {
 	defer audit.Wait()
 	defer audit.Process.Kill()
 
-	dir := rogue.Must(witness.MakeDir(p.data, c.Origin))
-	testkit.Within(c, time.Hour, testkit.Condition("the end of the audit", func() bool {
+	dir := rogue.Must(witness.MakeLogDir(p.data, c.Origin))
+	testkit.RetryWithin(c, time.Hour, testkit.Condition("the end of the audit", func() bool {
 		stored, _ := readStoredLog(dir)
 		return stored.size == c.view.Size
 	}))
 }
 
 func (c *benchCountry) stateBytes(p *program) (total int64) {
-	dir := rogue.Must(witness.MakeDir(p.data, c.Origin))
+	dir := rogue.Must(witness.MakeLogDir(p.data, c.Origin))
 	for _, entry := range rogue.Must(os.ReadDir(dir.File(stateDir))) {
 		total += rogue.Must(entry.Info()).Size()
 	}

@@ -23,10 +23,10 @@ import (
 func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Grow(5 * tileWidth)
+	f.AppendFillerLeaves(5 * tileWidth)
 	backup := f.Fork()
 	f.UpdateAlice()
-	f.Grow(3 * tileWidth)
+	f.AppendFillerLeaves(3 * tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 
 	leaves := rogue.Must(os.ReadFile(f.file(leavesFile)))
@@ -34,7 +34,7 @@ func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 	mustSucceed(os.WriteFile(f.file(leavesFile), leaves, 0o600))
 
 	f.continueFrom(backup)
-	f.Grow(2 * tileWidth)
+	f.AppendFillerLeaves(2 * tileWidth)
 	restored := f.Seal()
 
 	var mu sync.Mutex
@@ -65,7 +65,7 @@ func TestAuditFetchesTilesConcurrentlyOnHighLatencyLink(t *testing.T) {
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		const roundTrip = 300 * time.Millisecond
 		r := rogue.New()
-		r.Grow(40 * tileWidth)
+		r.AppendFillerLeaves(40 * tileWidth)
 		view := r.Seal()
 		trust := rogue.Must(proof.ParseLogs([]byte("log " + r.VerifierKey())))
 

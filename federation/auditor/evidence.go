@@ -11,7 +11,7 @@ import (
 func (m *mirror) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := m.dir.FindEvidence(claim); kept && m.failed == nil {
-			m.failed = &Finding{Detail: "the log " + m.target.Origin + " was found to misbehave", Evidence: path, Final: true}
+			m.failed = &MisbehaviourError{Detail: "the log " + m.target.Origin + " was found to misbehave", Evidence: path, Final: true}
 		}
 	}
 	return m.failed
@@ -27,7 +27,7 @@ func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 	path, err := m.dir.SaveEvidence(e, section(m.file, 0, leafCount))
 
 	// A wrong clock can be corrected. Every other finding permanently ends the audit of this log.
-	f := &Finding{Detail: misbehaviour.Detail, Evidence: path, Final: e.Claim != audit.Clock}
+	f := &MisbehaviourError{Detail: misbehaviour.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
 		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", misbehaviour, err)
 		f.Evidence = ""

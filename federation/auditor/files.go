@@ -31,14 +31,14 @@ const (
 var errBadLeaves = errors.New("its log entries differ from the audited ones")
 
 // logDirs returns the directories of all logs in a data directory.
-func logDirs(data string) (dirs []witness.Dir, _ error) {
+func logDirs(data string) (dirs []witness.LogDir, _ error) {
 	entries, err := os.ReadDir(data)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	for _, entry := range entries {
 		if entry.IsDir() && len(entry.Name()) == len(wire.OriginHash("")) {
-			dirs = append(dirs, witness.Dir(filepath.Join(data, entry.Name())))
+			dirs = append(dirs, witness.LogDir(filepath.Join(data, entry.Name())))
 		}
 	}
 	return dirs, err

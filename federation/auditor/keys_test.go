@@ -39,7 +39,7 @@ func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 	for _, grown := range []int{0, 10} {
 		f := newFixture(t)
 		fork := f.Fork()
-		f.Grow(tileWidth)
+		f.AppendFillerLeaves(tileWidth)
 		before := f.Seal()
 		f.expectAudit(before, nil, "")
 		log := f.captureLog()
@@ -48,7 +48,7 @@ func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 		after := before
 		after.Note = f.Sign(before.Text())
 		if grown > 0 {
-			f.Grow(grown)
+			f.AppendFillerLeaves(grown)
 			after = f.Seal()
 		}
 		f.expectAudit(after, nil, "")
@@ -69,7 +69,7 @@ func TestCorruptStoredCheckpointProducesNoEvidence(t *testing.T) {
 		f := newFixture(t)
 		audited := f.Seal()
 		f.expectAudit(audited, nil, "")
-		f.Grow(10)
+		f.AppendFillerLeaves(10)
 		target := f.Seal()
 		f.restart()
 		if rotated {
@@ -99,7 +99,7 @@ func TestForkDuringMissedKeyRotationIsRejected(t *testing.T) {
 	f.missRotation()
 
 	fork.LogKey = f.LogKey
-	fork.Grow(10)
+	fork.AppendFillerLeaves(10)
 	forked := fork.Seal()
 	f.expectAudit(forked, registry.Invalid, "add the former key")
 	f.expectNoEvidence()
@@ -138,11 +138,11 @@ func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 		mustSucceed(os.Remove(path))
 	}
 
-	fork.Grow(10)
+	fork.AppendFillerLeaves(10)
 	forked := fork.Seal()
 	f.node.SetHandler(forked)
 	_, err := rogue.Must(f.openWitness()).Add(t.Context(), forked.WitnessRequest(0))
-	if found, ok := errors.AsType[*Finding](err); !ok || !found.Final {
+	if found, ok := errors.AsType[*MisbehaviourError](err); !ok || !found.Final {
 		t.Errorf("the first checkpoint for the new key is a fork: got %v, want a final finding", err)
 	}
 	if !bytes.Equal(rogue.Must(os.ReadFile(f.file(auditedFile))), audited) {

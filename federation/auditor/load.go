@@ -26,7 +26,7 @@ import (
 
 // openMirror reads a log's audited and suspicion files, and opens its leaves file. It does not open the state database yet.
 func (a *Auditor) openMirror(origin string) (*mirror, error) {
-	dir, err := witness.MakeDir(a.config.Data, origin)
+	dir, err := witness.MakeLogDir(a.config.Data, origin)
 	if err != nil {
 		return nil, err
 	}

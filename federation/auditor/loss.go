@@ -19,9 +19,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Loss describes the entries that a registry lost in a restore: those in its former log that are missing from the new one. A loss
+// LostEntries describes the entries that a registry lost in a restore: those in its former log that are missing from the new one. A loss
 // is not evidence of misbehaviour. The registry may also have lost later entries, which the auditor never saw.
-type Loss struct {
+type LostEntries struct {
 	Former string    // origin of the former log; empty if the auditor has no copy, so the loss is unknown
 	Until  wire.Time // time of the former log's last audited leaf
 
@@ -29,29 +29,29 @@ type Loss struct {
 	Entries map[registry.EntryType]int64
 }
 
-// Loss compares the audited log named origin with the same country's most recent earlier log in the data directory. It reads only
+// FindLostEntries compares the audited log named origin with the same country's most recent earlier log in the data directory. It reads only
 // the leaves after their common prefix, and does not block audits.
-func (a *Auditor) Loss(ctx context.Context, origin string) (Loss, error) {
+func (a *Auditor) FindLostEntries(ctx context.Context, origin string) (LostEntries, error) {
 	former, err := formerLog(a.config.Data, origin)
 	if err != nil || former.origin == "" {
-		return Loss{}, err
+		return LostEntries{}, err
 	}
 
-	later, err := readStoredLog(witness.Dir(filepath.Join(a.config.Data, wire.OriginHash(origin))))
+	later, err := readStoredLog(witness.LogDir(filepath.Join(a.config.Data, wire.OriginHash(origin))))
 	if err != nil {
-		return Loss{}, err
+		return LostEntries{}, err
 	}
 	return compareLogs(ctx, former, later)
 }
 
 // storedLog describes a log in the data directory, as recorded in its auditedFile.
 type storedLog struct {
-	dir    witness.Dir
+	dir    witness.LogDir
 	origin string
 	size   int64 // number of audited leaves
 }
 
-func readStoredLog(dir witness.Dir) (storedLog, error) {
+func readStoredLog(dir witness.LogDir) (storedLog, error) {
 	l := storedLog{dir: dir}
 	text, err := os.ReadFile(dir.File(auditedFile))
 	if err != nil {
@@ -101,20 +101,20 @@ func formerLog(data, origin string) (former storedLog, skipped error) {
 
 // compareLogs counts the leaves that are in former but not in later. It ignores their indexes, because a restore can omit one
 // write and keep the writes after it.
-func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
+func compareLogs(ctx context.Context, former, later storedLog) (LostEntries, error) {
 	formerFile, err := os.Open(former.dir.File(leavesFile))
 	if err != nil {
-		return Loss{}, err
+		return LostEntries{}, err
 	}
 	defer formerFile.Close()
 
 	laterFile, err := os.Open(later.dir.File(leavesFile))
 	if err != nil {
-		return Loss{}, err
+		return LostEntries{}, err
 	}
 	defer laterFile.Close()
 
-	loss := Loss{Former: former.origin, Entries: map[registry.EntryType]int64{}}
+	loss := LostEntries{Former: former.origin, Entries: map[registry.EntryType]int64{}}
 	from := intactPrefix(formerFile, laterFile, min(former.size-1, later.size))
 	kept := leafFinder{rest: bufio.NewReaderSize(section(laterFile, from, later.size), 256<<10)}
 
@@ -134,7 +134,7 @@ func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
 		return ctx.Err()
 	})
 	if err != nil {
-		return Loss{}, fmt.Errorf("cannot compare %s with %s: %w", formerFile.Name(), laterFile.Name(), err)
+		return LostEntries{}, fmt.Errorf("cannot compare %s with %s: %w", formerFile.Name(), laterFile.Name(), err)
 	}
 	return loss, nil
 }

@@ -33,7 +33,7 @@ func (f *fixture) continueFrom(backup *rogue.Registry) {
 
 // After a restore, Loss counts, by type, the entries that the former log had and the new log lacks. Seals are excluded. Fork
 // copies the registry, and so serves as a backup.
-func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
+func TestLossIncludesEntriesMissingAfterRestore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 
@@ -44,7 +44,7 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 		former := f.Origin
 		f.restore(backup)
 
-		got, err := f.Loss(t.Context(), f.Origin)
+		got, err := f.FindLostEntries(t.Context(), f.Origin)
 		if err != nil || got.Former != former || !maps.Equal(got.Entries, want) {
 			t.Errorf("%s: got %+v, %v, want %v of %s", name, got, err, want, former)
 		}
@@ -60,12 +60,12 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 
 	f.UpdateAlice()
 	longer := backup.Fork()
-	longer.Grow(10)
+	longer.AppendFillerLeaves(10)
 	expectLoss("a longer log, from the same backup", longer, counts{registry.EntryUpdate: 1})
 
 	// Everything is lost, including the fixture's passport and the ten from Grow.
 	f.restore(rogue.New())
-	got, err := f.Loss(t.Context(), f.Origin)
+	got, err := f.FindLostEntries(t.Context(), f.Origin)
 	if err != nil || got.Entries[registry.EntryPolicy] != 1 || got.Entries[registry.EntryCreate] < 11 {
 		t.Errorf("a log that shares no leaf: got %+v, %v, want the policy and all passports", got, err)
 	}
@@ -77,14 +77,14 @@ func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.restore(f.Registry)
-	if got, err := f.Loss(t.Context(), f.Origin); err != nil || got.Former != "" {
+	if got, err := f.FindLostEntries(t.Context(), f.Origin); err != nil || got.Former != "" {
 		t.Errorf("a new auditor: got %+v, %v, want no former log", got, err)
 	}
 
 	leaves := f.file(leavesFile)
 	f.restore(f.Registry)
 	mustSucceed(os.Truncate(leaves, 100))
-	if got, err := f.Loss(t.Context(), f.Origin); err == nil {
+	if got, err := f.FindLostEntries(t.Context(), f.Origin); err == nil {
 		t.Errorf("the former log is cut off: got %+v, want an error", got)
 	}
 }
@@ -110,7 +110,7 @@ func (h *history) restoreReplacing(index, others int) {
 
 // After a dishonest restore, the two logs can diverge and then agree again, so that only their seals differ. An honest restore
 // omits a write that it cannot verify, which shifts the later entries.
-func TestLossReportsSingleEntryDroppedMidLog(t *testing.T) {
+func TestLossIncludesEntryDroppedFromMiddleOfLog(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ index, others int }{{0, 1}, {7, 1}, {301, 1}, {598, 1}, {301, 0}, {7, 2}} {
 		h := newHistory(t, 1)
@@ -124,7 +124,7 @@ func TestLossReportsSingleEntryDroppedMidLog(t *testing.T) {
 		h.restoreReplacing(c.index, c.others)
 		h.expectApproval()
 
-		got, err := h.Loss(t.Context(), h.Origin)
+		got, err := h.FindLostEntries(t.Context(), h.Origin)
 		if want := (counts{registry.EntryCreate: 1}); err != nil || !maps.Equal(got.Entries, want) {
 			t.Errorf("with leaf %d replaced by %d: got %v, %v, want %v", c.index, c.others, got.Entries, err, want)
 		}

@@ -26,7 +26,7 @@ const stepLeaves = 4096
 // replayed against the registry's rules. It grows toward a target, the largest signed checkpoint (size and root hash) seen.
 type mirror struct {
 	fs     vfs.FS
-	dir    witness.Dir
+	dir    witness.LogDir
 	logger *slog.Logger
 	status *status // shared with the Auditor
 
@@ -50,7 +50,7 @@ type mirror struct {
 
 	rewindFailed bool // rewinding the former log's state has failed; do not retry
 
-	activity  Activity
+	activity  MaintenanceTask
 	rechecked int64
 }
 
@@ -136,7 +136,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 		}
 	}
 	s.rules = m.rules
-	s.update, err = m.state.Begin(subjects)
+	s.update, err = m.state.BeginUpdate(subjects)
 	if err != nil {
 		return s, err
 	}
@@ -169,7 +169,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 // setAudited durably records that the leaves of log are valid.
 func (m *mirror) setAudited(log merkle.Log) error {
 	text := fmt.Appendf(nil, auditedFormat+"%s", log.Size(), log.Root(), m.target.Note)
-	if err := vfsutil.ReplaceOn(m.fs, m.dir.File(auditedFile), text); err != nil {
+	if err := vfsutil.ReplaceOnFS(m.fs, m.dir.File(auditedFile), text); err != nil {
 		return err
 	}
 	m.audited = proof.Prefix{Size: log.Size(), Root: log.Root()}
@@ -192,7 +192,7 @@ func (m *mirror) commit(s step) error {
 	return nil
 }
 
-func (m *mirror) setActivity(a Activity) {
+func (m *mirror) setActivity(a MaintenanceTask) {
 	m.activity = a
 	m.publishProgress()
 }

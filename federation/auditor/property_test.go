@@ -145,7 +145,7 @@ func (h *history) expectFinding() {
 		want = oracle.End()
 	}
 
-	found, ok := errors.AsType[*Finding](h.audit())
+	found, ok := errors.AsType[*MisbehaviourError](h.audit())
 	if !ok || !found.Final {
 		h.Fatalf("got %v, want a final finding: %v", h.audit(), want)
 	}
@@ -180,7 +180,7 @@ func (h *history) fillDisk() {
 	}
 	h.disk.fillAfter(h.random.IntN(8))
 	err := h.audit()
-	if _, found := errors.AsType[*Finding](err); err != nil && !found && !errors.Is(err, syscall.ENOSPC) {
+	if _, found := errors.AsType[*MisbehaviourError](err); err != nil && !found && !errors.Is(err, syscall.ENOSPC) {
 		h.Fatalf("on a full disk: got %v, want ENOSPC", err)
 	}
 

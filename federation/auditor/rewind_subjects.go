@@ -43,7 +43,7 @@ func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merk
 		}
 	}
 
-	update, err := m.state.Begin(nil)
+	update, err := m.state.BeginUpdate(nil)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (aud
 func (m *mirror) storeSubjects(set subjectSet, head auditstore.Head) error {
 	keys := slices.SortedFunc(maps.Keys(set), func(a, b merkle.Key) int { return slices.Compare(a[:], b[:]) })
 	for some := range slices.Chunk(keys, stepLeaves) {
-		update, err := m.state.Begin(some)
+		update, err := m.state.BeginUpdate(some)
 		if err != nil {
 			return err
 		}

@@ -26,10 +26,10 @@ func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	log := f.captureLog()
-	f.Grow(4 * tileWidth)
+	f.AppendFillerLeaves(4 * tileWidth)
 	backup := f.Fork()
 	f.DeactivateAlice()
-	f.Grow(2 * tileWidth)
+	f.AppendFillerLeaves(2 * tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 
 	f.Registry = f.Restore(backup)
@@ -58,7 +58,7 @@ func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 
 // If a restore affects many subjects, the rewind recomputes them in several passes. It must not fall back to a full audit. The
 // test changes minPassSubjects, so it cannot run in parallel.
-func TestStateRewindHandlesManySubjectsInSeveralPasses(t *testing.T) {
+func TestLargeRewindRunsInSeveralPasses(t *testing.T) {
 	defer func(usual int64) { minPassSubjects = usual }(minPassSubjects)
 	minPassSubjects = 50
 
@@ -79,9 +79,9 @@ func TestStateRewindRefetchesCorruptLeafFromRegistry(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	log := f.captureLog()
-	f.Grow(4 * tileWidth)
+	f.AppendFillerLeaves(4 * tileWidth)
 	backup := f.Fork()
-	f.Grow(tileWidth)
+	f.AppendFillerLeaves(tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 
 	const sharedBytes = 4 * tileWidth * merkle.LeafSize
@@ -100,13 +100,13 @@ func TestStateRewindRefetchesCorruptLeafFromRegistry(t *testing.T) {
 
 // The registry cannot serve the leaves that a restore has lost. If the local copy of such a leaf is damaged, the auditor cannot
 // know which subjects to rewind.
-func TestFullAuditAfterRestoreIfRolledBackLeafIsCorrupt(t *testing.T) {
+func TestRewindFallsBackToFullAuditIfLeafIsCorrupt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	log := f.captureLog()
-	f.Grow(4 * tileWidth)
+	f.AppendFillerLeaves(4 * tileWidth)
 	backup := f.Fork()
-	f.Grow(2 * tileWidth)
+	f.AppendFillerLeaves(2 * tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 	f.damageLeaf(5 * tileWidth)
 
@@ -163,9 +163,9 @@ func TestStateRewindRetriesOSErrorsButNotMissingFiles(t *testing.T) {
 		for _, returns := range []bool{true, false} {
 			f := newFixture(t)
 			log := f.captureLog()
-			f.Grow(2 * tileWidth)
+			f.AppendFillerLeaves(2 * tileWidth)
 			backup := f.Fork()
-			f.Grow(10)
+			f.AppendFillerLeaves(10)
 			f.expectAudit(f.Seal(), nil, "")
 			path := f.file(name)
 			f.continueFrom(backup)
@@ -197,7 +197,7 @@ func TestTransientErrorDoesNotAdviseRemovingOldLog(t *testing.T) {
 }
 
 // An auditor of the whole zone keeps all countries' logs in one data directory.
-func TestPreRestoreLogIsFoundDespiteOtherCorruptLog(t *testing.T) {
+func TestFormerLogIsFoundEvenIfAnotherIsCorrupt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.expectAudit(f.Seal(), nil, "")

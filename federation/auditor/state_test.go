@@ -54,13 +54,13 @@ func (f *fixture) alterAlice(fixChecksum bool, change func(value []byte)) {
 func TestStartupReplaysOnlyLeavesMissingFromState(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Grow(2 * tileWidth)
+	f.AppendFillerLeaves(2 * tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 	f.restart()
 	older := copyTree(f.file(stateDir), t.TempDir())
 
 	f.UpdateAlice()
-	f.Grow(tileWidth)
+	f.AppendFillerLeaves(tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 	f.restart()
 	mustSucceed(os.RemoveAll(f.file(stateDir)))
@@ -76,7 +76,7 @@ func TestStartupReplaysOnlyLeavesMissingFromState(t *testing.T) {
 func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Grow(2 * tileWidth)
+	f.AppendFillerLeaves(2 * tileWidth)
 	v := f.Seal()
 	f.expectAudit(v, nil, "")
 	withoutTiles := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -100,7 +100,7 @@ func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 func TestStateAheadOfAuditIsDiscarded(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Grow(2 * tileWidth)
+	f.AppendFillerLeaves(2 * tileWidth)
 	v := f.Seal()
 	f.expectAudit(v, nil, "")
 
@@ -116,7 +116,7 @@ func TestDamagedStateFilesAreRebuilt(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range []string{"*.sst", "MANIFEST-*"} {
 		f := newFixture(t)
-		f.Grow(tileWidth)
+		f.AppendFillerLeaves(tileWidth)
 		f.expectAudit(f.Seal(), nil, "")
 		log := f.captureLog()
 
@@ -164,7 +164,7 @@ func TestCorruptStateRowDoesNotHideRuleViolation(t *testing.T) {
 
 // suspect makes the registry break a rule, and restarts the auditor as if it had crashed just after storing its suspicion.
 func (f *fixture) suspect() {
-	f.Grow(tileWidth)
+	f.AppendFillerLeaves(tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 	f.restart()
 
@@ -193,7 +193,7 @@ func TestSuspectedViolationIsConfirmedAfterRestart(t *testing.T) {
 			f.continueFrom(backup)
 		}
 
-		found := f.expectAudit(http.NotFoundHandler(), registry.Unverifiable, "was not deactivated").(*Finding)
+		found := f.expectAudit(http.NotFoundHandler(), registry.Unverifiable, "was not deactivated").(*MisbehaviourError)
 		if _, err := audit.Check(bytes.NewReader(rogue.Must(os.ReadFile(found.Evidence))), trust); err != nil {
 			t.Errorf("the evidence: %v", err)
 		}
@@ -219,11 +219,11 @@ func TestCorruptLocalLeavesDoNotConfirmSuspectedViolation(t *testing.T) {
 }
 
 // The background check repairs leaves, keeps its position across a restart, and pauses between two passes.
-func TestRecheckRepairsLeaves(t *testing.T) {
+func TestBackgroundCheckRestoresDamagedLeaves(t *testing.T) {
 	t.Parallel()
 	const tiles = recheckTiles + 2
 	f := newFixture(t)
-	f.Grow(tiles * tileWidth)
+	f.AppendFillerLeaves(tiles * tileWidth)
 	v := f.Seal()
 	f.expectAudit(v, nil, "")
 	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
@@ -257,10 +257,10 @@ func TestRecheckRepairsLeaves(t *testing.T) {
 	}
 }
 
-func TestLeafRepairRejectsLeavesThatDifferFromAudited(t *testing.T) {
+func TestRepairAcceptsOnlyLeavesThatWereAudited(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Grow(2 * tileWidth)
+	f.AppendFillerLeaves(2 * tileWidth)
 	v := f.Seal()
 	f.expectAudit(v, nil, "")
 	f.damageLeaf(100)

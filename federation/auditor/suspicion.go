@@ -59,7 +59,7 @@ func (m *mirror) saveSuspicion() error {
 	if m.suspicion.saved {
 		return nil
 	}
-	err := vfsutil.ReplaceOn(m.fs, m.dir.File(suspicionFile), m.suspicion.evidence.Line())
+	err := vfsutil.ReplaceOnFS(m.fs, m.dir.File(suspicionFile), m.suspicion.evidence.Line())
 	m.suspicion.saved = err == nil
 	return err
 }
@@ -88,7 +88,7 @@ func (m *mirror) readSuspicion(trust *proof.Trust) error {
 	return nil
 }
 
-func readSuspicionFile(dir witness.Dir) (e audit.Evidence, _ error) {
+func readSuspicionFile(dir witness.LogDir) (e audit.Evidence, _ error) {
 	line, err := os.ReadFile(dir.File(suspicionFile))
 	if err != nil {
 		return e, err

@@ -46,7 +46,7 @@ func TestDamagedNewestLeafIsFetchedAgain(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFixture(t)
 			log := f.captureLog()
-			f.Grow(c.size - fixtureLeaves)
+			f.AppendFillerLeaves(c.size - fixtureLeaves)
 			v := f.Seal()
 			f.expectAudit(v, nil, "")
 			intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
@@ -61,12 +61,12 @@ func TestDamagedNewestLeafIsFetchedAgain(t *testing.T) {
 func TestDamagedLeafIsRepairedBeforeItIsReplayed(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Grow(tileWidth)
+	f.AppendFillerLeaves(tileWidth)
 	f.expectAudit(f.Seal(), nil, "")
 	f.restart()
 	older := copyTree(f.file(stateDir), t.TempDir())
 
-	f.Grow(3 * tileWidth)
+	f.AppendFillerLeaves(3 * tileWidth)
 	v := f.Seal()
 	f.expectAudit(v, nil, "")
 	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
@@ -81,7 +81,7 @@ func TestDamagedLeafIsRepairedBeforeItIsReplayed(t *testing.T) {
 func TestRepairOfNewestLeavesWaitsForHonestNode(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.Grow(tileWidth + 50)
+	f.AppendFillerLeaves(tileWidth + 50)
 	v := f.Seal()
 	f.expectAudit(v, nil, "")
 	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
@@ -107,7 +107,7 @@ func TestStateFromAnotherRegistryIsRebuilt(t *testing.T) {
 	f := newFixture(t)
 	other := newFixture(t)
 	for _, each := range []*fixture{f, other} {
-		each.Grow(tileWidth + 50)
+		each.AppendFillerLeaves(tileWidth + 50)
 		each.expectAudit(each.Seal(), nil, "")
 		each.restart()
 	}

@@ -66,14 +66,14 @@ func publishedZone(t *testing.T) *federation.Zone {
 	if err := Publish(dir, p, keyOf("online"), now); err != nil {
 		t.Fatal(err)
 	}
-	zone, err := OpenPublished(dir, nil)
+	zone, err := OpenPublishedZone(dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return zone
 }
 
-func TestMissingSignaturesListsMembersWhoMustStillSign(t *testing.T) {
+func TestMissingSignaturesReturnsMembersWhoMustSign(t *testing.T) {
 	base := publishedZone(t)
 	for name, test := range map[string]struct {
 		board   *Board

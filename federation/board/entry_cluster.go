@@ -18,8 +18,8 @@ import (
 
 // This file builds a country's Entry from the operator's configuration files and the responses of the running nodes.
 
-// EntryEnv holds the dependencies that the caller supplies for building an Entry.
-type EntryEnv struct {
+// CountryRequestEnv holds the dependencies that the caller supplies for building an Entry.
+type CountryRequestEnv struct {
 	Say   func(format string, args ...any) // reports a warning or progress
 	Retry time.Duration                    // how long to wait for a leader
 	Keys  *keyring.Keyring
@@ -41,16 +41,16 @@ type NodeConfig struct {
 // ReadNodeFunc reads the configuration file of a node.
 type ReadNodeFunc func(path string) (NodeConfig, error)
 
-// EntryBuilder builds a country's Entry from the configuration files of its nodes and the responses of its endpoints.
-type EntryBuilder struct {
-	env     EntryEnv
+// CountryRequestBuilder builds a country's Entry from the configuration files of its nodes and the responses of its endpoints.
+type CountryRequestBuilder struct {
+	env     CountryRequestEnv
 	dir     string
 	voter   NodeConfig       // a node that has the checkpoint key
 	answers []endpointAnswer // nil until QueryEndpoints
 }
 
-// NewEntryBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from those files.
-func NewEntryBuilder(env EntryEnv, entry *federation.Country, dir string, read ReadNodeFunc) (*EntryBuilder, error) {
+// NewCountryRequestBuilder reads the node configuration files in dir. If entry has no endpoints, it fills them in from those files.
+func NewCountryRequestBuilder(env CountryRequestEnv, entry *federation.Country, dir string, read ReadNodeFunc) (*CountryRequestBuilder, error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/node.yaml")
 	var voter NodeConfig
 	var nodes []NodeConfig
@@ -73,12 +73,12 @@ func NewEntryBuilder(env EntryEnv, entry *federation.Country, dir string, read R
 	if len(entry.Endpoints) == 0 {
 		entry.Endpoints = defaultEndpoints(env, nodes)
 	}
-	return &EntryBuilder{env: env, dir: dir, voter: voter}, nil
+	return &CountryRequestBuilder{env: env, dir: dir, voter: voter}, nil
 }
 
 // warnOfOtherCheckpointKeys warns if the listed voters have different checkpoint keys. That can happen because a removed node's
 // stale configuration still lists the node as a voter.
-func warnOfOtherCheckpointKeys(env EntryEnv, voter NodeConfig, nodes []NodeConfig) {
+func warnOfOtherCheckpointKeys(env CountryRequestEnv, voter NodeConfig, nodes []NodeConfig) {
 	for _, n := range nodes {
 		if !n.ListedAsVoter || n.CheckpointKey == voter.CheckpointKey {
 			continue
@@ -95,7 +95,7 @@ func warnOfOtherCheckpointKeys(env EntryEnv, voter NodeConfig, nodes []NodeConfi
 
 // defaultEndpoints returns the URLs of the listed voters and the read replicas. If no node is a listed voter, it returns the URLs
 // of all nodes.
-func defaultEndpoints(env EntryEnv, nodes []NodeConfig) (urls []string) {
+func defaultEndpoints(env CountryRequestEnv, nodes []NodeConfig) (urls []string) {
 	anyListed := slices.ContainsFunc(nodes, func(n NodeConfig) bool { return n.ListedAsVoter })
 	for _, n := range nodes {
 		if anyListed && !n.ListedAsVoter && !n.Replica {

@@ -46,7 +46,7 @@ func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 }
 
 // A restored node without a leader still reports the old log, and cannot serve a linearizable read.
-func TestEndpointQueryFailsIfNoLeaderConfirmsCurrentLog(t *testing.T) {
+func TestEndpointQueryFailsWithoutLeader(t *testing.T) {
 	ctx, stopRetrying := context.WithCancel(t.Context())
 	defer stopRetrying()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -60,7 +60,7 @@ func TestEndpointQueryFailsIfNoLeaderConfirmsCurrentLog(t *testing.T) {
 	}))
 	defer node.Close()
 
-	answers, err := askEndpoints(ctx, EntryEnv{Client: client.New}, []string{node.URL})
+	answers, err := askEndpoints(ctx, CountryRequestEnv{Client: client.New}, []string{node.URL})
 	if !errors.Is(err, registry.Unavailable) {
 		t.Errorf("got %v and %+v: expected that the log is not confirmed", err, answers)
 	}

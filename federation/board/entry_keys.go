@@ -20,7 +20,7 @@ import (
 
 // AddKeys adds the country code, the log key and the accreditation keys to entry. For a takeover, successor names the new
 // operator's key. Otherwise it is empty.
-func (c *EntryBuilder) AddKeys(ctx context.Context, entry *Entry, successor string) (err error) {
+func (c *CountryRequestBuilder) AddKeys(ctx context.Context, entry *CountryRequest, successor string) (err error) {
 	entry.Logs = make([]federation.Log, 1)
 	own := keysInFiles(c.dir)
 
@@ -62,7 +62,7 @@ func (a endpointAnswer) listsAny(country registry.Country, keys []jws.Multikey) 
 
 // addFounderKeys adds the country code and the accreditation keys for the original operator, whose files include the registry's
 // first policy. It returns the log's timeline number.
-func addFounderKeys(ctx context.Context, env EntryEnv, entry *Entry, voter NodeConfig, own []jws.Multikey,
+func addFounderKeys(ctx context.Context, env CountryRequestEnv, entry *CountryRequest, voter NodeConfig, own []jws.Multikey,
 	answers []endpointAnswer) (timeline uint64, _ error) {
 	first, err := readFirstPolicy(voter.Policy)
 	if err != nil {
@@ -76,7 +76,7 @@ func addFounderKeys(ctx context.Context, env EntryEnv, entry *Entry, voter NodeC
 }
 
 func readFirstPolicy(path string) (*registry.Policy, error) {
-	text, err := input.Statement(path)
+	text, err := input.ReadStatement(path)
 	if err != nil {
 		return nil, errtag.Usage(err)
 	}
@@ -85,7 +85,7 @@ func readFirstPolicy(path string) (*registry.Policy, error) {
 
 // addSuccessorKeys adds the country code and the accreditation keys for an operator who is taking over the country, or has
 // already done so. It returns the log's timeline number.
-func addSuccessorKeys(ctx context.Context, env EntryEnv, entry *Entry, voter NodeConfig, successor string,
+func addSuccessorKeys(ctx context.Context, env CountryRequestEnv, entry *CountryRequest, voter NodeConfig, successor string,
 	own []jws.Multikey, answers []endpointAnswer) (timeline uint64, _ error) {
 	key, _, err := env.Keys.PublicKey(successor)
 	if err != nil {
@@ -119,7 +119,7 @@ func addSuccessorKeys(ctx context.Context, env EntryEnv, entry *Entry, voter Nod
 // hasTakenOver reports whether the takeover has already happened: an earlier log's origin has this operator's host, or this
 // operator has signed a policy. Finding the operator's key in the policy is not enough, because the previous operator may have
 // listed it as a spare.
-func hasTakenOver(ctx context.Context, env EntryEnv, root policyRoot, voter NodeConfig, who wire.Registry,
+func hasTakenOver(ctx context.Context, env CountryRequestEnv, root policyRoot, voter NodeConfig, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }
 	if slices.ContainsFunc(who.FormerCheckpoints, isOwn) {

@@ -23,9 +23,9 @@ import (
 // repository of The Update Framework (TUF). The members of the board have signed its root and targets files in a Proposal.
 // The snapshot and the timestamp are signed here, with the online key. Their version is the Unix time of their signing.
 
-// OpenPublished reads and verifies the zone in the board's directory d, even if it has expired. root is the trusted root; if it
+// OpenPublishedZone reads and verifies the zone in the board's directory d, even if it has expired. root is the trusted root; if it
 // is nil, the directory's 1.root.json is used. Before the first Publish, the error is ErrNoZone.
-func OpenPublished(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
+func OpenPublishedZone(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", d, ErrNoZone)
@@ -54,7 +54,7 @@ var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it bac
 func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) error {
 	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
 	// whose name was mistyped.
-	if _, err := OpenPublished(d, nil); err != nil && p.Version > 1 {
+	if _, err := OpenPublishedZone(d, nil); err != nil && p.Version > 1 {
 		return err
 	}
 
@@ -64,7 +64,7 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	}
 	defer unlock()
 
-	base, err := OpenPublished(d, nil)
+	base, err := OpenPublishedZone(d, nil)
 	if err != nil && !errors.Is(err, ErrNoZone) {
 		return err
 	}
@@ -182,7 +182,7 @@ func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.
 	}
 	defer unlock()
 
-	z, err := OpenPublished(d, nil)
+	z, err := OpenPublishedZone(d, nil)
 	loadErr := follower.Load()
 	if err := cmp.Or(err, loadErr); err != nil {
 		return err

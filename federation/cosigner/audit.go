@@ -84,8 +84,8 @@ type Audit struct {
 	useTrust func(*proof.Trust) error // applies a reloaded trust file; nil under a root zone
 
 	// The fields below are used only by the goroutine that runs follow.
-	compared string       // origin of the last log that reportLoss has checked
-	loss     auditor.Loss // entries lost in the restore that began that log
+	compared string              // origin of the last log that reportLoss has checked
+	loss     auditor.LostEntries // entries lost in the restore that began that log
 }
 
 const (
@@ -146,7 +146,7 @@ func (a *Audit) follow(ctx context.Context) error {
 			err = a.auditor.RecheckLeaves(ctx)
 		}
 
-		finding, found := errors.AsType[*auditor.Finding](err)
+		finding, found := errors.AsType[*auditor.MisbehaviourError](err)
 		if found && finding.Evidence != "" {
 			err = fmt.Errorf("%w. Anybody with the trust file can verify this finding by running: dcann evidence %s",
 				err, finding.Evidence)

@@ -105,9 +105,9 @@ func (p *cosigning) checks() readiness.List {
 	audits := r.lastAudits()
 
 	var forks []string
-	dirs := []witness.Dir{witness.Dir(p.Data)}
+	dirs := []witness.LogDir{witness.LogDir(p.Data)}
 	for _, log := range logs {
-		dir := witness.Dir(filepath.Join(p.Data, wire.OriginHash(log.Origin)))
+		dir := witness.LogDir(filepath.Join(p.Data, wire.OriginHash(log.Origin)))
 		if _, forked := dir.FindEvidence(audit.Fork); forked {
 			forks = append(forks, "the log "+log.Origin+" has forked, and the evidence is kept")
 		}
@@ -124,20 +124,20 @@ func (p *cosigning) checks() readiness.List {
 
 	list := append(zonewatch.Checks(z.follower, time.Now()),
 		readiness.Fail.Check("zone", noZone),
-		readiness.Warn.If("zone-key", z.unused.Load(), unusedKey),
-		readiness.Fail.If("disk", diskErr != nil,
-			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.CauseOrLog(diskErr)),
-		readiness.Warn.Texts("fork", forks...),
-		readiness.Warn.If("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLog(refused)),
-		readiness.Warn.Texts("trust", p.TrustFile.Warnings("trust")...))
+		readiness.Warn.ProblemIf("zone-key", z.unused.Load(), unusedKey),
+		readiness.Fail.ProblemIf("disk", diskErr != nil,
+			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.CauseOrLogHint(diskErr)),
+		readiness.Warn.CheckFromMessages("fork", forks...),
+		readiness.Warn.ProblemIf("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.CauseOrLogHint(refused)),
+		readiness.Warn.CheckFromMessages("trust", p.TrustFile.Warnings("trust")...))
 	if !r.isAuditor {
 		return list
 	}
 	return append(list,
-		readiness.Warn.If("replay", awaitsFirstAudit(logs, audits) || isRebuilding(audits),
+		readiness.Warn.ProblemIf("replay", awaitsFirstAudit(logs, audits) || isRebuilding(audits),
 			"the auditor is still replaying a log, and does not cosign it yet"),
-		readiness.Warn.Texts("audit", describeAudits(audits, unreachable, brokenRules, suspected, laterRelease)...),
-		readiness.Fail.Texts("audit-files", describeAudits(audits, ownFiles)...))
+		readiness.Warn.CheckFromMessages("audit", describeAudits(audits, unreachable, brokenRules, suspected, laterRelease)...),
+		readiness.Fail.CheckFromMessages("audit-files", describeAudits(audits, ownFiles)...))
 }
 
 // describeAudits returns a sentence for each audit that has failed with one of the causes.
@@ -192,7 +192,7 @@ func isRebuilding(audits map[registry.Country]lastAudit) bool {
 
 // probe checks that each directory is writable by creating a file in it. Within probeEvery of the last probe, it returns the
 // cached result. It logs only the first of consecutive failures.
-func (p *cosigning) probe(dirs []witness.Dir) error {
+func (p *cosigning) probe(dirs []witness.LogDir) error {
 	r := &p.watched
 	r.probing.Lock()
 	defer r.probing.Unlock()

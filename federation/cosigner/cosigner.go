@@ -30,7 +30,7 @@ type Env struct {
 	Marker   server.MarkerFile // marker file, written once a non-test country's log is cosigned
 
 	// The logs to cosign come from TrustFile, or from Zone if TrustFile is nil. Zone.Dir is set automatically.
-	TrustFile *pemfile.Watched[*proof.Trust]
+	TrustFile *pemfile.WatchedFile[*proof.Trust]
 	Zone      federation.Config
 
 	Now     func() time.Time

@@ -20,7 +20,7 @@ func (a *Audit) reportLoss(ctx context.Context) {
 		return
 	}
 
-	loss, err := a.auditor.Loss(ctx, origin)
+	loss, err := a.auditor.FindLostEntries(ctx, origin)
 	if ctx.Err() != nil {
 		return
 	}
@@ -34,7 +34,7 @@ func (a *Audit) reportLoss(ctx context.Context) {
 	a.env.Say("%s", describeLoss(origin, loss))
 }
 
-func describeLoss(origin string, loss auditor.Loss) string {
+func describeLoss(origin string, loss auditor.LostEntries) string {
 	if loss.Former == "" {
 		return origin + ": it is unknown whether a restore has lost entries: this auditor has no earlier log of the country"
 	}

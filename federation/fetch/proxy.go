@@ -52,7 +52,7 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 // the name, it could get a different answer and connect to its own private network. With byName, the user has accepted
 // that the proxy is responsible for this check.
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
-	done := outbound.Awaiting(ctx, outbound.ErrProxyTimeout)
+	done := outbound.SetTimeoutCause(ctx, outbound.ErrProxyTimeout)
 	defer done()
 
 	host, port, err := net.SplitHostPort(address)
@@ -152,7 +152,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target string) error {
 	// Authorize turns the URL's credentials into an Authorization header, but a proxy expects them in Proxy-Authorization.
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}
-	outbound.Authorize(req)
+	outbound.SetBasicAuthFromURL(req)
 	req.Header = http.Header{"Proxy-Authorization": req.Header["Authorization"]}
 	if err := req.Write(conn); err != nil {
 		return err
@@ -164,5 +164,5 @@ func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target stri
 	if err != nil {
 		return err
 	}
-	return outbound.CheckConnect(ctx, nil, req, res)
+	return outbound.CheckProxyResponse(ctx, nil, req, res)
 }

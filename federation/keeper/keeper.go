@@ -102,7 +102,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 // askEndpoints queries the registries for a zone that is newer than the one in Dir. The next call to sign installs it.
 func (k *keeper) askEndpoints(ctx context.Context) {
 	k.asked = k.Now()
-	own, err := board.OpenPublished(k.Dir, k.Root)
+	own, err := board.OpenPublishedZone(k.Dir, k.Root)
 	if err != nil { // sign reports this error
 		return
 	}
@@ -167,9 +167,9 @@ func (k *keeper) sign(ctx context.Context) error {
 
 func (k *keeper) checks() readiness.List {
 	if err := *k.failure.Load(); err != nil {
-		return readiness.List{readiness.Fail.Texts("signing", "the root zone cannot be signed: "+errtext.CauseOrLog(err))}
+		return readiness.List{readiness.Fail.CheckFromMessages("signing", "the root zone cannot be signed: "+errtext.CauseOrLogHint(err))}
 	}
-	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.Texts("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
+	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.CheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
 }
 
 func (k *keeper) handler() http.Handler {

@@ -103,7 +103,7 @@ func (z *servedZone) writeTo(dir federation.Dir) error {
 	}
 	defer unlock()
 
-	own, err := board.OpenPublished(dir, nil)
+	own, err := board.OpenPublishedZone(dir, nil)
 	if err != nil || !z.Version.After(own.Version) {
 		return err
 	}

@@ -13,20 +13,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Dir is the directory in which a witness or an auditor stores its data about one transparency log. The data include evidence
+// LogDir is the directory in which a witness or an auditor stores its data about one transparency log. The data include evidence
 // files, each of which proves one kind of misbehaviour (a claim), such as a fork.
-type Dir string
+type LogDir string
 
-// MakeDir durably creates the directory for one log under the directory data, if it is missing. origin is the log's name.
-func MakeDir(data, origin string) (Dir, error) {
+// MakeLogDir durably creates the directory for one log under the directory data, if it is missing. origin is the log's name.
+func MakeLogDir(data, origin string) (LogDir, error) {
 	dir := filepath.Join(data, wire.OriginHash(origin))
-	return Dir(dir), durable.MakeDir(dir, 0o700)
+	return LogDir(dir), durable.MakeDir(dir, 0o700)
 }
 
-func (d Dir) File(name string) string { return filepath.Join(string(d), name) }
+func (d LogDir) File(name string) string { return filepath.Join(string(d), name) }
 
 // FindEvidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
-func (d Dir) FindEvidence(claim audit.Claim) (path string, kept bool) {
+func (d LogDir) FindEvidence(claim audit.Claim) (path string, kept bool) {
 	path = d.File(string(claim) + ".evidence")
 	_, err := os.Stat(path)
 	return path, err == nil
@@ -35,7 +35,7 @@ func (d Dir) FindEvidence(claim audit.Claim) (path string, kept bool) {
 // SaveEvidence durably writes an evidence file: e, followed by the log's leaves if they are needed to check the claim. Only the
 // first evidence for each claim is kept, so a dishonest log can neither replace it nor fill the disk. SaveEvidence is safe for
 // concurrent use.
-func (d Dir) SaveEvidence(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
+func (d LogDir) SaveEvidence(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
 	path, kept := d.FindEvidence(e.Claim)
 	if kept {
 		return path, nil

@@ -63,7 +63,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 		case status != 0:
 			httpservice.WriteError(out, status, err.Error(), cause.Of(err))
 		default:
-			w.config.Log.Error("cannot cosign", "request_id", requestlog.ClaimFailure(out), "error", err)
+			w.config.Log.Error("cannot cosign", "request_id", requestlog.SuppressFailureLog(out), "error", err)
 			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server log",
 				http.StatusInternalServerError)
 		}

@@ -66,7 +66,7 @@ type logSet struct {
 
 // logState is the witness's state for one log.
 type logState struct {
-	dir Dir
+	dir LogDir
 
 	// mu is held from the comparison with last until the next checkpoint is on disk. Otherwise two conflicting checkpoints
 	// could both be accepted as extending last.
@@ -107,7 +107,7 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 		if logs[wire.OriginHash(log.Origin)] != nil {
 			continue
 		}
-		dir, err := MakeDir(w.config.Data, log.Origin)
+		dir, err := MakeLogDir(w.config.Data, log.Origin)
 		if err != nil {
 			return err
 		}

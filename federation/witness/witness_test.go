@@ -72,9 +72,9 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 	r := rogue.New()
 	fork := r.Fork()
 	older := r.Seal()
-	r.Grow(2)
+	r.AppendFillerLeaves(2)
 	first := r.Seal()
-	fork.Grow(3)
+	fork.AppendFillerLeaves(3)
 	sameSizeFork := fork.Seal()
 	longerFork := fork.Seal()
 	next := r.Seal()
@@ -131,7 +131,7 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 			}
 
 			// Only a proved fork sets the metric, and leaves evidence that an auditor accepts.
-			dir := rogue.Must(MakeDir(config.Data, r.Origin))
+			dir := rogue.Must(MakeLogDir(config.Data, r.Origin))
 			evidence := ""
 			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] { // the first file is the checkpoint
 				evidence += f.Name()
@@ -264,7 +264,7 @@ func TestOnlyOneOfConcurrentForksIsCosigned(t *testing.T) {
 	cosigned := make(chan string, branches)
 	for i := range branches {
 		f := r.Fork()
-		f.Grow(1 + i%2)
+		f.AppendFillerLeaves(1 + i%2)
 		work.Go(func() {
 			v := f.Seal()
 			if line, _ := w.Add(t.Context(), v.WitnessRequest(0)); line != "" {
@@ -286,7 +286,7 @@ func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	config := configFor(t, r)
 	w := rogue.Must(Open(config))
 	body := r.Seal().WitnessRequest(0).Bytes()
-	path := rogue.Must(MakeDir(config.Data, r.Origin)).File(checkpointFile)
+	path := rogue.Must(MakeLogDir(config.Data, r.Origin)).File(checkpointFile)
 
 	// A directory in place of the file makes the write fail.
 	mustSucceed(os.Mkdir(path, 0o700))
@@ -366,7 +366,7 @@ func BenchmarkCosign(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-func TestClientErrorCarriesWitnessDiskFullCause(t *testing.T) {
+func TestClientIsToldThatWitnessDiskIsFull(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)

@@ -20,9 +20,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// RefreshLogger returns a report callback for Follower.Run. The callback logs changes of the zone version and of the refresh
+// NewRefreshLogger returns a report callback for Follower.Run. The callback logs changes of the zone version and of the refresh
 // status, and logs any warnings at most once an hour. It is not safe for concurrent use.
-func RefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
+func NewRefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 	var ( // the state that was last logged
 		version   registry.ZoneVersion
 		failure   bool
@@ -66,7 +66,7 @@ func Checks(f *federation.Follower, now time.Time) readiness.List {
 		}
 		sources = RefreshWarnings(f)
 	}
-	return readiness.List{readiness.Warn.Texts("zone-expiry", expiry...), readiness.Warn.Texts("zone-sources", sources...)}
+	return readiness.List{readiness.Warn.CheckFromMessages("zone-expiry", expiry...), readiness.Warn.CheckFromMessages("zone-sources", sources...)}
 }
 
 // RefreshWarnings returns a message for each problem with the zone's sources or the server's local copy. The messages contain no
@@ -74,7 +74,7 @@ func Checks(f *federation.Follower, now time.Time) readiness.List {
 func RefreshWarnings(f *federation.Follower) []string {
 	warnings := sourceWarnings(f)
 	if err := f.CopyError(); err != nil {
-		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.CauseOrLog(err))
+		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.CauseOrLogHint(err))
 	}
 	return warnings
 }
@@ -98,7 +98,7 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 		if len(errs) > 1 {
 			source = fmt.Sprint("address ", i+1)
 		}
-		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.CauseOrLog(err))
+		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.CauseOrLogHint(err))
 	}
 	return warnings
 }

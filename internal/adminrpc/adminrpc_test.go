@@ -100,7 +100,7 @@ func TestClientParsesProblemAndPlainTextErrors(t *testing.T) {
 		{grant.Errorf(vault.Invalid, "bad path"), 400, "bad path", registry.Invalid, registry.Invalid},
 		{cause.DiskFull.Attach(grant.Errorf(vault.Full, "full")), 507, "full", registry.Unavailable, registry.Unavailable},
 		{cause.NoLeader.Attach(registry.Errorf(registry.Unavailable, "wait")), 503, "wait", registry.Unavailable, registry.Unavailable},
-		{errtext.Private(errors.New("broken"), "/var/x"), 500, "broken; /var/x", registry.Internal, registry.Internal},
+		{errtext.AddPrivateDetails(errors.New("broken"), "/var/x"), 500, "broken; /var/x", registry.Internal, registry.Internal},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			err := serve(t, 0, refusing(c.err)).Call(t.Context(), "POST", "/", nil, nil)
@@ -124,9 +124,9 @@ func TestClientParsesProblemAndPlainTextErrors(t *testing.T) {
 }
 
 func TestClientDetectsStreamThatFailsMidway(t *testing.T) {
-	for trailer, want := range map[string]string{TrailerError: "the disk failed", "": "was cut off"} {
+	for trailer, want := range map[string]string{ErrorTrailer: "the disk failed", "": "was cut off"} {
 		synctest.Test(t, func(t *testing.T) {
-			client := serve(t, 0, Stream(StallLimit, func(w http.ResponseWriter, _ *http.Request) error {
+			client := serve(t, 0, Stream(StallTimeout, func(w http.ResponseWriter, _ *http.Request) error {
 				if trailer != "" {
 					w.Header().Set("Trailer", trailer)
 				}

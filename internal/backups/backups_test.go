@@ -54,7 +54,7 @@ func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
 var ownTimeline = lastbackup.NewTimeline("own")
 
 // sourceOf returns a fake server that sends content, and then returns failure, which may be nil.
-func sourceOf(content []byte, condition Condition, failure error) Source {
+func sourceOf(content []byte, condition BackupHealth, failure error) Source {
 	return sourceWith(Result{Series: "a", Timeline: ownTimeline, Condition: condition}, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return errors.Join(err, failure)
@@ -74,9 +74,9 @@ func sourceWith(result Result, copyTo func(io.Writer) error) Source {
 // recordFiles gives from an in-memory manifest. As on a real node, a full backup and a change file may be recorded concurrently.
 func recordFiles(from *ChangeSource) {
 	var mu sync.Mutex
-	sizes := lastbackup.Sizes{}
+	sizes := lastbackup.FileSizes{}
 
-	from.Manifest = func() (lastbackup.Sizes, error) {
+	from.Manifest = func() (lastbackup.FileSizes, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		return maps.Clone(sizes), nil
@@ -140,7 +140,7 @@ func TestRetentionKeepsNewestGoodBackups(t *testing.T) {
 	for name, test := range map[string]struct {
 		keep          int
 		before, after string
-		condition     Condition
+		condition     BackupHealth
 		failure       error
 		reported      bool // whether the backup must be reported to the server
 	}{

@@ -32,7 +32,7 @@ type bucketFixture struct {
 	identity *age.X25519Identity
 	env      Env
 	admin    *s3.Client
-	front    *storagetest.Proxy
+	front    *storagetest.S3FaultProxy
 	said     strings.Builder
 
 	requests atomic.Int64
@@ -59,7 +59,7 @@ func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	}
 	server := httptest.NewServer(proxy)
 	t.Cleanup(server.Close)
-	f.front = storagetest.NewProxy(t, server.URL)
+	f.front = storagetest.NewS3FaultProxy(t, server.URL)
 	t.Setenv("AWS_ENDPOINT_URL_S3", f.front.URL)
 
 	f.admin, err = s3.Connect(s3.Options{Endpoint: endpoint})
@@ -110,7 +110,7 @@ func TestMultipartBackupRoundTripsThroughBucket(t *testing.T) {
 	content := make([]byte, uploadWindow+3*minPartSize)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 
-	for name, start := range map[string]func(testing.TB) string{"MinIO": storagetest.MinIO, "SeaweedFS": storagetest.S3} {
+	for name, start := range map[string]func(testing.TB) string{"MinIO": storagetest.MinIO, "SeaweedFS": storagetest.StartS3} {
 		t.Run(name, func(t *testing.T) {
 			f := newBucketFixture(t, start(t))
 
@@ -158,7 +158,7 @@ func TestObjectLockKeepsDeletedAndOverwrittenBackups(t *testing.T) {
 
 	allow := func(actions string) {
 		list := `"s3:` + strings.Join(strings.Fields(actions), `","s3:`) + `"`
-		storagetest.LimitCredentials(t, endpoint, `{"Effect":"Allow","Action":[`+list+`],"Resource":["arn:aws:s3:::*"]}`)
+		storagetest.UseRestrictedS3Credentials(t, endpoint, `{"Effect":"Allow","Action":[`+list+`],"Resource":["arn:aws:s3:::*"]}`)
 	}
 	allow("ListBucket ListBucketVersions GetObject GetObjectVersion PutObject DeleteObject AbortMultipartUpload")
 

@@ -88,7 +88,7 @@ func TestAccessDeniedErrorQuotesS3Message(t *testing.T) {
 }
 
 // The service never responds. The job must give up after ShortRetry (30 seconds), which allows only one request.
-func TestSaveChangesGivesUpAfterOneStalledBucketRequest(t *testing.T) {
+func TestSavingChangesGivesUpIfBucketStalls(t *testing.T) {
 	f := newBucketFixture(t, storagetest.MinIO(t))
 	var requests atomic.Int32
 	f.front.Inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) {
@@ -97,7 +97,7 @@ func TestSaveChangesGivesUpAfterOneStalledBucketRequest(t *testing.T) {
 	})
 
 	output := Output{Env: f.env, Dir: f.location, Recipients: encryptTo(f.identity)}
-	node := ChangeSource{Series: "a", Manifest: func() (lastbackup.Sizes, error) { return nil, nil }}
+	node := ChangeSource{Series: "a", Manifest: func() (lastbackup.FileSizes, error) { return nil, nil }}
 	_, err := output.SaveChanges(t.Context(), node)
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "silent for 30s") || requests.Load() != 1 {
 		t.Errorf("got %v after %d requests: expected one that was silent for 30s", err, requests.Load())
@@ -146,7 +146,7 @@ func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	if _, err := read(); !IsPostponed(err) {
+	if _, err := read(); !IsSkippedForSubstitute(err) {
 		t.Errorf("a rotten object gives %v: expected that it is given up for its substitute", err)
 	}
 }

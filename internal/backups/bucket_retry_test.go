@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-func TestBucketRetriesWhenCredentialsEndpointFails(t *testing.T) {
+func TestRequestIsRetriedIfFetchingCredentialsFails(t *testing.T) {
 	var asked atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {

@@ -23,8 +23,8 @@ type Catalog struct {
 	locations []string
 }
 
-// IsDestination reports whether location is a directory or a bucket, as opposed to a single file.
-func IsDestination(location string) bool {
+// IsDirOrBucket reports whether location is a directory or a bucket, as opposed to a single file.
+func IsDirOrBucket(location string) bool {
 	if s3.IsURL(location) {
 		name := path.Base(location)
 		return !strings.HasSuffix(name, ".age") && !datedName.MatchString(name) && !changesName.MatchString(name)
@@ -57,9 +57,9 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 	return c, nil
 }
 
-// ListCandidates is like List, for a restore that chooses its files automatically. It omits unencrypted files in a bucket: no
+// ListRestoreCandidates is like List, for a restore that chooses its files automatically. It omits unencrypted files in a bucket: no
 // backup job writes such a file, so an attacker may have planted it.
-func (in *Input) ListCandidates(ctx context.Context, locations ...string) (Catalog, error) {
+func (in *Input) ListRestoreCandidates(ctx context.Context, locations ...string) (Catalog, error) {
 	c, err := in.List(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
 

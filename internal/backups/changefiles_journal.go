@@ -89,10 +89,10 @@ func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChan
 	return slices.DeleteFunc(slices.Clone(changes), func(p JournalChangeFile) bool { return !keep(p) })
 }
 
-// JournalBranchTips returns a journal's newest change file, and the last change file of every other branch. A journal branches
+// NewestFilePerJournalBranch returns a journal's newest change file, and the last change file of every other branch. A journal branches
 // when it is rolled back. Old branches still matter: if the database was rolled back with the journal, the entries of those
 // branches are missing from later backups too.
-func JournalBranchTips(changes []JournalChangeFile) (tips []JournalChangeFile) {
+func NewestFilePerJournalBranch(changes []JournalChangeFile) (tips []JournalChangeFile) {
 	covered := map[JournalPosition]bool{}
 	for _, p := range changes {
 		if p.End != p.Previous {
@@ -109,24 +109,26 @@ func JournalBranchTips(changes []JournalChangeFile) (tips []JournalChangeFile) {
 	return tips
 }
 
-// WholeJournalPrefix returns the name prefix of the change files that hold a whole copy of the given journal.
-func WholeJournalPrefix(journal string) string { return "changes-journal-" + journal + "-whole-" }
+// FullJournalCopyPrefix returns the name prefix of the change files that hold a whole copy of the given journal.
+func FullJournalCopyPrefix(journal string) string { return "changes-journal-" + journal + "-whole-" }
 
-// Prefix returns the part of the file's name that precedes the time.
-func (p JournalChangeFile) Prefix() string {
+// NameBeforeTime returns the part of the file's name that precedes the time.
+func (p JournalChangeFile) NameBeforeTime() string {
 	if p.Whole {
-		return WholeJournalPrefix(p.Journal) + p.Owner + "-"
+		return FullJournalCopyPrefix(p.Journal) + p.Owner + "-"
 	}
 	return "changes-journal-" + p.Journal + "-piece-" + p.Owner + "-"
 }
 
-// DatedPrefix returns the file's name up to and including the time.
-func (p JournalChangeFile) DatedPrefix() string { return p.Prefix() + p.Time.UTC().Format(timeLayout) }
+// NameWithTime returns the file's name up to and including the time.
+func (p JournalChangeFile) NameWithTime() string {
+	return p.NameBeforeTime() + p.Time.UTC().Format(timeLayout)
+}
 
 // NewName returns the name under which to store the file.
 func (p JournalChangeFile) NewName(encrypted bool) string {
 	extent := fmt.Sprintf(extentLayout, p.Previous.Offset, p.Previous.Digest, p.End.Offset, p.End.Digest, p.Size)
-	name := p.DatedPrefix() + "-" + p.Timeline + "-" + extent + ".journal"
+	name := p.NameWithTime() + "-" + p.Timeline + "-" + extent + ".journal"
 	if encrypted {
 		name += ".age"
 	}
@@ -153,8 +155,8 @@ func LastJournalChangeFiles(changes []JournalChangeFile) []JournalChangeFile {
 // journalName matches the names of the plain journal copies that releases up to 0.19.0 wrote.
 var journalName = regexp.MustCompile(`^journal-\d{8}T\d{6}Z$`)
 
-// PlainJournals returns the unencrypted journal copies (journal-TIME) that releases up to 0.19.0 wrote.
-func (c Catalog) PlainJournals() []File {
+// UnencryptedJournalCopies returns the unencrypted journal copies (journal-TIME) that releases up to 0.19.0 wrote.
+func (c Catalog) UnencryptedJournalCopies() []File {
 	return slices.DeleteFunc(slices.Clone(c.files), func(f File) bool { return !journalName.MatchString(f.Name) || f.special })
 }
 

@@ -36,7 +36,7 @@ type PlanDescription interface{ Lines() []string }
 
 // Plan lists Destination and any further locations, and plans a restore from the files whose series name begins with prefix.
 func (ch *RestoreSelector) Plan(ctx context.Context, prefix string, further ...string) (Plan, error) {
-	catalog, err := ch.ListCandidates(ctx, append([]string{ch.Destination}, further...)...)
+	catalog, err := ch.ListRestoreCandidates(ctx, append([]string{ch.Destination}, further...)...)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -46,7 +46,7 @@ func (ch *RestoreSelector) Plan(ctx context.Context, prefix string, further ...s
 	if len(plan.Earlier) > 0 && err == nil && !knowsAncestors {
 		plan.warn("this is the latest timeline. If it is from a test restore, or began on an empty disk, "+
 			"name an earlier one with --timeline: %s",
-			JoinTimelines(plan.Earlier))
+			FormatTimelines(plan.Earlier))
 	}
 	ch.sayWarnings(plan)
 	ch.candidates = plan.Backups
@@ -65,7 +65,7 @@ func (ch *RestoreSelector) ListBackupDir(ctx context.Context, given Catalog) Cat
 	err := ch.probe(ctx, ch.BackupDir)
 	var c Catalog
 	if err == nil {
-		c, err = ch.ListCandidates(ctx, ch.BackupDir)
+		c, err = ch.ListRestoreCandidates(ctx, ch.BackupDir)
 	}
 	if err != nil {
 		ch.Say("WARNING: backup-dir cannot be listed, so any later changes in it are left out: %v", err)
@@ -107,8 +107,8 @@ func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, 
 	return ch.Input.Open(ctx, location)
 }
 
-// PlanConnector chooses the newest backup of a company's connector, and prints the plan unless the operator has named a file.
-func (ch *RestoreSelector) PlanConnector(ctx context.Context, company registry.ID) error {
+// PlanConnectorRestore chooses the newest backup of a company's connector, and prints the plan unless the operator has named a file.
+func (ch *RestoreSelector) PlanConnectorRestore(ctx context.Context, company registry.ID) error {
 	if ch.File != "" {
 		return ch.UseNamedFile()
 	}
@@ -160,12 +160,12 @@ func (p Plan) Summarise(env Env, b Backup, until time.Time) PlanSummary {
 		o.RecoveryPoint = until.UTC()
 	}
 
-	env.WarnOfOldVersions(files)
+	env.WarnOfOldObjectVersions(files)
 	return o
 }
 
-// WarnOfOldVersions warns if any of the files exists in its bucket only as an old object version.
-func (e Env) WarnOfOldVersions(files []File) {
+// WarnOfOldObjectVersions warns if any of the files exists in its bucket only as an old object version.
+func (e Env) WarnOfOldObjectVersions(files []File) {
 	replaced := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.version == "" })
 	if len(replaced) > 0 {
 		e.Say("WARNING: the restore reads the first versions of files that were later deleted or overwritten: %d, such as %s",

@@ -75,7 +75,7 @@ func TestRetentionKeepsBackupAheadOfRolledBackNode(t *testing.T) {
 }
 
 // The backup fails, so only the retention before it can have removed a file. Two backups stay despite --keep 1.
-func TestLoweredKeepExpiresOldFilesBeforeBackup(t *testing.T) {
+func TestLoweredRetentionIsAppliedBeforeBackup(t *testing.T) {
 	dir := t.TempDir()
 	pathOf := func(file string) string { return filepath.Join(dir, strings.Replace(file, "ID", ownTimeline.ID, 1)) }
 	expires := map[string]bool{
@@ -104,14 +104,14 @@ func TestLoweredKeepExpiresOldFilesBeforeBackup(t *testing.T) {
 	}
 }
 
-func TestFullDiskErrorNamesUnfinishedBackups(t *testing.T) {
+func TestDiskFullErrorMentionsUnfinishedBackups(t *testing.T) {
 	out := Output{Dir: t.TempDir(), MinFree: 1 << 62}
-	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); strings.Contains(text, PartialInfix) {
+	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); strings.Contains(text, PartialFileInfix) {
 		t.Errorf("an empty directory: got %q, want no mention of unfinished files", text)
 	}
 
-	check(t, os.WriteFile(filepath.Join(out.Dir, "registry"+PartialInfix+"1"), nil, 0o600))
-	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); !strings.Contains(text, PartialInfix) {
+	check(t, os.WriteFile(filepath.Join(out.Dir, "registry"+PartialFileInfix+"1"), nil, 0o600))
+	if text := fmt.Sprint(save(out, sourceOf([]byte("rows"), Good, nil))); !strings.Contains(text, PartialFileInfix) {
 		t.Errorf("after a killed backup: got %q, want the pattern of the unfinished files", text)
 	}
 }

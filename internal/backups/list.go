@@ -16,8 +16,8 @@ type ListEntry struct {
 	Path     string    `json:"file"`
 	Timeline string    `json:"timeline,omitzero"`
 
-	Condition  Condition `json:"mark,omitzero"`
-	Noncurrent bool      `json:"noncurrent,omitzero"` // it was deleted or overwritten, but the bucket still has this version
+	Condition  BackupHealth `json:"mark,omitzero"`
+	Noncurrent bool         `json:"noncurrent,omitzero"` // it was deleted or overwritten, but the bucket still has this version
 }
 
 func (f File) listed(kind string, made time.Time, timeline string) ListEntry {
@@ -47,7 +47,7 @@ func (c Catalog) List() []ListEntry {
 	for _, p := range LastJournalChangeFiles(c.JournalChanges) {
 		all = append(all, p.listed("journal", p.Time, p.Timeline))
 	}
-	for _, f := range c.PlainJournals() {
+	for _, f := range c.UnencryptedJournalCopies() {
 		all = append(all, f.listed("journal", f.Modified, ""))
 	}
 

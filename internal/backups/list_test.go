@@ -63,7 +63,7 @@ func TestNewestBackupPathPicksLastGoodBackup(t *testing.T) {
 	}
 }
 
-func TestTimelineStringReportsWhenAllFilesAreDeleted(t *testing.T) {
+func TestTimelineDescriptionSaysIfAllFilesAreDeleted(t *testing.T) {
 	deleted := Backup{File: File{version: "1"}}
 	for want, all := range map[bool][]Backup{true: {deleted}, false: {deleted, {}}} {
 		text := Catalog{Backups: all}.Timelines()[0].String()

@@ -58,7 +58,7 @@ func (c Catalog) PlanRestore(target RestoreTarget) (p Plan, err error) {
 func (p *Plan) takeTimeline(all []Timeline, id string) error {
 	i := slices.IndexFunc(all, func(t Timeline) bool { return t.ID == id })
 	if i < 0 {
-		return Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, JoinTimelines(all))
+		return Usagef("--timeline is %.30q, which no file has. The timelines are %s", id, FormatTimelines(all))
 	}
 	p.Timeline = all[i]
 	return nil
@@ -115,11 +115,11 @@ const ReasonOverlappingTimelines = "two timelines ran side by side, as when a se
 
 // AmbiguousTimelineError returns an error that asks the operator to choose one of the timelines.
 func AmbiguousTimelineError(reason string, timelines []Timeline) error {
-	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, JoinTimelines(timelines))
+	return fmt.Errorf("%s. Name the one to restore with --timeline ID. The timelines are %s", reason, FormatTimelines(timelines))
 }
 
-// JoinTimelines formats a list of timelines for use in a message.
-func JoinTimelines(timelines []Timeline) string {
+// FormatTimelines formats a list of timelines for use in a message.
+func FormatTimelines(timelines []Timeline) string {
 	var texts []string
 	for _, t := range timelines {
 		texts = append(texts, t.String())

@@ -31,7 +31,7 @@ func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
 
 // backUp makes a backup, and returns its path and the command's messages. meanwhile is called during the copy, and its error
 // fails the backup.
-func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, messages string, _ error) {
+func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() error) (path, messages string, _ error) {
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
 	m.timeline.SetHeader(header)
@@ -99,7 +99,7 @@ func (n *retentionSimulation) injectAccident(m, other *machine) {
 // backUp makes a backup with a random outcome. It checks that retention removed only files of timelines that are being backed up,
 // and never a timeline's last good backup.
 func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
-	condition := []Condition{Good, Good, Good, Good, Good, Empty, Stale, Damaged}[n.random.IntN(8)]
+	condition := []BackupHealth{Good, Good, Good, Good, Good, Empty, Stale, Damaged}[n.random.IntN(8)]
 	var failure error
 	if n.random.IntN(10) == 0 {
 		failure = io.ErrUnexpectedEOF
@@ -189,7 +189,7 @@ func simulateRetention(t *testing.T, seed int) {
 }
 
 // A backup without a timeline in its name may belong to another database, so only the operator may delete it.
-func TestRetentionKeepsAndWarnsOfBackupWithoutTimeline(t *testing.T) {
+func TestBackupWithoutTimelineIsKeptWithWarning(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	old := filepath.Join(m.dir, "a-19990101T000000Z.backup")
 	check(t, os.WriteFile(old, nil, 0o600))
@@ -231,7 +231,7 @@ func TestBackupOfUnknownTimelinePrunesNothing(t *testing.T) {
 func TestFutureDatedBackupWarnsAndSetsNoMetric(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline, offset: 400 * day}
 	m.mustBackUp(1)
-	if metric := lastbackup.Open(m.data).Seconds(); metric != 0 {
+	if metric := lastbackup.Open(m.data).UnixSeconds(); metric != 0 {
 		t.Errorf("the metric is %.0f: expected 0", metric)
 	}
 
@@ -239,7 +239,7 @@ func TestFutureDatedBackupWarnsAndSetsNoMetric(t *testing.T) {
 	if messages := m.mustBackUp(1); !strings.Contains(messages, "is dated in the future") {
 		t.Errorf("the next backup says %q: expected a warning", messages)
 	}
-	if lastbackup.Open(m.data).Seconds() == 0 {
+	if lastbackup.Open(m.data).UnixSeconds() == 0 {
 		t.Error("the metric is 0: expected the time of the next backup")
 	}
 }

@@ -13,21 +13,21 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Condition classifies a finished backup, and determines whether it can expire older backups. It is part of the dated name,
+// BackupHealth classifies a finished backup, and determines whether it can expire older backups. It is part of the dated name,
 // because a later run cannot read an encrypted file.
-type Condition string
+type BackupHealth string
 
 // The conditions of a backup.
 const (
-	Good    Condition = ""
-	Empty   Condition = ".empty"   // no customers: the server is new, or has lost its disk
-	Stale   Condition = ".stale"   // it may lack acknowledged writes
-	Damaged Condition = ".damaged" // it lacks the content of some files
-	Extra   Condition = ".extra"   // an unscheduled backup that fills a gap between change files
+	Good    BackupHealth = ""
+	Empty   BackupHealth = ".empty"   // no customers: the server is new, or has lost its disk
+	Stale   BackupHealth = ".stale"   // it may lack acknowledged writes
+	Damaged BackupHealth = ".damaged" // it lacks the content of some files
+	Extra   BackupHealth = ".extra"   // an unscheduled backup that fills a gap between change files
 )
 
 // complete reports whether c describes a regular backup with all of its server's data.
-func (c Condition) complete() bool { return c == Good || c == Empty }
+func (c BackupHealth) complete() bool { return c == Good || c == Empty }
 
 // OrganisationSeries returns the series name for the backups of a gate or a connector: kind, followed by the last characters of
 // the organisation's ID. A series name is the file name prefix that identifies a server.
@@ -45,8 +45,8 @@ func RegistrySeries[C ~string](country C, node string) string {
 	return "registry-" + string(country) + "-" + node
 }
 
-// HeaderSeries is the response header in which a gate or a connector announces Result.Series, for Stream.Expected.
-const HeaderSeries = "Dcann-Backup-Series"
+// SeriesHeader is the response header in which a gate or a connector announces Result.Series, for Stream.Expected.
+const SeriesHeader = "Dcann-Backup-Series"
 
 const timeLayout = "20060102T150405Z"
 
@@ -74,7 +74,7 @@ type Backup struct {
 	Time      time.Time // when the backup began
 	Timeline  string    // empty if an earlier release has made the backup
 	Index     uint64    // a registry's last Raft index; 0 for other servers, and for a stale backup
-	Condition Condition
+	Condition BackupHealth
 
 	hasCompanion bool // the condition comes from the suffix of a companion file, not from this file's name
 }
@@ -99,9 +99,9 @@ func seriesIn(from store, name string, files []File) series {
 
 // parseBackups returns the regular files whose names match datedName, oldest first.
 func parseBackups(files []File) (backups []Backup) {
-	companions := map[string]Condition{}
+	companions := map[string]BackupHealth{}
 	for _, f := range files {
-		if suffix := Condition(path.Ext(f.Name)); suffix == Damaged || suffix == Empty {
+		if suffix := BackupHealth(path.Ext(f.Name)); suffix == Damaged || suffix == Empty {
 			companions[strings.TrimSuffix(f.Name, string(suffix))] = suffix
 		}
 	}
@@ -116,7 +116,7 @@ func parseBackups(files []File) (backups []Backup) {
 			continue
 		}
 
-		b := Backup{File: f, Series: parts[1], Time: made, Timeline: parts[3], Condition: Condition(parts[5])}
+		b := Backup{File: f, Series: parts[1], Time: made, Timeline: parts[3], Condition: BackupHealth(parts[5])}
 		if index, err := strconv.ParseUint(parts[4], 10, 64); err == nil {
 			b.Index = index
 		}
@@ -133,7 +133,7 @@ func parseBackups(files []File) (backups []Backup) {
 
 // ParseBackupName returns the metadata in a backup's dated name, or the zero Backup if name has another form.
 func ParseBackupName(name string) Backup {
-	if found := parseBackups(FilesNamed(name)); len(found) > 0 {
+	if found := parseBackups(FilesFromNames(name)); len(found) > 0 {
 		return found[0]
 	}
 	return Backup{}

@@ -24,11 +24,11 @@ func TestPartialFilesAreRemovedOnlyAfterLongIdle(t *testing.T) {
 		idle  time.Duration
 		stays bool
 	}{
-		"running" + PartialInfix + "1":                  {stays: true},
-		"waiting for its node" + PartialInfix + "1":     {idle: 11 * time.Hour, stays: true},
-		"killed" + PartialInfix + "1":                   {idle: 13 * time.Hour},
-		"of 0.21.0" + PartialInfix + "0123456789ab-9-1": {idle: day},
-		"another program's file":                        {idle: day, stays: true},
+		"running" + PartialFileInfix + "1":                  {stays: true},
+		"waiting for its node" + PartialFileInfix + "1":     {idle: 11 * time.Hour, stays: true},
+		"killed" + PartialFileInfix + "1":                   {idle: 13 * time.Hour},
+		"of 0.21.0" + PartialFileInfix + "0123456789ab-9-1": {idle: day},
+		"another program's file":                            {idle: day, stays: true},
 	} {
 		path := filepath.Join(dir, name)
 		check(t, os.WriteFile(path, nil, 0o600))
@@ -114,7 +114,7 @@ func TestBackupTimesOutWhenDirectoryHangs(t *testing.T) {
 }
 
 // Neither a starting server nor a restore from another location needs backup-dir, so neither may wait long for it.
-func TestHungBackupDirDelaysStartupAndRestoreOnlyBriefly(t *testing.T) {
+func TestHungBackupDirectoryCausesOnlyBriefDelay(t *testing.T) {
 	defer func() { readDir = os.ReadDir }()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		readDir = func(string) ([]os.DirEntry, error) {
@@ -123,7 +123,7 @@ func TestHungBackupDirDelaysStartupAndRestoreOnlyBriefly(t *testing.T) {
 		}
 
 		began := time.Now()
-		if _, err := ListNames(t.Context(), quiet, "share", ""); err == nil || time.Since(began) != startupWait {
+		if _, err := ListFileNames(t.Context(), quiet, "share", ""); err == nil || time.Since(began) != startupWait {
 			t.Errorf("a start got %v after %s: expected an error after %s", err, time.Since(began), startupWait)
 		}
 

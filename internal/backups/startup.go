@@ -32,16 +32,16 @@ func listAtStartup(ctx context.Context, env Env, location, prefix, after string)
 	return from.list(ctx, prefix, after)
 }
 
-// HasBackupWithData reports whether location has a non-empty backup in the given series. It returns false if location cannot be
+// HasNonEmptyBackup reports whether location has a non-empty backup in the given series. It returns false if location cannot be
 // listed.
-func HasBackupWithData(ctx context.Context, env Env, location, series string) bool {
+func HasNonEmptyBackup(ctx context.Context, env Env, location, series string) bool {
 	files, _ := listAtStartup(ctx, env, location, series+"-", "")
 	return slices.ContainsFunc(parseBackups(files), func(b Backup) bool { return b.Condition != Empty })
 }
 
-// ListNames returns the file names at location that begin with prefix. It uses a short timeout, as suits a starting server. If
+// ListFileNames returns the file names at location that begin with prefix. It uses a short timeout, as suits a starting server. If
 // location is empty, it returns nil.
-func ListNames(ctx context.Context, env Env, location, prefix string) (names []string, _ error) {
+func ListFileNames(ctx context.Context, env Env, location, prefix string) (names []string, _ error) {
 	if location == "" {
 		return nil, nil
 	}
@@ -53,13 +53,13 @@ func ListNames(ctx context.Context, env Env, location, prefix string) (names []s
 	return names, err
 }
 
-// ListNodeNames is like ListNames, for the backups and change files of the node whose series is name, or for all files if name is
+// ListNodeFileNames is like ListFileNames, for the backups and change files of the node whose series is name, or for all files if name is
 // empty. It may omit the node's change files from before since, which would take too long to list in a bucket.
-func ListNodeNames(ctx context.Context, env Env, location, name string, since time.Time) ([]string, error) {
+func ListNodeFileNames(ctx context.Context, env Env, location, name string, since time.Time) ([]string, error) {
 	if name == "" {
-		return ListNames(ctx, env, location, "")
+		return ListFileNames(ctx, env, location, "")
 	}
-	names, err := ListNames(ctx, env, location, name+"-")
+	names, err := ListFileNames(ctx, env, location, name+"-")
 	if err != nil {
 		return names, err
 	}
@@ -72,40 +72,40 @@ func ListNodeNames(ctx context.Context, env Env, location, name string, since ti
 	return names, err
 }
 
-// ListLocalNames returns all file names at location if that is a directory, and nil if it is a bucket. It ignores errors.
-func ListLocalNames(env Env, location string) []string {
+// ListLocalFileNames returns all file names at location if that is a directory, and nil if it is a bucket. It ignores errors.
+func ListLocalFileNames(env Env, location string) []string {
 	if s3.IsURL(location) {
 		return nil
 	}
-	names, _ := ListNames(context.Background(), env, location, "")
+	names, _ := ListFileNames(context.Background(), env, location, "")
 	return names
 }
 
-// FilesNamed returns a File for each name, with no other field set. Such files can be parsed, but not opened.
-func FilesNamed(names ...string) (files []File) {
+// FilesFromNames returns a File for each name, with no other field set. Such files can be parsed, but not opened.
+func FilesFromNames(names ...string) (files []File) {
 	for _, name := range names {
 		files = append(files, File{Name: name})
 	}
 	return files
 }
 
-// IndexedFile is a registry's backup or change file, with the node that wrote it and its last Raft index.
-type IndexedFile struct {
+// FileWithRaftIndex is a registry's backup or change file, with the node that wrote it and its last Raft index.
+type FileWithRaftIndex struct {
 	Name, Node string
 	Last       uint64
 }
 
 // FilesForRollbackCheck returns the registry files among names that could indicate a rollback. Such a file is on the last run's
 // timeline, and has a date for which runs.Covers is false.
-func FilesForRollbackCheck(names []string, runs *lastbackup.Runs) (found []IndexedFile) {
+func FilesForRollbackCheck(names []string, runs *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
 	own := runs.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
-		if own != "" && timeline == own && !runs.Covers(made) {
-			found = append(found, IndexedFile{f.Name, strings.TrimPrefix(series, SeriesOwner(series)+"-"), index})
+		if own != "" && timeline == own && !runs.IsExpectedBackupTime(made) {
+			found = append(found, FileWithRaftIndex{f.Name, strings.TrimPrefix(series, SeriesOwner(series)+"-"), index})
 		}
 	}
 
-	files := FilesNamed(names...)
+	files := FilesFromNames(names...)
 	for _, b := range parseBackups(files) {
 		add(b.File, b.Series, b.Timeline, b.Time, b.Index)
 	}
@@ -116,13 +116,13 @@ func FilesForRollbackCheck(names []string, runs *lastbackup.Runs) (found []Index
 }
 
 // FindUnrecordedBackup returns a connector's backup that is newer than the last backup recorded in the connector's store, which
-// indicates a rollback. It considers names and runs.NewerFile. It ignores backups that are dated in the future, or at a time for
+// indicates a rollback. It considers names and runs.BackupAheadOfData. It ignores backups that are dated in the future, or at a time for
 // which runs.Covers is true. For a connector, a run's Position is the Unix time of the last recorded backup.
-func FindUnrecordedBackup(names []string, runs *lastbackup.Runs) (_ Backup, found bool) {
+func FindUnrecordedBackup(names []string, runs *lastbackup.UptimeHistory) (_ Backup, found bool) {
 	last := runs.Last()
-	for _, b := range slices.Backward(parseBackups(append(FilesNamed(names...), File{Name: runs.NewerFile()}))) {
+	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(names...), File{Name: runs.BackupAheadOfData()}))) {
 		isLater := last.Position > 0 && b.Timeline == last.Timeline && b.Time.Unix() > int64(last.Position)
-		if isLater && !runs.Covers(b.Time) && !lastbackup.InFuture(b.Time, time.Now()) {
+		if isLater && !runs.IsExpectedBackupTime(b.Time) && !lastbackup.InFuture(b.Time, time.Now()) {
 			return b, true
 		}
 	}

@@ -76,7 +76,7 @@ func FilesOf[T interface{ file() File }](described []T) (files []File) {
 func (f File) file() File { return f }
 
 // WithSubstitutes returns a copy of f that lists others as the files which a restore could use instead. While one of those is
-// readable, a failing download of f may be abandoned early, with an error for which IsPostponed is true.
+// readable, a failing download of f may be abandoned early, with an error for which IsSkippedForSubstitute is true.
 func (f File) WithSubstitutes(others []File) File {
 	f.substitutes = others
 	return f

@@ -110,9 +110,9 @@ func (r *TestRestore) runIn(ctx context.Context, dir string, restore restoreFunc
 
 // checkSpace fails if the disk is nearly full. The production server may share it, and would stop accepting writes.
 func (r *TestRestore) checkSpace(dir string) error {
-	if free, err := r.free(dir); err == nil && free < DefaultMinFree {
+	if free, err := r.free(dir); err == nil && free < DefaultMinFreeBytes {
 		return fmt.Errorf("the disk of %s is too full for the test restore, which leaves %s free for running servers: use another disk",
-			dir, bytesize.Format(DefaultMinFree))
+			dir, bytesize.Format(DefaultMinFreeBytes))
 	}
 	return nil
 }

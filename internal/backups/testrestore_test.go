@@ -19,7 +19,7 @@ func newTestRestore(dir string) *TestRestore {
 	return &TestRestore{
 		Env: quiet, Dir: dir, Log: slog.New(slog.DiscardHandler),
 		Report: func(TestRestoreResult, string, time.Duration) error { return nil },
-		free:   func(string) (uint64, error) { return DefaultMinFree, nil },
+		free:   func(string) (uint64, error) { return DefaultMinFreeBytes, nil },
 	}
 }
 
@@ -33,7 +33,7 @@ func runTestRestore(t *testing.T, dir, data string, problem, failure error) erro
 }
 
 // A test restore needs an empty directory that does not overlap the server's data, not even through a symlink.
-func TestScratchDirOfTestRestoreMustBeEmptyAndSeparate(t *testing.T) {
+func TestScratchDirectoryMustBeEmptyAndSeparate(t *testing.T) {
 	data := t.TempDir()
 	link := filepath.Join(t.TempDir(), "link")
 	check(t, os.Symlink(data, link))
@@ -55,9 +55,9 @@ func TestLowDiskSpaceAbortsTestRestore(t *testing.T) {
 	copied := filepath.Join(r.Dir, "copy")
 	r.free = func(string) (uint64, error) {
 		if exists(copied) {
-			return DefaultMinFree - 1, nil
+			return DefaultMinFreeBytes - 1, nil
 		}
-		return DefaultMinFree, nil
+		return DefaultMinFreeBytes, nil
 	}
 
 	err := r.Run(t.Context(), "", func(ctx context.Context, _ string) (TestRestoreResult, error) {
@@ -70,7 +70,7 @@ func TestLowDiskSpaceAbortsTestRestore(t *testing.T) {
 	}
 }
 
-func TestCopyIsKeptOnlyIfTestRestoreFinishes(t *testing.T) {
+func TestScratchCopyIsKeptOnlyIfRestoreFinishes(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "scratch")
 	damage := errors.New("damaged")
 	if err := runTestRestore(t, dir, "", nil, damage); err != damage || exists(dir+"/copy") {

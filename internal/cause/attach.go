@@ -10,20 +10,20 @@ func (c Cause) Attach(err error) error {
 	if c == "" || err == nil {
 		return err
 	}
-	return &withCause{err: err, cause: FromArgs(c, err)}
+	return &withCause{err: err, cause: FromFormatArgs(c, err)}
 }
 
-// AttachRemote is like Attach, but takes a cause code received from another server. See Remote.
-func AttachRemote(code string, err error) error {
-	return &withCause{err: err, cause: FromArgs(Remote(code), err)}
+// AttachRemoteCode is like Attach, but takes a cause code received from another server. See Remote.
+func AttachRemoteCode(code string, err error) error {
+	return &withCause{err: err, cause: FromFormatArgs(FromRemoteCode(code), err)}
 }
 
 // Errorf is like fmt.Errorf, and attaches c, unless an argument has a more specific cause.
 func (c Cause) Errorf(format string, args ...any) error { return c.Attach(Errorf(format, args...)) }
 
-// Errorf is like fmt.Errorf, and attaches the most specific cause among its arguments. See FromArgs.
+// Errorf is like fmt.Errorf, and attaches the most specific cause among its arguments. See FromFormatArgs.
 func Errorf(format string, args ...any) error {
-	return &withCause{err: fmt.Errorf(format, args...), cause: FromArgs(args...)}
+	return &withCause{err: fmt.Errorf(format, args...), cause: FromFormatArgs(args...)}
 }
 
 type withCause struct{ err, cause error }

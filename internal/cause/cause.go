@@ -8,7 +8,7 @@
 //   - An error of the operating system, DNS or TLS is recognised by its type (system.go).
 //   - Another server sends its code, which Remote parses.
 //
-// A constructor that flattens errors into its message, such as registry.Errorf, preserves their cause with FromArgs. An error
+// A constructor that flattens errors into its message, such as registry.Errorf, preserves their cause with FromFormatArgs. An error
 // without a cause gets a vaguer message.
 package cause
 
@@ -27,16 +27,16 @@ const Header = "Dcann-Cause"
 
 const statusPrefix = "status-"
 
-// Status returns the cause for an HTTP status code. It returns the zero Cause unless the status is a redirect or an error.
-func Status(code int) Cause {
+// FromHTTPStatus returns the cause for an HTTP status code. It returns the zero Cause unless the status is a redirect or an error.
+func FromHTTPStatus(code int) Cause {
 	if code < 300 || code > 599 {
 		return ""
 	}
 	return Cause(statusPrefix + strconv.Itoa(code))
 }
 
-// IsStatus reports whether c is a result of Status.
-func (c Cause) IsStatus() bool { return strings.HasPrefix(string(c), statusPrefix) }
+// IsHTTPStatus reports whether c is a result of Status.
+func (c Cause) IsHTTPStatus() bool { return strings.HasPrefix(string(c), statusPrefix) }
 
 // All returns every cause except the HTTP statuses, most specific first.
 func All() (all []Cause) {
@@ -53,7 +53,7 @@ func (c Cause) Error() string {
 	}
 
 	status, _ := strconv.Atoi(strings.TrimPrefix(string(c), statusPrefix))
-	if c == "" || c != Status(status) {
+	if c == "" || c != FromHTTPStatus(status) {
 		return ""
 	}
 	return "status " + strconv.Itoa(status)
@@ -67,8 +67,8 @@ func (c Cause) Err() error {
 	return c
 }
 
-// Or returns the more specific one of two causes.
-func (c Cause) Or(other Cause) Cause {
+// MoreSpecific returns the more specific one of two causes.
+func (c Cause) MoreSpecific(other Cause) Cause {
 	if c == "" || other.rank() < c.rank() {
 		return other
 	}
@@ -91,13 +91,13 @@ func Of(err error) Cause {
 	}
 
 	attached, _ := errors.AsType[Cause](err)
-	return attached.Or(ofSystem(err))
+	return attached.MoreSpecific(ofSystem(err))
 }
 
-// Remote converts a cause code received from another server into an error. It returns nil for a code that this release does not
+// FromRemoteCode converts a cause code received from another server into an error. It returns nil for a code that this release does not
 // know. Of reports a remote cause like any other, but IsLocalOSError is false for it, because the other server's disk error says
 // nothing about this machine's disk.
-func Remote(code string) error {
+func FromRemoteCode(code string) error {
 	if Cause(code).Error() == "" {
 		return nil
 	}
@@ -109,14 +109,14 @@ type remote struct{ cause Cause }
 func (r remote) Error() string { return r.cause.Error() }
 func (r remote) Unwrap() error { return r.cause }
 
-// FromArgs returns the most specific cause of any error among a format's arguments, or nil. The result carries only the cause and
+// FromFormatArgs returns the most specific cause of any error among a format's arguments, or nil. The result carries only the cause and
 // whether it came from Remote. It does not wrap the errors.
-func FromArgs(args ...any) error {
+func FromFormatArgs(args ...any) error {
 	var found Cause
 	var source error
 	for _, arg := range args {
 		err, _ := arg.(error)
-		if better := found.Or(Of(err)); better != found {
+		if better := found.MoreSpecific(Of(err)); better != found {
 			found = better
 			source = err
 		}

@@ -27,7 +27,7 @@ untrusted-log rate-limit creation-limit record-limit strand-limit`
 
 func TestReleasedCodesAreStillRecognised(t *testing.T) {
 	for code := range strings.FieldsSeq(published + " status-502") {
-		if got := cause.Of(cause.Remote(code)); string(got) != code {
+		if got := cause.Of(cause.FromRemoteCode(code)); string(got) != code {
 			t.Errorf("the code %s is read as %q: a published code must not change", code, string(got))
 		}
 	}
@@ -53,14 +53,14 @@ func TestEveryCauseConstantHasOneTableRow(t *testing.T) {
 
 func TestRemoteReturnsNilForUnknownCode(t *testing.T) {
 	for _, code := range []string{"", "of-a-later-release", "no answer in time", "502", "status-200", "status-+502", "status-"} {
-		if err := cause.Remote(code); err != nil {
+		if err := cause.FromRemoteCode(code); err != nil {
 			t.Errorf("the code %q gives the cause %v, want none", code, err)
 		}
 	}
 }
 
 func TestOutcomeUnknownOutranksEveryCause(t *testing.T) {
-	for _, other := range append(cause.All(), cause.Status(502)) {
+	for _, other := range append(cause.All(), cause.FromHTTPStatus(502)) {
 		outer := other.Attach(cause.OutcomeUnknown.Errorf("write"))
 		inner := cause.OutcomeUnknown.Attach(other.Errorf("write: %w", syscall.ENOSPC))
 		if cause.Of(outer) != cause.OutcomeUnknown || cause.Of(inner) != cause.OutcomeUnknown {
@@ -75,7 +75,7 @@ func TestIsLocalOSErrorExcludesRemoteErrors(t *testing.T) {
 		return cause.Timeout.Errorf("%v", grant.Errorf(grant.Paused, "%v", inner))
 	}
 
-	remote := cause.AttachRemote("permission-denied", errors.New("permission denied"))
+	remote := cause.AttachRemoteCode("permission-denied", errors.New("permission denied"))
 	for _, err := range []error{remote, flatten(remote)} {
 		if cause.Of(err) != cause.PermissionDenied || cause.IsLocalOSError(err) {
 			t.Errorf("a remote refusal has the cause %q, and IsLocalOSError is %v", cause.Of(err), cause.IsLocalOSError(err))

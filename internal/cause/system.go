@@ -43,7 +43,7 @@ var alerts = map[tls.AlertError]Cause{
 // or an I/O error. Such an error does not mean that stored data is damaged, so its message must not advise a reset, a restore or
 // a deletion. The result is false for a missing file, and for errors that another server reports.
 func IsLocalOSError(err error) bool {
-	switch FromArgs(err) { // also finds the cause of an error that was flattened into a message
+	switch FromFormatArgs(err) { // also finds the cause of an error that was flattened into a message
 	case DiskFull, DiskQuota, ReadOnlyDisk, PermissionDenied, NotPermitted, DiskError, TooManyFiles:
 		return true
 	}
@@ -52,7 +52,9 @@ func IsLocalOSError(err error) bool {
 	return isErrno && !errors.Is(err, fs.ErrNotExist)
 }
 
-func ofSystem(err error) Cause { return ofCall(err).Or(ofTLS(err)).Or(ofNetwork(err)) }
+func ofSystem(err error) Cause {
+	return ofCall(err).MoreSpecific(ofTLS(err)).MoreSpecific(ofNetwork(err))
+}
 
 // ofCall returns the cause of a failed system call.
 func ofCall(err error) Cause {

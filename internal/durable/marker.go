@@ -8,8 +8,8 @@ import (
 // MarkerFile is a file whose existence records a fact. The slice holds the file's possible paths.
 type MarkerFile []string
 
-// Existing returns the paths at which the file exists.
-func (m MarkerFile) Existing() []string {
+// ExistingPaths returns the paths at which the file exists.
+func (m MarkerFile) ExistingPaths() []string {
 	return slices.DeleteFunc(slices.Clone(m), func(path string) bool {
 		_, err := os.Lstat(path)
 		return err != nil
@@ -18,7 +18,7 @@ func (m MarkerFile) Existing() []string {
 
 // Write creates the file, unless it exists. It tries each path, because some directories are read-only.
 func (m MarkerFile) Write(text string) (err error) {
-	if len(m.Existing()) > 0 {
+	if len(m.ExistingPaths()) > 0 {
 		return nil
 	}
 

@@ -19,13 +19,13 @@ func New(hint string) *Tag { return &Tag{hint} }
 
 func (t *Tag) Error() string { return t.hint }
 
-// OrganisationTheftAdvice is shown when an organisation's record has a change that the organisation did not sign.
-const OrganisationTheftAdvice = "If you did not sign that, undo it within 72 hours if you have a stronger rotation key: " +
+// StolenOrgKeyAdvice is shown when an organisation's record has a change that the organisation did not sign.
+const StolenOrgKeyAdvice = "If you did not sign that, undo it within 72 hours if you have a stronger rotation key: " +
 	"see dcann passport recover --help, which also recovers an organisation. Then tell the registry's operator"
 
-// SheetTheftAdvice is shown when somebody else may have the holder's recovery sheet. An ordinary recovery would not lock them
+// StolenSheetAdvice is shown when somebody else may have the holder's recovery sheet. An ordinary recovery would not lock them
 // out.
-const SheetTheftAdvice = "If somebody else has your sheet, replace it now with dcann wallet recover --new-sheet FILE SHEET"
+const StolenSheetAdvice = "If somebody else has your sheet, replace it now with dcann wallet recover --new-sheet FILE SHEET"
 
 // The tags for errors about passports and organisations. Each trailing comment lists the hint's format arguments, in order.
 var (
@@ -33,9 +33,9 @@ var (
 	WalletSetupUnfinished = New("Your dcann wallet %s is not finished, so type it again.") // "init" or "recover"
 	NoUnsignedFile        = New("Name the file that --unsigned has written.")
 	ChangedElsewhere      = New("If that was not you, and it can still be undone, run dcann wallet recover with your sheet, " +
-		"or see dcann passport recover --help for key files. " + SheetTheftAdvice + ". " +
+		"or see dcann passport recover --help for key files. " + StolenSheetAdvice + ". " +
 		"If the change was yours, type: dcann passport check --accept %s") // record
-	OrganisationChanged = New(OrganisationTheftAdvice + ". If you signed that, as on another machine, type: " +
+	OrganisationChanged = New(StolenOrgKeyAdvice + ". If you signed that, as on another machine, type: " +
 		"dcann org check --mine %s %s") // operations, organisation
 
 	ErasedElsewhere  = New("With --accept, the wallet gives up its proof of the earlier operations.")

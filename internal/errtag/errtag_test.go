@@ -32,7 +32,7 @@ func TestHintsFindsTagsInWrappedAndJoinedErrors(t *testing.T) {
 	}
 }
 
-func TestTagsWithTheSameHintDiffer(t *testing.T) {
+func TestTagsWithSameHintAreDistinct(t *testing.T) {
 	one := errtag.New("Try again.")
 	other := errtag.New("Try again.")
 

@@ -14,12 +14,12 @@ func WithDetails(message string, details ...string) string {
 	return message + "; details: " + strings.Join(details, "; ")
 }
 
-// Full returns the text of err with its Details.
-func Full(err error) string { return WithDetails(fmt.Sprint(err), Details(err)...) }
+// TextWithDetails returns the text of err with its Details.
+func TextWithDetails(err error) string { return WithDetails(fmt.Sprint(err), PrivateDetails(err)...) }
 
-// Private adds details that only the operator may see, such as a host or a path. The result has the text of err, and wraps it.
+// AddPrivateDetails adds details that only the operator may see, such as a host or a path. The result has the text of err, and wraps it.
 // Formatting it with %w keeps the details, and flattening it drops them.
-func Private(err error, details ...string) error { return &private{err, details} }
+func AddPrivateDetails(err error, details ...string) error { return &private{err, details} }
 
 type private struct {
 	err     error
@@ -29,16 +29,16 @@ type private struct {
 func (p *private) Error() string { return p.err.Error() }
 func (p *private) Unwrap() error { return p.err }
 
-// Details returns the details that Private attached to err and to the errors that it wraps.
-func Details(err error) (all []string) {
+// PrivateDetails returns the details that Private attached to err and to the errors that it wraps.
+func PrivateDetails(err error) (all []string) {
 	switch err := err.(type) {
 	case *private:
-		return append(Details(err.err), err.details...)
+		return append(PrivateDetails(err.err), err.details...)
 	case interface{ Unwrap() error }:
-		return Details(err.Unwrap())
+		return PrivateDetails(err.Unwrap())
 	case interface{ Unwrap() []error }:
 		for _, wrapped := range err.Unwrap() {
-			all = append(all, Details(wrapped)...)
+			all = append(all, PrivateDetails(wrapped)...)
 		}
 	}
 	return all
@@ -67,4 +67,4 @@ func (l *List) Len() int { return len(l.items) }
 func (l *List) String() string { return strings.Join(l.items, ", ") }
 
 // Err returns an error with the text of String. The full error messages are attached as its Details.
-func (l *List) Err() error { return Private(errors.New(l.String()), l.details...) }
+func (l *List) Err() error { return AddPrivateDetails(errors.New(l.String()), l.details...) }

@@ -13,9 +13,9 @@ import (
 // has no cause. See package cause for how an error gets a cause.
 func Cause(err error) string { return cause.Of(err).Error() }
 
-// CauseOrLog is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
+// CauseOrLogHint is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors that were
 // logged.
-func CauseOrLog(err error) string { return cmp.Or(Cause(err), "the server log says why") }
+func CauseOrLogHint(err error) string { return cmp.Or(Cause(err), "the server log says why") }
 
 // CauseSuffix returns ": " followed by the cause of err, or "" if the cause is unknown.
 func CauseSuffix(err error) string {
@@ -29,5 +29,5 @@ var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
 // ForOperator is like Full, but removes credentials from URLs. It also removes DIDs, which would reveal who was looked up.
 func ForOperator(err error) string {
-	return identifiers.ReplaceAllString(outbound.Redact(Full(err)), "a record")
+	return identifiers.ReplaceAllString(outbound.Redact(TextWithDetails(err)), "a record")
 }

@@ -228,7 +228,7 @@ func TestCauseIsNotInferredFromMessageText(t *testing.T) {
 }
 
 // Existing callers choose retries and statuses with errors.Is and KindOf, so attaching a cause must not change those results.
-func TestAttachedCauseDoesNotExposeFlattenedErrors(t *testing.T) {
+func TestAttachingCauseDoesNotAffectErrorMatching(t *testing.T) {
 	inner := fmt.Errorf("%w: %w", registry.Conflict, context.DeadlineExceeded)
 	err := registry.Errorf(registry.Unavailable, "%v", inner)
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, registry.Conflict) {

@@ -59,9 +59,9 @@ func Copy(path string, from fs.FileInfo) error {
 	return os.Lchown(path, want.uid, want.gid)
 }
 
-// Inherit is like Copy, but takes an open file and changes only what this user is permitted to. It reports whether file ends up
+// TryCopy is like Copy, but takes an open file and changes only what this user is permitted to. It reports whether file ends up
 // with the same group as from.
-func Inherit(file *os.File, from fs.FileInfo) bool {
+func TryCopy(file *os.File, from fs.FileInfo) bool {
 	want := idsOf(from)
 	if file.Chown(want.uid, want.gid) != nil {
 		_ = file.Chown(-1, want.gid) // any member of the group may set the group
@@ -95,12 +95,12 @@ func CanUse(dir string) bool {
 	}
 }
 
-// Borrow prepares for root to write in another user's directory. lock is the path of the directory's lock file. The caller must
+// PrepareRootWrite prepares for root to write in another user's directory. lock is the path of the directory's lock file. The caller must
 // hold the lock, and the file's modification time must be the time of locking.
 //
 // The lock file belongs to root until giveBack has chowned all new files to the directory's owner. So if root's command crashes,
 // the service fails at once on the lock file, and not later on some other file. Borrow does nothing unless this process is root.
-func Borrow(lock string) (giveBack func() error) {
+func PrepareRootWrite(lock string) (giveBack func() error) {
 	dir := filepath.Dir(lock)
 	to, ok := guest(dir)
 	if !ok {
@@ -115,7 +115,7 @@ func Borrow(lock string) (giveBack func() error) {
 
 	return func() error {
 		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lock)); err != nil { // file times can be coarse
-			return fmt.Errorf("cannot change the owner of the new files in %s to %s: %w", dir, Name(to.uid), err)
+			return fmt.Errorf("cannot change the owner of the new files in %s to %s: %w", dir, UserName(to.uid), err)
 		}
 		ChownToDirOwner(lock)
 		return nil
@@ -147,9 +147,9 @@ func giveTree(dir string, to ids, since time.Time, except string) error {
 	})
 }
 
-// Explain adds the reason and the fix to an error from opening path, if the error is due to a symlink or to a root-owned file or
+// ExplainOpenError adds the reason and the fix to an error from opening path, if the error is due to a symlink or to a root-owned file or
 // directory.
-func Explain(path string, err error) error {
+func ExplainOpenError(path string, err error) error {
 	file, absent := os.Lstat(path)
 	if absent == nil && file.Mode()&fs.ModeSymlink != 0 && errors.Is(err, syscall.ELOOP) {
 		return fmt.Errorf("%w: the path is a symbolic link: expected a plain file: remove the link", err)
@@ -162,17 +162,17 @@ func Explain(path string, err error) error {
 	}
 	switch uid := idsOf(parent).uid; {
 	case uid == 0:
-		return fmt.Errorf("%w: the directory belongs to root: it must belong to the user %s", err, Name(os.Geteuid()))
+		return fmt.Errorf("%w: the directory belongs to root: it must belong to the user %s", err, UserName(os.Geteuid()))
 	case absent == nil && idsOf(file).uid == 0:
 		return fmt.Errorf("%w: the file belongs to root, because root has run a command in this directory. "+
 			"Once that command has finished, run as root: chown -R %s: %s",
-			err, Name(uid), dir)
+			err, UserName(uid), dir)
 	}
 	return err
 }
 
-// Name returns the name of a user, or the number if there is no name.
-func Name(uid int) string {
+// UserName returns the name of a user, or the number if there is no name.
+func UserName(uid int) string {
 	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
 		return u.Username
 	}

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// IsMetadata reports whether a file is one that macOS or Windows adds to a directory by itself. For example, macOS puts
+// IsOSMetadataFile reports whether a file is one that macOS or Windows adds to a directory by itself. For example, macOS puts
 // ._NAME beside each file that it copies to a USB stick or into an archive.
-func IsMetadata(entry fs.DirEntry) bool {
+func IsOSMetadataFile(entry fs.DirEntry) bool {
 	if entry.IsDir() {
 		return false
 	}
@@ -21,7 +21,7 @@ func IsMetadata(entry fs.DirEntry) bool {
 // ReadDir is os.ReadDir without metadata files.
 func ReadDir(dir string) ([]fs.DirEntry, error) {
 	entries, err := os.ReadDir(dir)
-	return slices.DeleteFunc(entries, IsMetadata), err
+	return slices.DeleteFunc(entries, IsOSMetadataFile), err
 }
 
 // RemoveEmptyDir removes a directory and its metadata files. It fails if the directory has anything else.
@@ -32,7 +32,7 @@ func RemoveEmptyDir(dir string) error {
 	}
 
 	for _, entry := range entries {
-		if IsMetadata(entry) {
+		if IsOSMetadataFile(entry) {
 			_ = Remove(filepath.Join(dir, entry.Name())) // a failure here makes the final Remove fail
 		}
 	}

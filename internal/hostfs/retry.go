@@ -25,10 +25,10 @@ const (
 	errSharingViolation = syscall.Errno(32)
 )
 
-// Retry repeats an operation for up to two seconds while its file is in use. Windows cannot replace or remove a file that another
+// RetryWhileInUse repeats an operation for up to two seconds while its file is in use. Windows cannot replace or remove a file that another
 // goroutine, process or virus scanner has open, and cannot open a file that is being replaced. On other systems the operation
 // runs once.
-func Retry(operation func() error) error {
+func RetryWhileInUse(operation func() error) error {
 	if runtime.GOOS != "windows" {
 		return operation()
 	}
@@ -44,7 +44,7 @@ func retryWhileInUse(operation func() error) error {
 
 // Open is os.Open with Retry.
 func Open(path string) (file *os.File, err error) {
-	err = Retry(func() error {
+	err = RetryWhileInUse(func() error {
 		file, err = os.Open(path)
 		return err
 	})
@@ -53,7 +53,7 @@ func Open(path string) (file *os.File, err error) {
 
 // ReadFile is os.ReadFile with Retry.
 func ReadFile(path string) (content []byte, err error) {
-	err = Retry(func() error {
+	err = RetryWhileInUse(func() error {
 		content, err = os.ReadFile(path)
 		return err
 	})
@@ -62,10 +62,10 @@ func ReadFile(path string) (content []byte, err error) {
 
 // Rename is os.Rename with Retry.
 func Rename(from, to string) error {
-	return Retry(func() error { return os.Rename(from, to) })
+	return RetryWhileInUse(func() error { return os.Rename(from, to) })
 }
 
 // Remove is os.Remove with Retry.
 func Remove(path string) error {
-	return Retry(func() error { return os.Remove(path) })
+	return RetryWhileInUse(func() error { return os.Remove(path) })
 }

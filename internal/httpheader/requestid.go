@@ -8,8 +8,8 @@ import "strings"
 // RequestID is the name of the header, in canonical form.
 const RequestID = "X-Request-Id"
 
-// RequestURN is the prefix of the request ID in a problem document's "instance" member.
-const RequestURN = "urn:request:"
+// RequestURNPrefix is the prefix of the request ID in a problem document's "instance" member.
+const RequestURNPrefix = "urn:request:"
 
 const maxRequestID = 64
 
@@ -19,17 +19,17 @@ func ValidRequestID(id string) bool {
 	return id != "" && len(id) <= maxRequestID && strings.Trim(id, allowed) == ""
 }
 
-// RequestIDIn returns the ID in the headers of a request or a response, or "" if they have no valid one.
-func RequestIDIn(header map[string][]string) string {
+// ParseRequestID returns the ID in the headers of a request or a response, or "" if they have no valid one.
+func ParseRequestID(header map[string][]string) string {
 	if values := header[RequestID]; len(values) > 0 && ValidRequestID(values[0]) {
 		return values[0]
 	}
 	return ""
 }
 
-// RequestIDInURN returns the request ID in a problem document's "instance" member, or "" if there is no valid ID.
-func RequestIDInURN(instance string) string {
-	if id, ok := strings.CutPrefix(instance, RequestURN); ok && ValidRequestID(id) {
+// ParseRequestURN returns the request ID in a problem document's "instance" member, or "" if there is no valid ID.
+func ParseRequestURN(instance string) string {
+	if id, ok := strings.CutPrefix(instance, RequestURNPrefix); ok && ValidRequestID(id) {
 		return id
 	}
 	return ""

@@ -13,18 +13,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// CallMessage is the log message for every request to the admin socket.
-const CallMessage = "operator's call"
+// AdminRequestLogMessage is the log message for every request to the admin socket.
+const AdminRequestLogMessage = "operator's call"
 
 // polled lists the read-only paths that monitoring systems poll.
 var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
 
-// LogCalls makes s log each admin request when it ends, with the caller, the method and path, and the outcome. Health probes and
+// LogAdminRequests makes s log each admin request when it ends, with the caller, the method and path, and the outcome. Health probes and
 // metrics scrapes are logged only if the caller is unauthorised. Queries, headers and bodies can hold secrets, so they are not
-// logged: a handler adds safe details with NoteCall. Call LogCalls before s starts serving.
+// logged: a handler adds safe details with AddLogAttrs. Call LogAdminRequests before s starts serving.
 //
-// LogCalls also removes the read and write timeouts, because an admin request may run for any length of time.
-func LogCalls(s *http.Server, log *slog.Logger) {
+// LogAdminRequests also removes the read and write timeouts, because an admin request may run for any length of time.
+func LogAdminRequests(s *http.Server, log *slog.Logger) {
 	s.ReadTimeout = 0
 	s.WriteTimeout = 0
 	s.Handler = requestlog.Handler(&callLog{next: s.Handler, log: log}, log)
@@ -33,30 +33,30 @@ func LogCalls(s *http.Server, log *slog.Logger) {
 	}
 }
 
-// NoteCall adds key-value pairs to an admin request's log line. Only the handler's goroutine may call it.
-func NoteCall(r *http.Request, args ...any) {
+// AddLogAttrs adds key-value pairs to an admin request's log line. Only the handler's goroutine may call it.
+func AddLogAttrs(r *http.Request, args ...any) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.notes = append(c.notes, args...)
 	}
 }
 
-// NoteFailure records why an admin request failed. The request is logged as failed even if status 200 was already sent. Only the
+// MarkRequestFailed records why an admin request failed. The request is logged as failed even if status 200 was already sent. Only the
 // first error is kept, so a handler can log a less detailed error than it returns to the operator.
-func NoteFailure(r *http.Request, why error) {
+func MarkRequestFailed(r *http.Request, why error) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok && c.failure == nil {
 		c.failure = why
 	}
 }
 
-// NoteWaiting records that an admin request ended only because the awaited event has not happened yet. The client will repeat it.
-func NoteWaiting(r *http.Request) {
+// MarkRequestPending records that an admin request ended only because the awaited event has not happened yet. The client will repeat it.
+func MarkRequestPending(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.waiting = true
 	}
 }
 
-// NoteUnauthorised records that an admin request was rejected because the caller is not the operator.
-func NoteUnauthorised(r *http.Request) {
+// MarkRequestUnauthorised records that an admin request was rejected because the caller is not the operator.
+func MarkRequestUnauthorised(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.stranger = true
 	}
@@ -139,10 +139,10 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			args = append(args, "error", c.failure)
 		}
 		if c.stranger {
-			l.strangers.Log(l.log, level, CallMessage, args...)
+			l.strangers.Log(l.log, level, AdminRequestLogMessage, args...)
 			return
 		}
-		l.log.Log(r.Context(), level, CallMessage, args...)
+		l.log.Log(r.Context(), level, AdminRequestLogMessage, args...)
 	}()
 
 	l.next.ServeHTTP(c, r.WithContext(context.WithValue(r.Context(), callKey{}, c)))

@@ -26,18 +26,18 @@ import (
 func operatorsHandler(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Query().Get("act") {
 	case "note":
-		NoteCall(r, "member", "n3")
+		AddLogAttrs(r, "member", "n3")
 		w.WriteHeader(http.StatusNoContent)
 	case "refuse":
-		NoteFailure(r, errors.New("no such member"))
+		MarkRequestFailed(r, errors.New("no such member"))
 		w.WriteHeader(http.StatusNotFound)
 	case "fail late":
 		_, _ = io.WriteString(w, "half")
-		NoteFailure(r, errors.New("disk"))
+		MarkRequestFailed(r, errors.New("disk"))
 	case "cut":
 		panic(http.ErrAbortHandler)
 	case "stranger":
-		NoteUnauthorised(r)
+		MarkRequestUnauthorised(r)
 		w.WriteHeader(http.StatusUnauthorized)
 	}
 }
@@ -46,7 +46,7 @@ func operatorsHandler(w http.ResponseWriter, r *http.Request) {
 func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
 	s = &http.Server{Handler: http.HandlerFunc(operatorsHandler)}
 	lines = new(bytes.Buffer)
-	LogCalls(s, slog.New(slog.NewTextHandler(lines, nil)))
+	LogAdminRequests(s, slog.New(slog.NewTextHandler(lines, nil)))
 	return s, lines
 }
 
@@ -120,7 +120,7 @@ func TestAdminRequestLogIdentifiesCaller(t *testing.T) {
 		if l.Addr().Network() == "tcp" {
 			want = "from=" + conn.LocalAddr().String()
 		} else if runtime.GOOS == "linux" {
-			want = fmt.Sprintf("uid=%d user=%s pid=%d", os.Geteuid(), fileowner.Name(os.Geteuid()), os.Getpid())
+			want = fmt.Sprintf("uid=%d user=%s pid=%d", os.Geteuid(), fileowner.UserName(os.Geteuid()), os.Getpid())
 		}
 		if !strings.Contains(lines.String(), " "+want+" ") {
 			t.Errorf("%s: the log has %q, want %s", address, lines, want)

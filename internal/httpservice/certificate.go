@@ -49,7 +49,7 @@ func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 	}
 
 	if err := pemfile.AwaitRenewal(load, certFile, keyFile); err != nil {
-		return nil, OpenError("tls-cert", err)
+		return nil, ClassifyOpenError("tls-cert", err)
 	}
 	return c, nil
 }
@@ -92,7 +92,7 @@ func (c *Certificate) ValidityWarning() string {
 		return ""
 	}
 	for i, cert := range c.current.Load().chain {
-		warning, _ := pemfile.Validity(cert, time.Now())
+		warning, _ := pemfile.CheckValidity(cert, time.Now())
 		if warning == "" {
 			continue
 		}
@@ -109,12 +109,12 @@ func (c *Certificate) ValidityWarning() string {
 // Expires returns the earliest expiry time in the certificate chain.
 func (c *Certificate) Expires() time.Time { return chainExpiry(c.current.Load().chain) }
 
-// ReloadLog logs the results of one certificate's reload attempts. It logs a repeated error only once, since an unreadable file
+// CertReloadLogger logs the results of one certificate's reload attempts. It logs a repeated error only once, since an unreadable file
 // fails every attempt in the same way.
-type ReloadLog struct{ last, lastWarning string }
+type CertReloadLogger struct{ last, lastWarning string }
 
 // Add logs the result of a reload attempt. about holds log attributes that describe the loaded certificate.
-func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
+func (l *CertReloadLogger) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -129,7 +129,7 @@ func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, 
 }
 
 // ReloadAndLog calls Reload, and logs the result and any new validity warning.
-func (c *Certificate) ReloadAndLog(log *slog.Logger, results *ReloadLog) {
+func (c *Certificate) ReloadAndLog(log *slog.Logger, results *CertReloadLogger) {
 	changed, err := c.Reload()
 	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
 

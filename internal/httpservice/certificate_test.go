@@ -29,7 +29,7 @@ func selfSigned(t *testing.T) (c *Certificate, certFile, keyFile string) {
 	return c, certFile, keyFile
 }
 
-func TestCertificateReloadsChangedFiles(t *testing.T) {
+func TestCertificateIsReloadedWhenFilesChange(t *testing.T) {
 	t.Parallel()
 	c, certFile, keyFile := selfSigned(t)
 	serial := func() int64 {
@@ -119,7 +119,7 @@ func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	var text bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&text, nil))
-	var l ReloadLog
+	var l CertReloadLogger
 	gone := errors.New("no such file")
 	other := errors.New("permission denied")
 

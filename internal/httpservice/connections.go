@@ -23,10 +23,10 @@ const (
 	MaxFrame                 = 16 << 10 // bytes of one HTTP/2 frame; a connection keeps a buffer of that size
 )
 
-// Connections is the public listener. It limits the number of open connections, in total and per address. If
+// LimitedListener is the public listener. It limits the number of open connections, in total and per address. If
 // a new connection exceeds a limit, it replaces the connection that has waited longest for a request. If none
 // is waiting, the new connection is closed.
-type Connections struct {
+type LimitedListener struct {
 	net.Listener
 	most, share int
 	exempt      func(netip.Addr) bool // reports whether an address is exempt from the per-address limit
@@ -50,7 +50,7 @@ type tcpConn interface {
 type connection struct {
 	tcpConn
 
-	of        *Connections
+	of        *LimitedListener
 	from      []netip.Prefix
 	answering atomic.Int32 // requests in progress, counted from the arrival of their headers
 	waits     atomic.Int64 // when it last became idle, in ns after connections.opened
@@ -58,14 +58,14 @@ type connection struct {
 
 // limitConnections wraps the public listener and limits it to maxConns connections. exempt reports whether an address is exempt
 // from the per-address limit.
-func limitConnections(l net.Listener, maxConns int, exempt func(netip.Addr) bool) *Connections {
-	return &Connections{
+func limitConnections(l net.Listener, maxConns int, exempt func(netip.Addr) bool) *LimitedListener {
+	return &LimitedListener{
 		Listener: l, most: maxConns, share: min(MaxConnectionsPerAddress, maxConns/4), exempt: exempt, opened: time.Now(),
 		open: map[*connection]struct{}{}, from: map[netip.Prefix]map[*connection]struct{}{},
 	}
 }
 
-func (c *Connections) Accept() (net.Conn, error) {
+func (c *LimitedListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := c.Listener.Accept()
 		if err != nil {
@@ -85,7 +85,7 @@ func (c *Connections) Accept() (net.Conn, error) {
 
 // admit adds a new connection. n is nil if there is no room for it. away is the connection that n replaces,
 // and the caller must close it.
-func (c *Connections) admit(conn tcpConn) (n, away *connection) {
+func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}
 	if !c.exempt(addr) {
@@ -109,7 +109,7 @@ func (c *Connections) admit(conn tcpConn) (n, away *connection) {
 }
 
 // add adds n. Callers of add and remove must hold c.mu.
-func (c *Connections) add(n *connection) {
+func (c *LimitedListener) add(n *connection) {
 	c.open[n] = struct{}{}
 	for _, group := range n.from {
 		if c.from[group] == nil {
@@ -130,7 +130,7 @@ func origins(addr netip.Addr) []netip.Prefix {
 
 // crowdFor returns the set of connections from which one must be evicted to make room for n, or nil if there is room. The caller
 // must hold c.mu.
-func (c *Connections) crowdFor(n *connection) map[*connection]struct{} {
+func (c *LimitedListener) crowdFor(n *connection) map[*connection]struct{} {
 	share := c.share
 	for _, group := range n.from {
 		if own := c.from[group]; len(own) >= share {
@@ -144,7 +144,7 @@ func (c *Connections) crowdFor(n *connection) map[*connection]struct{} {
 	return nil
 }
 
-func (c *Connections) remove(n *connection) {
+func (c *LimitedListener) remove(n *connection) {
 	delete(c.open, n)
 	for _, group := range n.from {
 		delete(c.from[group], n)
@@ -177,7 +177,7 @@ func longestWaiting(all map[*connection]struct{}) (longest *connection) {
 }
 
 // CloseActive closes the connections that have a request in progress.
-func (c *Connections) CloseActive() {
+func (c *LimitedListener) CloseActive() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := range c.open {
@@ -189,7 +189,7 @@ func (c *Connections) CloseActive() {
 
 // Counts returns the number of open connections, of connections closed to make room, and of new connections
 // refused.
-func (c *Connections) Counts() (open int, gaveWay, refused uint64) {
+func (c *LimitedListener) Counts() (open int, gaveWay, refused uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.open), c.gaveWay, c.refused
@@ -206,7 +206,7 @@ type connectionKey struct{}
 
 // ConfigureServer sets up s to serve this listener. The server then tracks which connections have a request in progress, and
 // limits HTTP/2 streams and frame sizes.
-func (c *Connections) ConfigureServer(s *http.Server) {
+func (c *LimitedListener) ConfigureServer(s *http.Server) {
 	next := s.Handler
 	s.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: MaxStreamsPerConnection, MaxReadFrameSize: MaxFrame}
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {

@@ -23,14 +23,14 @@ const ioTimeout = time.Minute
 
 // startLimitedServer runs a server that keeps at most maxConns connections. A request for /wait blocks until the channel gate is
 // closed. exempt disables the per-address limit.
-func startLimitedServer(t *testing.T, maxConns int, exempt bool) (c *Connections, gate chan struct{}) {
+func startLimitedServer(t *testing.T, maxConns int, exempt bool) (c *LimitedListener, gate chan struct{}) {
 	t.Helper()
 	return startWrappedServer(t, maxConns, exempt, func(l net.Listener) net.Listener { return l })
 }
 
 // startWrappedServer is like startLimitedServer, but wrap can put a listener, such as one for TLS, between the server and its
 // connections.
-func startWrappedServer(t *testing.T, maxConns int, exempt bool, wrap func(net.Listener) net.Listener) (c *Connections, gate chan struct{}) {
+func startWrappedServer(t *testing.T, maxConns int, exempt bool, wrap func(net.Listener) net.Listener) (c *LimitedListener, gate chan struct{}) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -65,7 +65,7 @@ type clientConn struct {
 }
 
 // connect dials the server from the local address from, and requests path unless that is empty.
-func connect(t *testing.T, c *Connections, from, path string) clientConn {
+func connect(t *testing.T, c *LimitedListener, from, path string) clientConn {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
 	conn, err := dialer.DialContext(t.Context(), "tcp", c.Addr().String())

@@ -5,9 +5,9 @@ import (
 	"math"
 )
 
-// MinDescriptors is the lowest open file limit that a server accepts. It is enough for a node even if clients and unauthenticated
+// MinOpenFileLimit is the lowest open file limit that a server accepts. It is enough for a node even if clients and unauthenticated
 // peers open all the connections that they are allowed.
-const MinDescriptors = 512
+const MinOpenFileLimit = 512
 
 // OpenFileLimit returns how many files and connections the process may have open. The Go runtime has already raised the limit as
 // far as it can. If the limit is too low, the error's kind is Invalid.
@@ -16,9 +16,9 @@ func OpenFileLimit() (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("cannot read this process's open file limit: %w", err)
 	}
-	if limit < MinDescriptors-1 { // Go may leave it one below the hard limit
+	if limit < MinOpenFileLimit-1 { // Go may leave it one below the hard limit
 		return 0, invalid("this process may open %d files and connections: expected at least %d; raise the hard limit "+
-			"(ulimit -Hn, or LimitNOFILE in the systemd unit)", limit, MinDescriptors)
+			"(ulimit -Hn, or LimitNOFILE in the systemd unit)", limit, MinOpenFileLimit)
 	}
 	return int(min(limit, math.MaxInt32)), nil
 }

@@ -29,8 +29,8 @@ func (d *Drain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) 
 	timeutil.Sleep(ctx, delay)
 }
 
-// Begun reports whether Run was called. The server must then report ErrStopping.
-func (d *Drain) Begun() bool { return d.begun.Load() }
+// HasBegun reports whether Run was called. The server must then report ErrStopping.
+func (d *Drain) HasBegun() bool { return d.begun.Load() }
 
 // Handler closes each HTTP/1 connection after its next response, once the drain has begun. A TCP load balancer cannot move an
 // open connection, so the client might otherwise send a request just as the server closes. HTTP/2 solves this with GOAWAY.
@@ -38,7 +38,7 @@ func (d *Drain) Begun() bool { return d.begun.Load() }
 // http.Server.SetKeepAlivesEnabled would lose such requests too, because it closes the idle connections at once.
 func (d *Drain) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if d.Begun() && r.ProtoMajor == 1 {
+		if d.HasBegun() && r.ProtoMajor == 1 {
 			w.Header().Set("Connection", "close")
 		}
 		next.ServeHTTP(w, r)
@@ -47,7 +47,7 @@ func (d *Drain) Handler(next http.Handler) http.Handler {
 
 // Err returns ErrStopping once the drain has begun.
 func (d *Drain) Err() error {
-	if d.Begun() {
+	if d.HasBegun() {
 		return ErrStopping
 	}
 	return nil

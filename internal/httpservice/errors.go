@@ -19,16 +19,16 @@ func invalid(format string, args ...any) error {
 var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another program: stop that program, "+
 	"or name another address (port 0 picks a free port)")
 
-// OpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the cause
+// ClassifyOpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the cause
 // may be temporary.
-func OpenError(what string, err error) error {
+func ClassifyOpenError(what string, err error) error {
 	lookup, _ := errors.AsType[*net.DNSError](err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return fmt.Errorf("%s is %w", what, ErrAddressInUse)
 	// Just after boot, the IP address or DNS may not be up yet. Report Unavailable, because a service manager does not restart a
 	// server whose configuration is invalid.
-	case errors.Is(err, pemfile.ErrMismatch), errors.Is(err, syscall.EADDRNOTAVAIL), lookup != nil && !lookup.IsNotFound:
+	case errors.Is(err, pemfile.ErrKeyMismatch), errors.Is(err, syscall.EADDRNOTAVAIL), lookup != nil && !lookup.IsNotFound:
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}
 	return invalid("%v", err)

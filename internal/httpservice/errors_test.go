@@ -19,7 +19,7 @@ func TestTemporaryListenErrorIsUnavailableNotInvalid(t *testing.T) {
 		syscall.EACCES:                   registry.Invalid,
 	}
 	for cause, want := range tests {
-		if err := OpenError("http", &net.OpError{Op: "listen", Err: cause}); !errors.Is(err, want) {
+		if err := ClassifyOpenError("http", &net.OpError{Op: "listen", Err: cause}); !errors.Is(err, want) {
 			t.Errorf("cause %#v: got %v, want the kind %v", cause, err, want)
 		}
 	}

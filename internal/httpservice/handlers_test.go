@@ -8,7 +8,7 @@ import (
 // Shutdown must also reject handlers that start afterwards.
 func TestShutdownWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
-	var h Handlers
+	var h HandlerTracker
 	entered, leave := make(chan struct{}), make(chan struct{})
 	go h.Run(func() {
 		close(entered)

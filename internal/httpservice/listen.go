@@ -25,12 +25,12 @@ func ListenTCP(address string) (net.Listener, error) {
 }
 
 // ListenHTTP opens the public listener, which keeps at most maxConns connections open.
-func ListenHTTP(c Config, maxConns int) (*Connections, error) {
+func ListenHTTP(c Config, maxConns int) (*LimitedListener, error) {
 	listen := net.ListenConfig{Control: keepLittleUnsent}
 	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit MaxUnsentBytes
 	l, err := Listen(&listen, context.Background(), "tcp", c.HTTP)
 	if err != nil {
-		return nil, OpenError("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
+		return nil, ClassifyOpenError("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
 	}
 	return limitConnections(l, maxConns, func(a netip.Addr) bool {
 		return a.IsLoopback() && !c.LimitLoopback ||
@@ -38,8 +38,8 @@ func ListenHTTP(c Config, maxConns int) (*Connections, error) {
 	}), nil
 }
 
-// AdminOff is the admin address that disables the admin socket.
-const AdminOff = "off"
+// AdminSocketDisabled is the admin address that disables the admin socket.
+const AdminSocketDisabled = "off"
 
 // MaxSocketPath is the maximum length of a unix socket's path on the most restrictive of the usual systems.
 const MaxSocketPath = 103
@@ -47,14 +47,14 @@ const MaxSocketPath = 103
 // ListenAdmin opens the admin socket, or returns nil if it is disabled. It replaces a stale socket file. If another process is
 // listening there, the error is ErrAddressInUse.
 func ListenAdmin(address string) (net.Listener, error) {
-	if address == AdminOff {
+	if address == AdminSocketDisabled {
 		return nil, nil
 	}
 	path, ok := strings.CutPrefix(address, "unix:")
 	if !ok {
 		l, err := ListenTCP(address)
 		if err != nil {
-			return nil, OpenError("admin "+address, fmt.Errorf("admin %s: %w", address, err))
+			return nil, ClassifyOpenError("admin "+address, fmt.Errorf("admin %s: %w", address, err))
 		}
 		return l, nil
 	}
@@ -68,7 +68,7 @@ func ListenAdmin(address string) (net.Listener, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode()&os.ModeSocket != 0 {
 		if c, err := net.Dial("unix", path); err == nil {
 			c.Close()
-			return nil, OpenError("admin "+address, syscall.EADDRINUSE)
+			return nil, ClassifyOpenError("admin "+address, syscall.EADDRINUSE)
 		}
 		if err := os.Remove(path); err != nil {
 			return nil, fmt.Errorf("admin listener: %w", err)

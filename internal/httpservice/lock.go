@@ -40,14 +40,14 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(fileowner.LockFlags))
 	switch locked, err := lock.TryLock(); {
 	case err != nil:
-		return nil, fmt.Errorf("data directory: lock %s: %w", dir, fileowner.Explain(lock.Path(), err))
+		return nil, fmt.Errorf("data directory: lock %s: %w", dir, fileowner.ExplainOpenError(lock.Path(), err))
 	case !locked:
 		return nil, registry.Errorf(registry.Unavailable, "data directory %s is in use by %s: stop it, "+
 			"or choose another directory in the setting 'data'",
 			dir, holder(lock.Path()))
 	}
 
-	giveBack := fileowner.Borrow(lock.Path())
+	giveBack := fileowner.PrepareRootWrite(lock.Path())
 	last, _ := os.ReadFile(lock.Path())
 	l := &DirLock{file: lock, giveBack: giveBack, killed: strings.HasSuffix(string(last), running+"\n")}
 	l.write(fmt.Sprint(os.Getpid(), running, "\n"))
@@ -82,8 +82,8 @@ func checkOwn(dir string, log *slog.Logger) error {
 
 	self := os.Geteuid()
 	if uid := fileowner.Of(info); uid != self && uid != 0 {
-		theirs := fileowner.Name(uid)
-		own := fileowner.Name(self)
+		theirs := fileowner.UserName(uid)
+		own := fileowner.UserName(self)
 		if self != 0 {
 			return invalid("data directory %s belongs to user %s, and this process runs as %s: run it as %s, "+
 				"or change its owner to %s (chown -R %s %s)",

@@ -38,7 +38,7 @@ func TestLockDirIsExclusive(t *testing.T) {
 	}
 }
 
-func TestWarnIfKilledWarnsOnlyAfterUnreleasedLock(t *testing.T) {
+func TestUncleanExitIsReportedOnlyIfLockRemains(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	lock := func(wantWarning bool) *DirLock {

@@ -17,5 +17,5 @@ func peerOf(c *net.UnixConn) []any {
 	if peer == nil {
 		return []any{"from", "socket"}
 	}
-	return []any{"uid", peer.Uid, "user", fileowner.Name(int(peer.Uid)), "pid", peer.Pid}
+	return []any{"uid", peer.Uid, "user", fileowner.UserName(int(peer.Uid)), "pid", peer.Pid}
 }

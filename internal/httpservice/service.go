@@ -24,8 +24,8 @@ type Service struct {
 	config      Config
 	log         *slog.Logger
 	lock        *DirLock
-	cert        *Certificate // nil without TLS
-	connections *Connections // nil without a listener
+	cert        *Certificate     // nil without TLS
+	connections *LimitedListener // nil without a listener
 	reload      chan struct{}
 }
 
@@ -124,7 +124,7 @@ func (s *Service) DataDir() string { return s.config.Data }
 func (s *Service) Certificate() *Certificate { return s.cert }
 
 // Connections returns the listener, or nil if there is none.
-func (s *Service) Connections() *Connections { return s.connections }
+func (s *Service) Connections() *LimitedListener { return s.connections }
 
 // Serve serves requests until ctx is done, and then waits for the running handlers.
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
@@ -148,12 +148,12 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 
 // followCertificate loads the certificate whenever its files have changed, until ctx is done.
 func (s *Service) followCertificate(ctx context.Context) {
-	var reloads ReloadLog
+	var reloads CertReloadLogger
 	for tick := time.Tick(CertificateCheckInterval); ; {
 		select {
 		case <-tick:
 		case <-s.reload:
-			reloads = ReloadLog{} // so that a persistent error is logged again
+			reloads = CertReloadLogger{} // so that a persistent error is logged again
 		case <-ctx.Done():
 			return
 		}
@@ -202,10 +202,10 @@ func Serve(s *http.Server, l net.Listener) error {
 // ServeUntil runs s on l until ctx is done. It then gives requests in progress the grace period to finish, and closes their
 // connections after that. It returns once all handlers have returned.
 func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
-	var running Handlers
+	var running HandlerTracker
 	defer running.Shutdown()
 	defer s.Close()
-	s.Handler = running.Guard(s.Handler)
+	s.Handler = running.Track(s.Handler)
 
 	served := make(chan error)
 	go func() { served <- Serve(s, l) }()

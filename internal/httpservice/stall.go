@@ -7,9 +7,11 @@ import (
 	"time"
 )
 
-// LimitStall wraps w so that a write fails if it blocks for longer than limit because the client is not reading. It never extends
+// WithStallTimeout wraps w so that a write fails if it blocks for longer than limit because the client is not reading. It never extends
 // the connection's deadline.
-func LimitStall(w http.ResponseWriter, limit time.Duration) io.Writer { return stallWriter{w, limit} }
+func WithStallTimeout(w http.ResponseWriter, limit time.Duration) io.Writer {
+	return stallWriter{w, limit}
+}
 
 type stallWriter struct {
 	response http.ResponseWriter

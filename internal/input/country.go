@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Country parses a two- or three-letter ISO 3166-1 code, ignoring case. Like registry.ParseCountry, it accepts any two letters,
+// ParseCountry parses a two- or three-letter ISO 3166-1 code, ignoring case. Like registry.ParseCountry, it accepts any two letters,
 // so see also CountryWarning. The error does not include the input.
-func Country(typed string) (registry.Country, error) {
-	code := lower(Token(typed))
+func ParseCountry(typed string) (registry.Country, error) {
+	code := lower(CleanToken(typed))
 	if region, err := language.ParseRegion(code); err == nil && lower(region.ISO3()) == code && region.IsCountry() {
 		code = lower(region.String())
 	}

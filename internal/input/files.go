@@ -33,23 +33,23 @@ func TrustFile(path string) ([]byte, error) {
 	if err := CheckUTF8(commentLine.ReplaceAll(spaced, nil)); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return PlainSpaces(text), nil
+	return NormaliseSpaces(text), nil
 }
 
 var commentLine = regexp.MustCompile(`(?m)^[ \t]*#.*`)
 
-// Statement reads a file with one signed statement, which may have been broken into lines or put in quotes.
-func Statement(path string) ([]byte, error) {
+// ReadStatement reads a file with one signed statement, which may have been broken into lines or put in quotes.
+func ReadStatement(path string) ([]byte, error) {
 	text, err := ReadFile(path, 2*registry.MaxStatement)
-	text = jws.Normalize([]byte(Token(string(text))))
+	text = jws.Normalize([]byte(CleanToken(string(text))))
 	if len(text) == 0 && err == nil {
 		err = fmt.Errorf("%s is empty: expected a signed statement", path)
 	}
 	return text, err
 }
 
-// JSONFile reads a file and cleans it up with the function JSON. Strings are not modified, so signed values stay valid.
-func JSONFile(path string, limit int) ([]byte, error) {
+// ReadJSONFile reads a file and cleans it up with the function JSON. Strings are not modified, so signed values stay valid.
+func ReadJSONFile(path string, limit int) ([]byte, error) {
 	text, err := ReadFile(path, limit)
 	if err != nil {
 		return nil, err
@@ -60,17 +60,17 @@ func JSONFile(path string, limit int) ([]byte, error) {
 	return text, nil
 }
 
-// Certificates converts the content of a certificate or key file to clean PEM. It also accepts DER certificates, which Windows
+// CertificatesToPEM converts the content of a certificate or key file to clean PEM. It also accepts DER certificates, which Windows
 // exports.
-func Certificates(saved []byte, name string) (blocks []byte, err error) {
+func CertificatesToPEM(saved []byte, name string) (blocks []byte, err error) {
 	if certificates, err := x509.ParseCertificates(saved); err == nil {
 		for _, c := range certificates {
 			blocks = append(blocks, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
 		}
 		return blocks, nil
 	}
-	text, err := Text(saved, name)
-	return PEM(text), err
+	text, err := DecodeText(saved, name)
+	return CleanPEM(text), err
 }
 
 // ReadLimited reads r without any clean-up, and fails if it has more than limit bytes. Its errors are usage errors.

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Month parses a month in one of several formats, and returns it in the form 2026-01. It rejects a full date, because the user
+// ParseMonth parses a month in one of several formats, and returns it in the form 2026-01. It rejects a full date, because the user
 // may not have meant the whole month.
-func Month(typed string) (string, error) {
+func ParseMonth(typed string) (string, error) {
 	for _, layout := range []string{"2006-1", "2006/1", "2006.1", "1-2006", "1/2006", "1.2006", "January 2006", "Jan 2006"} {
 		if t, err := time.Parse(layout, spaced(typed)); err == nil {
 			return t.Format("2006-01"), nil

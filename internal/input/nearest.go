@@ -16,9 +16,9 @@ func fold(name string) string {
 	}, lower(Trim(name)))
 }
 
-// OneOf returns the valid value that matches typed, ignoring case, quotes, whitespace, hyphens and underscores. The error lists
+// ParseChoice returns the valid value that matches typed, ignoring case, quotes, whitespace, hyphens and underscores. The error lists
 // the valid values and suggests the closest. It does not include the input.
-func OneOf(typed string, valid ...string) (string, error) {
+func ParseChoice(typed string, valid ...string) (string, error) {
 	if i := slices.IndexFunc(valid, func(v string) bool { return fold(v) == fold(typed) }); i >= 0 {
 		return valid[i], nil
 	}
@@ -33,19 +33,21 @@ func list(values []string) string {
 }
 
 // DidYouMean returns an error message suffix that suggests the valid values closest to typed, or "" if none is close.
-func DidYouMean(typed string, valid []string) string { return Suggest(Nearest(typed, valid)) }
+func DidYouMean(typed string, valid []string) string {
+	return FormatSuggestions(ClosestMatches(typed, valid))
+}
 
-// Suggest returns an error message suffix such as ": did you mean resolve?", or "" if values is empty.
-func Suggest(values []string) string {
+// FormatSuggestions returns an error message suffix such as ": did you mean resolve?", or "" if values is empty.
+func FormatSuggestions(values []string) string {
 	if len(values) == 0 {
 		return ""
 	}
 	return ": did you mean " + list(values) + "?"
 }
 
-// Nearest returns up to three valid values for which typed may be a typo or an abbreviation. Only the values that tie for the
+// ClosestMatches returns up to three valid values for which typed may be a typo or an abbreviation. Only the values that tie for the
 // best match are returned.
-func Nearest(typed string, valid []string) (near []string) {
+func ClosestMatches(typed string, valid []string) (near []string) {
 	word := fold(typed)
 	if word == "" || len(word) > 100 {
 		return nil

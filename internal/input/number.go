@@ -25,12 +25,12 @@ func NormaliseInt(typed string) string {
 	return padded.ReplaceAllString(text, "$1$2")
 }
 
-// Amount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it may be a
+// NormaliseAmount converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it may be a
 // thousands separator.
-func Amount(typed string) string { return cents.ReplaceAllString(Trim(typed), "$1.$2") }
+func NormaliseAmount(typed string) string { return cents.ReplaceAllString(Trim(typed), "$1.$2") }
 
-// Bool is like strconv.ParseBool, but ignores case and also accepts yes, no, on and off.
-func Bool(typed string) (bool, error) {
+// ParseBool is like strconv.ParseBool, but ignores case and also accepts yes, no, on and off.
+func ParseBool(typed string) (bool, error) {
 	switch lower(Trim(typed)) {
 	case "true", "t", "1", "yes", "y", "on":
 		return true, nil
@@ -42,10 +42,10 @@ func Bool(typed string) (bool, error) {
 
 var days = regexp.MustCompile(`^p?(\d{0,4}) ?(|d|days?|w|weeks?)$`)
 
-// Days converts a typed period to the form that registry.ParseDays accepts: 90d, "90 days" and 90 become P90D, and 2w becomes
+// NormaliseDays converts a typed period to the form that registry.ParseDays accepts: 90d, "90 days" and 90 become P90D, and 2w becomes
 // P14D. Any other text is only trimmed, so the parser rejects it. Months and years are not supported, because their length
 // varies.
-func Days(typed string) string {
+func NormaliseDays(typed string) string {
 	m := days.FindStringSubmatch(lower(spaced(typed)))
 	if m == nil {
 		return Trim(typed)
@@ -64,12 +64,12 @@ func Days(typed string) string {
 	return registry.Days(n).String()
 }
 
-// Frequency converts a typed frequency to the form that registry.ParseFrequency accepts: 4/30d becomes 4/P30D, and 1/week becomes
+// NormaliseFrequency converts a typed frequency to the form that registry.ParseFrequency accepts: 4/30d becomes 4/P30D, and 1/week becomes
 // 1/P7D.
-func Frequency(typed string) string {
+func NormaliseFrequency(typed string) string {
 	count, span, ok := strings.Cut(Trim(typed), "/")
 	if !ok {
 		return count
 	}
-	return NormaliseInt(count) + "/" + Days(span)
+	return NormaliseInt(count) + "/" + NormaliseDays(span)
 }

@@ -31,10 +31,10 @@ var timeUnits = map[string]time.Duration{
 
 var errDuration = errors.New("expected a duration such as 90s or 1h30m, or in days such as 3d")
 
-// Duration is like time.ParseDuration, but also accepts days (24 hours), weeks, spelled-out units and capitals, as in 3d, 1d12h
+// ParseDuration is like time.ParseDuration, but also accepts days (24 hours), weeks, spelled-out units and capitals, as in 3d, 1d12h
 // or "5 min". It rejects months and years, whose length varies, and a number without a unit. The error does not include the
 // input.
-func Duration(typed string) (time.Duration, error) {
+func ParseDuration(typed string) (time.Duration, error) {
 	rest := spaced(typed)
 	if d, err := time.ParseDuration(rest); err == nil {
 		return d, nil
@@ -74,8 +74,8 @@ var sizeUnits = map[string]int64{
 
 var errSize = errors.New("expected a number of bytes, or one with kB, MB, GB, TB or KiB, MiB, GiB, TiB, such as 512MiB")
 
-// Size parses a byte count with an optional unit. 1GB is 1000³ bytes, and 1GiB is 1024³. The error does not include the input.
-func Size(typed string) (int64, error) {
+// ParseSize parses a byte count with an optional unit. 1GB is 1000³ bytes, and 1GiB is 1024³. The error does not include the input.
+func ParseSize(typed string) (int64, error) {
 	text := spaced(typed)
 	m := quantity.FindStringSubmatch(text)
 	if m == nil || m[0] != text || thousands.MatchString(text) {

@@ -86,7 +86,7 @@ func TestReaderRejectsUTF32AndUTF16WithoutBOM(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := Text(file, "f"); !errors.Is(err, errNotText) {
+		if got, err := DecodeText(file, "f"); !errors.Is(err, errNotText) {
 			t.Errorf("%s: got %q, %v, want %v", name, got, err, errNotText)
 		}
 	}
@@ -105,14 +105,14 @@ func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	}
 
 	for saved, want := range texts {
-		got, err := Text([]byte(saved), "f")
+		got, err := DecodeText([]byte(saved), "f")
 		if err != nil || string(got) != want {
 			t.Errorf("%q: got %q, %v, want %q", saved, got, err, want)
 		}
 	}
 
 	for _, saved := range []string{"PK\x03\x04\x14\x00", "a line of ordinary length\nb\x00\x00\x00\x00"} {
-		if got, err := Text([]byte(saved), "f"); !errors.Is(err, errNotText) {
+		if got, err := DecodeText([]byte(saved), "f"); !errors.Is(err, errNotText) {
 			t.Errorf("%q: got %q, %v, want %v", saved, got, err, errNotText)
 		}
 	}
@@ -144,7 +144,7 @@ func TestReaderReturnsPipedLineWithoutWaiting(t *testing.T) {
 	}
 }
 
-func TestJSONErrorsNameLineAndCause(t *testing.T) {
+func TestJSONErrorIncludesLineAndCause(t *testing.T) {
 	t.Parallel()
 	type entry struct {
 		Operator string   `json:"operator"`
@@ -184,7 +184,7 @@ func FuzzText(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, saved []byte) {
-		text, err := Text(saved, "f")
+		text, err := DecodeText(saved, "f")
 		if err != nil && !errors.Is(err, errNotText) {
 			t.Fatalf("Text: got %v, want success or %v", err, errNotText)
 		}
@@ -192,6 +192,6 @@ func FuzzText(f *testing.F) {
 			t.Fatalf("Text = %q, want no damaged letter, CR, NUL or trailing space", text)
 		}
 		_ = Unmarshal(text, new(struct{ A []int }))
-		_, _ = Certificates(saved, "f")
+		_, _ = CertificatesToPEM(saved, "f")
 	})
 }

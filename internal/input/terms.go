@@ -31,9 +31,9 @@ func (v Vocabulary) Terms() []dpv.Term {
 // TermName returns a term's short name, which is the part of its IRI after the "#".
 func TermName(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
 
-// Term returns the name of the term whose name or label matches typed, ignoring case and a "pd:" or "dpv:" prefix. A full IRI is
+// ParseTerm returns the name of the term whose name or label matches typed, ignoring case and a "pd:" or "dpv:" prefix. A full IRI is
 // returned unchanged. The error suggests the closest terms, and does not include the input.
-func (v Vocabulary) Term(typed string) (string, error) {
+func (v Vocabulary) ParseTerm(typed string) (string, error) {
 	word := Trim(typed)
 	if prefix, rest, ok := strings.Cut(word, ":"); ok && (lower(prefix) == "pd" || lower(prefix) == "dpv") {
 		word = rest
@@ -53,23 +53,23 @@ func (v Vocabulary) Term(typed string) (string, error) {
 	if name, _ := other.find(word); name != "" {
 		return "", fmt.Errorf("%s is a %s: expected a %s (dcann vocabulary lists them)", name, other, v)
 	}
-	return "", fmt.Errorf("there is no such %s (dcann vocabulary WORD searches them)%s", v, Suggest(v.nearest(word, all)))
+	return "", fmt.Errorf("there is no such %s (dcann vocabulary WORD searches them)%s", v, FormatSuggestions(v.nearest(word, all)))
 }
 
 // nearest returns the term names to suggest for word. Classes that have a shape (see package shape) come first, since only they
 // give access to records.
 func (v Vocabulary) nearest(word string, all []string) []string {
 	if v != Classes {
-		return Nearest(word, all)
+		return ClosestMatches(word, all)
 	}
 
 	var names []string
 	for _, s := range shape.All() {
-		if Nearest(word, []string{s.Name, TermName(s.Class)}) != nil {
+		if ClosestMatches(word, []string{s.Name, TermName(s.Class)}) != nil {
 			names = append(names, TermName(s.Class))
 		}
 	}
-	for _, name := range Nearest(word, all) {
+	for _, name := range ClosestMatches(word, all) {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}

@@ -36,8 +36,8 @@ func tooLong(name string, limit int) error {
 	return fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
 }
 
-// Text decodes the content of a text file with Reader.ReadAll.
-func Text(saved []byte, name string) ([]byte, error) {
+// DecodeText decodes the content of a text file with Reader.ReadAll.
+func DecodeText(saved []byte, name string) ([]byte, error) {
 	return NewReader(bytes.NewReader(saved)).ReadAll(name, 2*len(saved)) // UTF-16 may grow by half as UTF-8
 }
 
@@ -47,14 +47,16 @@ func CheckUTF8(text []byte) error {
 	for line := range bytes.Lines(text) {
 		number++
 		if !utf8.Valid(line) {
-			return NotUTF8(number)
+			return InvalidUTF8Error(number)
 		}
 	}
 	return nil
 }
 
-// NotUTF8 returns the error for invalid UTF-8 on the given line.
-func NotUTF8(line int) error { return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", line) }
+// InvalidUTF8Error returns the error for invalid UTF-8 on the given line.
+func InvalidUTF8Error(line int) error {
+	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", line)
+}
 
 // ReadAll returns the whole text, with trailing whitespace removed from each line. A file that needs no clean-up is returned
 // unchanged. The limit is in bytes after decoding. Errors begin with name.
@@ -79,10 +81,10 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	return trimmed, nil
 }
 
-// PEM removes the indentation and empty lines that PEM text picks up in an email or a configuration file.
-func PEM(text []byte) (blocks []byte) {
+// CleanPEM removes the indentation and empty lines that PEM text picks up in an email or a configuration file.
+func CleanPEM(text []byte) (blocks []byte) {
 	for line := range bytes.Lines(text) {
-		line = bytes.TrimSpace(PlainSpaces(line))
+		line = bytes.TrimSpace(NormaliseSpaces(line))
 		if len(line) > 0 {
 			blocks = append(blocks, line...)
 			blocks = append(blocks, '\n')

@@ -8,7 +8,7 @@ import (
 )
 
 // PowerShell saves text in UTF-16, which doubles its size.
-func TestReadFileLimitAppliesToDecodedText(t *testing.T) {
+func TestFileSizeLimitAppliesToDecodedText(t *testing.T) {
 	const length = largeFile/2 + 1
 	path := filepath.Join(t.TempDir(), "saved")
 	if err := os.WriteFile(path, []byte("\xff\xfe"+strings.Repeat("a\x00", length)), 0o600); err != nil {

@@ -37,7 +37,7 @@ func infallible(clean func(string) string) func(string) (string, error) {
 // here a Cyrillic "с" and the Kelvin sign, and names them.
 func TestIDCleansPastedIdentifiers(t *testing.T) {
 	t.Parallel()
-	expectParsed(t, ID, map[string]string{
+	expectParsed(t, ParseID, map[string]string{
 		" " + alice + "\u00a0":                              alice,
 		"“" + alice + "”.":                                  alice,
 		"(<" + alice + ">),":                                alice,
@@ -53,9 +53,9 @@ func TestIDCleansPastedIdentifiers(t *testing.T) {
 }
 
 // Units may be spelled in many ways. Ambiguous input is refused: 1.500 could mean one and a half, or 1500.
-func TestDurationsSizesAndNumbersParseLeniently(t *testing.T) {
+func TestDurationsSizesAndNumbersAreParsedLeniently(t *testing.T) {
 	t.Parallel()
-	expectParsed(t, Duration, map[string]string{
+	expectParsed(t, ParseDuration, map[string]string{
 		"0":            "0s",
 		"-1s":          "-1s",
 		"3d":           "72h0m0s",
@@ -73,7 +73,7 @@ func TestDurationsSizesAndNumbersParseLeniently(t *testing.T) {
 		"":             "!expected",
 	})
 
-	expectParsed(t, Size, map[string]string{
+	expectParsed(t, ParseSize, map[string]string{
 		"1GB":           "1000000000",
 		"1 gib":         "1073741824",
 		"1.5kB":         "1500",
@@ -96,8 +96,8 @@ func TestDurationsSizesAndNumbersParseLeniently(t *testing.T) {
 		"1,5":       "1,5",
 	})
 
-	expectParsed(t, infallible(Amount), map[string]string{"2,50": "2.50", "2.50": "2.50", "1,500": "1,500"})
-	expectParsed(t, infallible(Days), map[string]string{
+	expectParsed(t, infallible(NormaliseAmount), map[string]string{"2,50": "2.50", "2.50": "2.50", "1,500": "1,500"})
+	expectParsed(t, infallible(NormaliseDays), map[string]string{
 		"90d":     "P90D",
 		"p90d":    "P90D",
 		"90":      "P90D",
@@ -106,13 +106,13 @@ func TestDurationsSizesAndNumbersParseLeniently(t *testing.T) {
 		"d":       "d",
 	})
 
-	expectParsed(t, infallible(Frequency), map[string]string{"4/30d": "4/P30D", "1 / week": "1/P7D", "4": "4"})
-	expectParsed(t, Bool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
+	expectParsed(t, infallible(NormaliseFrequency), map[string]string{"4/30d": "4/P30D", "1 / week": "1/P7D", "4": "4"})
+	expectParsed(t, ParseBool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
 }
 
-func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
+func TestCountryCodeIsParsedWithWarningIfUnassigned(t *testing.T) {
 	t.Parallel()
-	expectParsed(t, Country, map[string]string{
+	expectParsed(t, ParseCountry, map[string]string{
 		"DE":      "de",
 		" deu.":   "de",
 		"uk":      "uk",
@@ -143,9 +143,9 @@ func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 	}
 }
 
-func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
+func TestVocabularyTermIsParsedOrGetsSuggestion(t *testing.T) {
 	t.Parallel()
-	expectParsed(t, Classes.Term, map[string]string{
+	expectParsed(t, Classes.ParseTerm, map[string]string{
 		"health":                      "Health",
 		"pd:Health":                   "Health",
 		"age range":                   "AgeRange",
@@ -156,14 +156,14 @@ func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 		"https://w3id.org/dpv/pd#Age": "https://w3id.org/dpv/pd#Age",
 	})
 
-	expectParsed(t, Purposes.Term, map[string]string{
+	expectParsed(t, Purposes.ParseTerm, map[string]string{
 		"service-personalisation": "ServicePersonalisation",
 		"ServicePersonalization":  "!did you mean ServicePersonalisation?",
 	})
 
 	for _, v := range []Vocabulary{Classes, Purposes} {
 		for _, term := range v.Terms() {
-			if name, err := v.Term(TermName(term.IRI)); name != TermName(term.IRI) {
+			if name, err := v.ParseTerm(TermName(term.IRI)); name != TermName(term.IRI) {
 				t.Errorf("Term(%s) = %q, %v, want its own name", term.IRI, name, err)
 			}
 		}
@@ -173,7 +173,7 @@ func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 func TestNearestSuggestsSimilarNames(t *testing.T) {
 	t.Parallel()
 	valid := []string{"resolve", "resolver", "restore", "log-level", "ca", "key", "sign-key"}
-	expectParsed(t, infallible(func(typed string) string { return strings.Join(Nearest(typed, valid), " ") }), map[string]string{
+	expectParsed(t, infallible(func(typed string) string { return strings.Join(ClosestMatches(typed, valid), " ") }), map[string]string{
 		"reslove":   "resolve",
 		"res":       "resolve restore resolver",
 		"LOG_LEVEL": "log-level",
@@ -191,22 +191,22 @@ func FuzzValues(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, typed string) {
-		if id, err := ID(typed); err == nil {
+		if id, err := ParseID(typed); err == nil {
 			if _, err := registry.ParseID(string(id)); err != nil {
 				t.Fatalf("ID(%q) = %q, which does not parse: %v", typed, id, err)
 			}
 		}
-		if d, err := Duration(typed); err == nil {
-			if again, err := Duration(d.String()); again != d {
+		if d, err := ParseDuration(typed); err == nil {
+			if again, err := ParseDuration(d.String()); again != d {
 				t.Fatalf("Duration(%q) = %v, %v, want the same duration", d, again, err)
 			}
 		}
-		if n, err := Size(typed); n < 0 {
+		if n, err := ParseSize(typed); n < 0 {
 			t.Fatalf("Size(%q) = %d, %v, want no negative size", typed, n, err)
 		}
-		if c, err := Country(typed); err == nil {
+		if c, err := ParseCountry(typed); err == nil {
 			CountryWarning(c)
 		}
-		Nearest(Frequency(Amount(typed)), []string{"", "resolve", typed})
+		ClosestMatches(NormaliseFrequency(NormaliseAmount(typed)), []string{"", "resolve", typed})
 	})
 }

@@ -56,7 +56,7 @@ func Decrypt(file []byte, passphrase string) ([]byte, error) {
 
 	plain, err := age.Decrypt(unarmored(file), identity)
 	if _, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
-		if IsForAgeKey(file) {
+		if IsEncryptedToAgeKey(file) {
 			return nil, errors.New("the file is encrypted to an age key, not with a passphrase: " +
 				"decrypt it with age, by passing <(age -d -i IDENTITY FILE) in place of the file name")
 		}
@@ -91,8 +91,8 @@ func isAge(file []byte) bool {
 	return bytes.HasPrefix(file, []byte(ageIntro)) || bytes.HasPrefix(savedPEM(file), []byte(armor.Header))
 }
 
-// IsForAgeKey reports whether a file is encrypted to an age key rather than with a passphrase. Decrypt cannot open such a file.
-func IsForAgeKey(file []byte) bool {
+// IsEncryptedToAgeKey reports whether a file is encrypted to an age key rather than with a passphrase. Decrypt cannot open such a file.
+func IsEncryptedToAgeKey(file []byte) bool {
 	_, err := age.Decrypt(unarmored(file), noIdentity{})
 	header, ok := errors.AsType[*age.NoIdentityMatchError](err)
 	return ok && !slices.Contains(header.StanzaTypes, "scrypt")
@@ -112,6 +112,6 @@ func unarmored(file []byte) io.Reader {
 
 // savedPEM returns a file's content as cleaned-up PEM text, or nil if the file is not text.
 func savedPEM(file []byte) []byte {
-	text, _ := input.Text(file, "")
-	return input.PEM(text)
+	text, _ := input.DecodeText(file, "")
+	return input.CleanPEM(text)
 }

@@ -48,12 +48,12 @@ func Parse(file []byte) (Key, error) {
 		return key, err
 	}
 
-	text, err := input.Text(file, "expected a key")
+	text, err := input.DecodeText(file, "expected a key")
 	if err != nil {
 		return Key{}, err
 	}
 	first, _, _ := bytes.Cut(bytes.TrimSpace(text), []byte("\n"))
-	text = bytes.TrimSpace(input.PlainSpaces(text))
+	text = bytes.TrimSpace(input.NormaliseSpaces(text))
 	switch {
 	case len(text) == 0:
 		return Key{}, fmt.Errorf("%w: expected a key", cause.FileEmpty)
@@ -66,7 +66,7 @@ func Parse(file []byte) (Key, error) {
 	case text[0] == '{':
 		return parseJWK(text)
 	case bytes.Contains(text, []byte("-----BEGIN ")):
-		return parsePEM(input.PEM(text))
+		return parsePEM(input.CleanPEM(text))
 	case bytes.HasPrefix(text, []byte("PuTTY-User-Key")), bytes.HasPrefix(text, []byte("---- BEGIN SSH2")):
 		return Key{}, errors.New("the key is in PuTTY format: export it as an OpenSSH key")
 	}
@@ -86,7 +86,7 @@ func Parse(file []byte) (Key, error) {
 
 // ParseMultikey parses a typed or pasted Multikey, with or without the prefix "did:key:".
 func ParseMultikey(typed string) (jws.PublicKey, error) {
-	return jws.ParseMultikey(strings.TrimPrefix(input.Token(typed), "did:key:"))
+	return jws.ParseMultikey(strings.TrimPrefix(input.CleanToken(typed), "did:key:"))
 }
 
 var errSeveral = errors.New("the file has several keys: expected one; give each a file of its own")

@@ -110,9 +110,9 @@ func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
 	return *k.Private, nil
 }
 
-// SetUnattended makes keys that are read afterwards use the short keyfile.ServerTimeout for ssh-agent signatures. Servers call
+// UseServerAgentTimeout makes keys that are read afterwards use the short keyfile.ServerTimeout for ssh-agent signatures. Servers call
 // it.
-func (ring *Keyring) SetUnattended() { ring.unattended = true }
+func (ring *Keyring) UseServerAgentTimeout() { ring.unattended = true }
 
-// AgentKeys returns the ssh-agent keys that ReadKey has read since SetUnattended.
+// AgentKeys returns the ssh-agent keys that ReadKey has read since UseServerAgentTimeout.
 func (ring *Keyring) AgentKeys() []jws.PrivateKey { return ring.agentKeys }

@@ -111,7 +111,7 @@ func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 		return key.Multikey(), nil, nil
 	}
 
-	text := input.Token(arg)
+	text := input.CleanToken(arg)
 	looksLikeKey := len(text) > 40 && text[0] == 'z' && !strings.ContainsAny(text, "/.")
 	if looksLikeKey {
 		return "", nil, errtag.Usagef("key %q is mistyped: %v", arg, err)

@@ -11,20 +11,20 @@ import (
 	"time"
 )
 
-// Clients identifies the client that sent a request. The zero value trusts no proxy. It is safe for concurrent use.
-type Clients struct {
+// ClientIdentifier identifies the client that sent a request. The zero value trusts no proxy. It is safe for concurrent use.
+type ClientIdentifier struct {
 	// Proxies are the networks of the proxies whose X-Forwarded-For is trusted.
 	Proxies []netip.Prefix
 
 	// LoopbackToo applies the limits to loopback clients, which are otherwise exempt.
 	LoopbackToo bool
 
-	lastWarning atomic.Pointer[time.Time] // see WarnOfProxy
+	lastWarning atomic.Pointer[time.Time] // see WarnIfUntrustedProxy
 }
 
 // Source returns the client whose limits apply to r. It runs for every request, so it has a fast path for the common case of a
 // loopback client and no trusted proxies.
-func (c *Clients) Source(r *http.Request) Source {
+func (c *ClientIdentifier) Source(r *http.Request) Source {
 	mayExempt := !c.LoopbackToo && len(c.Proxies) == 0
 	if mayExempt && isLoopback(r.RemoteAddr) && forItself(r) {
 		return Source{Exempt: true}
@@ -36,16 +36,16 @@ func (c *Clients) Source(r *http.Request) Source {
 	return from
 }
 
-// warnEvery is how often WarnOfProxy repeats its warning.
+// warnEvery is how often WarnIfUntrustedProxy repeats its warning.
 const warnEvery = time.Hour
 
 // sharedSpace is the range of RFC 6598, which clouds and container networks use like a private one.
 var sharedSpace = netip.MustParsePrefix("100.64.0.0/10")
 
-// WarnOfProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies, since all of
+// WarnIfUntrustedProxy logs a warning if r seems to come through a local or private-network proxy that is not in Proxies, since all of
 // that proxy's clients then share one address's limits. It ignores public addresses, because anybody can send the forwarding
 // headers.
-func (c *Clients) WarnOfProxy(r *http.Request, log *slog.Logger) {
+func (c *ClientIdentifier) WarnIfUntrustedProxy(r *http.Request, log *slog.Logger) {
 	if !isForwarded(r) && (!isLoopback(r.RemoteAddr) || !throughProxy(r)) {
 		return
 	}
@@ -74,7 +74,7 @@ func (c *Clients) WarnOfProxy(r *http.Request, log *slog.Logger) {
 // Behind trusted proxies, the client is the rightmost address in X-Forwarded-For that is not a trusted proxy, because the client
 // can forge anything to its left. Requests whose address cannot be parsed share the zero address and its limits. Requests from a
 // unix socket also get the zero address, but are local.
-func (c *Clients) Address(r *http.Request) (addr netip.Addr, local bool) {
+func (c *ClientIdentifier) Address(r *http.Request) (addr netip.Addr, local bool) {
 	port, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return netip.Addr{}, r.RemoteAddr == "@" || r.RemoteAddr == "" // a unix socket
@@ -109,7 +109,7 @@ func (c *Clients) Address(r *http.Request) (addr netip.Addr, local bool) {
 	return addr, false
 }
 
-func (c *Clients) trusted(addr netip.Addr) bool {
+func (c *ClientIdentifier) trusted(addr netip.Addr) bool {
 	return slices.ContainsFunc(c.Proxies, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 

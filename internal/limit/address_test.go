@@ -40,7 +40,7 @@ func TestClientAddress(t *testing.T) {
 
 	for name, c := range tests {
 		r := &http.Request{RemoteAddr: c.remote, Host: "127.0.0.1:7400", Header: http.Header{"X-Forwarded-For": c.header}}
-		got, local := (&Clients{Proxies: c.proxies}).Address(r)
+		got, local := (&ClientIdentifier{Proxies: c.proxies}).Address(r)
 		if got.String() != c.want || local != c.local {
 			t.Errorf("%s: got %s, local %v, want %s, local %v", name, got, local, c.want, c.local)
 		}
@@ -84,7 +84,7 @@ func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 		if c.header != "" {
 			r.Header.Set(c.header, "x")
 		}
-		if exempt := new(Clients).Source(r).Exempt; exempt != c.exempt {
+		if exempt := new(ClientIdentifier).Source(r).Exempt; exempt != c.exempt {
 			t.Errorf("Host %q with header %q: exempt %v, want %v", c.host, c.header, exempt, c.exempt)
 		}
 	}

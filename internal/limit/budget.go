@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// NoTotal is the Total of a Budget that has only per-address limits.
-const NoTotal = math.MaxInt64 / 2
+// UnlimitedTotal is the Total of a Budget that has only per-address limits.
+const UnlimitedTotal = math.MaxInt64 / 2
 
 // Budget limits how much of one resource the requests in progress may hold (Budgets in docs/reference/limits.md).
 //
@@ -82,8 +82,8 @@ func (b *Budget) Release(from Source, n int64) {
 // Used returns the amount that all clients together hold.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
-// Held returns the amount that a client's address holds.
-func (b *Budget) Held(from Source) int64 {
+// HeldBy returns the amount that a client's address holds.
+func (b *Budget) HeldBy(from Source) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.held[from.Address]

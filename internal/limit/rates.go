@@ -10,17 +10,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Rates is a per-address rate limiter. An IPv6 /48 as a whole gets wire.SiteShares times an address's rate. A nil *Rates allows
+// RateLimiter is a per-address rate limiter. An IPv6 /48 as a whole gets wire.SiteShares times an address's rate. A nil *Rates allows
 // everything.
-type Rates struct{ address, site *Buckets[netip.Addr] }
+type RateLimiter struct{ address, site *Buckets[netip.Addr] }
 
-// NewRates returns a limiter that allows each address rate tokens per second, with bursts of up to burst.
-func NewRates(rate, burst float64) *Rates {
-	return &Rates{NewBuckets[netip.Addr](rate, burst), NewBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
+// NewRateLimiter returns a limiter that allows each address rate tokens per second, with bursts of up to burst.
+func NewRateLimiter(rate, burst float64) *RateLimiter {
+	return &RateLimiter{NewBuckets[netip.Addr](rate, burst), NewBuckets[netip.Addr](rate*wire.SiteShares, burst*wire.SiteShares)}
 }
 
 // Take consumes n of the client's tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
-func (r *Rates) Take(from Source, n float64, now time.Time) (wait time.Duration) {
+func (r *RateLimiter) Take(from Source, n float64, now time.Time) (wait time.Duration) {
 	if r == nil || from.Exempt {
 		return 0
 	}
@@ -36,7 +36,7 @@ func (r *Rates) Take(from Source, n float64, now time.Time) (wait time.Duration)
 }
 
 // Refund returns n tokens to the client. A negative n charges -n more tokens, even if that exceeds the limit.
-func (r *Rates) Refund(from Source, n float64, now time.Time) {
+func (r *RateLimiter) Refund(from Source, n float64, now time.Time) {
 	if r == nil || from.Exempt {
 		return
 	}
@@ -46,8 +46,8 @@ func (r *Rates) Refund(from Source, n float64, now time.Time) {
 	}
 }
 
-// Exhausted returns the addresses and IPv6 sites that are at their limit, sorted.
-func (r *Rates) Exhausted(now time.Time) (all []netip.Prefix) {
+// ClientsAtLimit returns the addresses and IPv6 sites that are at their limit, sorted.
+func (r *RateLimiter) ClientsAtLimit(now time.Time) (all []netip.Prefix) {
 	if r == nil {
 		return nil
 	}
@@ -82,7 +82,7 @@ type bucketShard[K comparable] struct {
 type bucket struct {
 	tokens  float64
 	at      time.Time
-	dropped int // see AllowLine
+	dropped int // see AllowLogLine
 }
 
 // NewBuckets returns a set of buckets that start full.
@@ -109,9 +109,9 @@ func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// AllowLine rate-limits log lines: it consumes one token, and reports whether to log. dropped is the number of lines suppressed
+// AllowLogLine rate-limits log lines: it consumes one token, and reports whether to log. dropped is the number of lines suppressed
 // for this key since the last allowed line.
-func (b *Buckets[K]) AllowLine(a K, now time.Time) (dropped int, ok bool) {
+func (b *Buckets[K]) AllowLogLine(a K, now time.Time) (dropped int, ok bool) {
 	s := b.shard(a)
 	s.mu.Lock()
 	defer s.mu.Unlock()

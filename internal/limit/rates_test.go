@@ -90,9 +90,9 @@ func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 
 // A /48 contains 65,536 /64 networks, each of which is limited like one address. Together they must get only a few times an
 // address's limit.
-func TestRatesLimitWholeIPv6Site(t *testing.T) {
+func TestRateLimitAppliesToWholeIPv6Site(t *testing.T) {
 	t.Parallel()
-	r := NewRates(1, 2) // an address gets 1 token a second, and a burst of 2
+	r := NewRateLimiter(1, 2) // an address gets 1 token a second, and a burst of 2
 	now := time.Unix(1e9, 0)
 	from := func(site, network int) Source {
 		return SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:%x:%x::1", site, network)))

@@ -57,8 +57,8 @@ func (w *Tracker) Succeeded(server, item string) {
 	delete(w.items, item)
 }
 
-// Exhausted returns the servers that were still failing at the end of their retry window.
-func (w *Tracker) Exhausted() (servers []string) {
+// AbandonedServers returns the servers that were still failing at the end of their retry window.
+func (w *Tracker) AbandonedServers() (servers []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestItemsShareOneRetryWindowPerServerOutage(t *testing.T) {
+func TestItemsShareRetryWindowDuringOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		for _, step := range []struct {
@@ -31,14 +31,14 @@ func TestItemsShareOneRetryWindowPerServerOutage(t *testing.T) {
 			}
 
 			again := w.Failed(step.server, step.name, step.wait*time.Second)
-			if exhausted := slices.Contains(w.Exhausted(), step.server); again != step.again || exhausted != step.exhausted {
+			if exhausted := slices.Contains(w.AbandonedServers(), step.server); again != step.again || exhausted != step.exhausted {
 				t.Errorf("%s: got again = %t, exhausted = %t; want %t, %t", step.name, again, exhausted, step.again, step.exhausted)
 			}
 		}
 	})
 }
 
-func TestServerSuccessDoesNotExtendFailingItemRetries(t *testing.T) {
+func TestFailingItemGivesUpEvenIfOthersSucceed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		began := time.Now()

@@ -142,8 +142,8 @@ func preferred(header []string, offers ...string) (best int, ok bool) {
 	return best, ok || empty
 }
 
-// AcceptsEvents reports whether an Accept header prefers server-sent events to NDJSON.
-func AcceptsEvents(header []string) bool {
+// PrefersServerSentEvents reports whether an Accept header prefers server-sent events to NDJSON.
+func PrefersServerSentEvents(header []string) bool {
 	best, ok := preferred(header, wire.TypeNDJSON, wire.TypeEventStream)
 	return ok && best == 1
 }

@@ -80,7 +80,7 @@ func TestAcceptHeaderSelectsServerSentEvents(t *testing.T) {
 		"application/x-ndjson, text/event-stream;q=0.5": false,
 		`text/x;a="b,text/event-stream"`:                false,
 	} {
-		if got := AcceptsEvents([]string{header}); got != want {
+		if got := PrefersServerSentEvents([]string{header}); got != want {
 			t.Errorf("%q: got %v, want %v", header, got, want)
 		}
 	}

@@ -59,8 +59,8 @@ type timedBody struct {
 	memory      *limit.Reservation // optional; reserves each byte twice, for the buffer and the parsed form
 }
 
-// TimedBody returns the request body for a handler that streams it. A read fails if the sender is too slow.
-func (s *Resources) TimedBody(c *echo.Context) io.Reader { return newTimedBody(c, &s.config) }
+// BodyWithTimeout returns the request body for a handler that streams it. A read fails if the sender is too slow.
+func (s *Resources) BodyWithTimeout(c *echo.Context) io.Reader { return newTimedBody(c, &s.config) }
 
 func newTimedBody(c *echo.Context, config *Config) *timedBody {
 	return &timedBody{

@@ -28,7 +28,7 @@ type Settings struct {
 	// CreationsByNetwork raises or lowers the limit on new records for some networks, as a list of NETWORK=NUMBER.
 	// All addresses of a network share that number per hour, in place of CreationsPerHour. The longest matching prefix counts.
 	// For no limit, write never, or a negative number. 0 is refused. Default: none.
-	CreationsByNetwork []NetworkLimit `setting:"commas,shared" arg:"NET=N" help:"NET=N: limit a whole network to N new records per hour; can be repeated"`
+	CreationsByNetwork []NetworkCreationLimit `setting:"commas,shared" arg:"NET=N" help:"NET=N: limit a whole network to N new records per hour; can be repeated"`
 
 	// Withhold takes organisations out of searches and the explorer, as a list of DID=REFERENCE. The reference names
 	// the court's order, and is published. An entry counts only while its organisation is suspended or revoked.

@@ -17,13 +17,13 @@ type DIDProblem struct {
 	*wire.Dereferencing
 }
 
-// ResolutionProblem returns a failed DID Resolution result that describes the problem p.
-func ResolutionProblem(p wire.Problem) *wire.Resolution {
+// FailedResolution returns a failed DID Resolution result that describes the problem p.
+func FailedResolution(p wire.Problem) *wire.Resolution {
 	return &wire.Resolution{Metadata: problemMetadata(p)}
 }
 
-// DereferencingProblem returns a failed DID URL dereferencing result that describes the problem p.
-func DereferencingProblem(p wire.Problem) *wire.Dereferencing {
+// FailedDereferencing returns a failed DID URL dereferencing result that describes the problem p.
+func FailedDereferencing(p wire.Problem) *wire.Dereferencing {
 	return &wire.Dereferencing{Metadata: problemMetadata(p)}
 }
 

@@ -99,7 +99,7 @@ func documentMetadata(v *view.Record, now registry.Millis) wire.DocumentMetadata
 		VersionID:     v.Version,
 		NextVersionID: v.NextVersion,
 		Undone:        v.Undone,
-		Incomplete:    IncompleteReason(v),
+		Incomplete:    MissingServiceReason(v),
 		Accreditation: accreditationIn(v),
 		Withheld:      withheldStrands(v),
 	}

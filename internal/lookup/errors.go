@@ -217,14 +217,14 @@ func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 		return
 	}
 
-	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestlog.ClaimFailure(w), err)...)
+	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestlog.SuppressFailureLog(w), err)...)
 	switch {
 	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
 		s.Log.Error("request failed", args...)
 	case c.Request().Context().Err() != nil: // the client may have disconnected
 	case rt.name == wire.PathReady:
 		if wait := s.unreadyLines.Take(limit.Source{}, 1, time.Now()); wait == 0 {
-			s.Log.Log(context.Background(), requestlog.UnansweredLevel(w), "not ready", args...)
+			s.Log.Log(context.Background(), requestlog.UnavailableLogLevel(w), "not ready", args...)
 		}
 	default:
 		requestlog.LogUnanswered(w, s.Log, s.unansweredLevel(w, err), args...)
@@ -236,12 +236,12 @@ func (s *Server) unansweredLevel(w http.ResponseWriter, err error) slog.Level {
 	if s.options.IsRoutine != nil && s.options.IsRoutine(err) {
 		return slog.LevelInfo
 	}
-	return requestlog.UnansweredLevel(w)
+	return requestlog.UnavailableLogLevel(w)
 }
 
 // failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
 func failureAttrs(requestID string, err error) []any {
-	args := []any{"request_id", requestID, "error", errtext.Full(err)}
+	args := []any{"request_id", requestID, "error", errtext.TextWithDetails(err)}
 	if p, ok := errors.AsType[*panicError](err); ok {
 		args = append(args, "stack", string(p.stack))
 	}
@@ -260,7 +260,7 @@ func (s *Resources) BatchLineProblem(requestID string, err error) wire.Problem {
 }
 
 // instance returns the value of a problem document's "instance" member for a request ID.
-func instance(requestID string) string { return httpheader.RequestURN + requestID }
+func instance(requestID string) string { return httpheader.RequestURNPrefix + requestID }
 
 // BodyUnreadKey is the echo.Context key that a handler sets if it did not read the whole request body.
 const BodyUnreadKey = "unread"

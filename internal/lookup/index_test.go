@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-func TestHomePageListsEachHealthFailureOnItsOwnLine(t *testing.T) {
+func TestHomePageShowsOneHealthFailurePerLine(t *testing.T) {
 	var page strings.Builder
 	reasons := []string{"it waits for a majority", "this node is slow", "this node cannot reach n1, n2"}
-	health := readiness.List{readiness.Fail.Texts("reads", reasons...)}.Report(readiness.Server{})
+	health := readiness.List{readiness.Fail.CheckFromMessages("reads", reasons...)}.Report(readiness.Server{})
 	if err := parseIndex(explorer.TemplateFuncs).Execute(&page, HomePage{Health: health}); err != nil {
 		t.Fatal(err)
 	}

@@ -61,13 +61,13 @@ func appendEscaped(dst []byte, s string) []byte {
 	return out
 }
 
-// AppendMember writes ,"name": and the string s. name must need no escaping.
-func AppendMember[T ~string](dst []byte, name string, s T) []byte {
-	return AppendString(AppendName(dst, name), s)
+// AppendStringMember writes ,"name": and the string s. name must need no escaping.
+func AppendStringMember[T ~string](dst []byte, name string, s T) []byte {
+	return AppendString(AppendMemberName(dst, name), s)
 }
 
-// AppendName writes ,"name": before the value of a member. name must need no escaping.
-func AppendName(dst []byte, name string) []byte {
+// AppendMemberName writes ,"name": before the value of a member. name must need no escaping.
+func AppendMemberName(dst []byte, name string) []byte {
 	dst = append(dst, ',', '"')
 	dst = append(dst, name...)
 	return append(dst, '"', ':')
@@ -75,7 +75,7 @@ func AppendName(dst []byte, name string) []byte {
 
 // AppendUint writes ,"name": and the number n.
 func AppendUint(dst []byte, name string, n uint64) []byte {
-	return strconv.AppendUint(AppendName(dst, name), n, 10)
+	return strconv.AppendUint(AppendMemberName(dst, name), n, 10)
 }
 
 // appendStrings writes an array of strings.

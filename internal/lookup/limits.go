@@ -12,11 +12,11 @@ import (
 
 // Limits are the rate limits and concurrency budgets for clients. They are kept only in memory.
 type Limits struct {
-	limit.Clients
+	limit.ClientIdentifier
 
-	Requests, Creations *limit.Rates   // nil: no limit
-	Scrapes             *limit.Rates   // for /metrics, which is more expensive than other reads
-	networks            []networkQuota // override Creations for their addresses; the first match wins
+	Requests, Creations *limit.RateLimiter // nil: no limit
+	Scrapes             *limit.RateLimiter // for /metrics, which is more expensive than other reads
+	networks            []networkQuota     // override Creations for their addresses; the first match wins
 
 	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
 	// batches of identifiers, and expensive responses (pages).
@@ -31,19 +31,19 @@ const (
 
 func newLimits(c Config, m *metrics) *Limits {
 	l := &Limits{
-		Clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
-		Scrapes:  limit.NewRates(ScrapesPerSecond, ScrapeBurst),
-		Memory:   newBudget(m, "memory", "responses", c.MemoryBytes, c.MemoryBytes),
-		Streams:  newBudget(m, "streams", "streams of events and requests for changes", int64(c.MaxStreams), wire.MaxStreamsPerAddress),
-		Batches:  newBudget(m, "batches", "batches of operations", limit.NoTotal, wire.MaxBatchesPerAddress),
-		Pages:    newBudget(m, "pages", "pages of histories or organisations", limit.NoTotal, wire.MaxPagesPerAddress),
-		Resolves: newBudget(m, "resolves", "batches of identifiers", limit.NoTotal, wire.MaxResolvesPerAddress),
+		ClientIdentifier: limit.ClientIdentifier{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
+		Scrapes:          limit.NewRateLimiter(ScrapesPerSecond, ScrapeBurst),
+		Memory:           newBudget(m, "memory", "responses", c.MemoryBytes, c.MemoryBytes),
+		Streams:          newBudget(m, "streams", "streams of events and requests for changes", int64(c.MaxStreams), wire.MaxStreamsPerAddress),
+		Batches:          newBudget(m, "batches", "batches of operations", limit.UnlimitedTotal, wire.MaxBatchesPerAddress),
+		Pages:            newBudget(m, "pages", "pages of histories or organisations", limit.UnlimitedTotal, wire.MaxPagesPerAddress),
+		Resolves:         newBudget(m, "resolves", "batches of identifiers", limit.UnlimitedTotal, wire.MaxResolvesPerAddress),
 	}
 
 	if n := c.RequestsPerSecond; n > 0 {
 		perSecond := float64(n)
 		burst := float64(2 * n)
-		l.Requests = limit.NewRates(perSecond, burst)
+		l.Requests = limit.NewRateLimiter(perSecond, burst)
 	}
 	l.Creations = hourlyRates(c.CreationsPerHour)
 	l.networks = newNetworkQuotas(c.CreationsByNetwork)

@@ -13,25 +13,25 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// NetworkLimit is how many records all addresses of a network together may create per hour.
-type NetworkLimit struct {
+// NetworkCreationLimit is how many records all addresses of a network together may create per hour.
+type NetworkCreationLimit struct {
 	Network netip.Prefix
 	PerHour int // negative: no limit; never 0
 }
 
 // String returns the limit as NETWORK=NUMBER.
-func (n NetworkLimit) String() string { return fmt.Sprintf("%s=%d", n.Network, n.PerHour) }
+func (n NetworkCreationLimit) String() string { return fmt.Sprintf("%s=%d", n.Network, n.PerHour) }
 
 // networkQuota rate-limits record creation for one network.
 type networkQuota struct {
-	NetworkLimit
-	rates *limit.Rates // has a single bucket, keyed by wholeNetwork; nil means no limit
+	NetworkCreationLimit
+	rates *limit.RateLimiter // has a single bucket, keyed by wholeNetwork; nil means no limit
 }
 
 var wholeNetwork limit.Source
 
 // newNetworkQuotas returns the quotas with the longest prefixes first.
-func newNetworkQuotas(limits []NetworkLimit) (all []networkQuota) {
+func newNetworkQuotas(limits []NetworkCreationLimit) (all []networkQuota) {
 	for _, n := range limits {
 		all = append(all, networkQuota{n, hourlyRates(n.PerHour)})
 	}
@@ -41,11 +41,11 @@ func newNetworkQuotas(limits []NetworkLimit) (all []networkQuota) {
 
 // hourlyRates returns a limiter that allows n per hour, with a burst of n. If n is not positive it returns nil, which means no
 // limit.
-func hourlyRates(n int) *limit.Rates {
+func hourlyRates(n int) *limit.RateLimiter {
 	if n <= 0 {
 		return nil
 	}
-	return limit.NewRates(float64(n)/time.Hour.Seconds(), float64(n))
+	return limit.NewRateLimiter(float64(n)/time.Hour.Seconds(), float64(n))
 }
 
 // creation counts one new record against the network's quota. Its results are those of Limits.CountCreation.
@@ -62,11 +62,11 @@ func (q networkQuota) creation() (refund func(), err error) {
 func (s *Server) LimitReport() wire.LimitReport {
 	now := time.Now()
 	report := wire.LimitReport{
-		Requests:  networkNames(s.Limits.Requests.Exhausted(now)),
-		Creations: networkNames(s.Limits.Creations.Exhausted(now)),
+		Requests:  networkNames(s.Limits.Requests.ClientsAtLimit(now)),
+		Creations: networkNames(s.Limits.Creations.ClientsAtLimit(now)),
 	}
 	for _, q := range s.Limits.networks {
-		if len(q.rates.Exhausted(now)) > 0 {
+		if len(q.rates.ClientsAtLimit(now)) > 0 {
 			report.Networks = append(report.Networks, q.Network.String())
 		}
 	}

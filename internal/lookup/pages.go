@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// PageStep is the number of entries in one step of a Page.
-const PageStep = 16
+// EntriesPerPageStep is the number of entries in one step of a Page.
+const EntriesPerPageStep = 16
 
-// NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call NextStep.
+// NoEntryLimit is the maxEntries value for a renderer that decides by itself where the page ends, and does not call NextStepSize.
 const NoEntryLimit = 0
 
 // Page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
@@ -77,12 +77,12 @@ func (p *Page) pauseAfterStep() {
 	p.began = time.Now()
 }
 
-// NextStep returns how many entries the next step may have. 0 means that the page is full.
-func (p *Page) NextStep() int {
+// NextStepSize returns how many entries the next step may have. 0 means that the page is full.
+func (p *Page) NextStepSize() int {
 	if len(p.Body) >= wire.MaxPageBytes {
 		return 0
 	}
-	return min(p.Left, PageStep)
+	return min(p.Left, EntriesPerPageStep)
 }
 
 // EndStep completes a step that rendered n entries. It fails if the memory budget is exhausted, or if ctx is done because the

@@ -35,7 +35,7 @@ func TestCancelledPageRequestStopsWaitingForSemaphore(t *testing.T) {
 }
 
 // A request that cannot acquire the page semaphore within 10 s fails with 503.
-func TestPageRequestFailsAfterTenSecondSemaphoreWait(t *testing.T) {
+func TestQueuedPageRequestFailsAfterTenSeconds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := newPageLimiter()

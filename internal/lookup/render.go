@@ -41,16 +41,16 @@ func AppendPrivateRecord(dst []byte, v *view.Record, now registry.Millis) []byte
 func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Millis) []byte {
 	dst = append(dst, `{"id":`...)
 	dst = AppendString(dst, v.ID)
-	dst = AppendMember(dst, "kind", v.Kind)
-	dst = AppendMember(dst, "status", v.Status)
+	dst = AppendStringMember(dst, "kind", v.Kind)
+	dst = AppendStringMember(dst, "status", v.Status)
 	if v.To != "" { // the country to which the passport moves
-		dst = AppendMember(dst, "to", v.To)
+		dst = AppendStringMember(dst, "to", v.To)
 	}
 	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased
 		return closeProved(dst, "proof", v)
 	}
 
-	dst = AppendMember(dst, "head", v.Head)
+	dst = AppendStringMember(dst, "head", v.Head)
 	dst = AppendUint(dst, "seq", v.Seq)
 	dst = AppendTime(dst, "created", v.Created)
 	dst = AppendTime(dst, "updated", v.Updated)
@@ -62,24 +62,24 @@ func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Mill
 	}
 
 	if v.Status == registry.Active || who == holder {
-		dst = append(AppendName(dst, "record"), oneLine(v.RecordJSON)...)
+		dst = append(AppendMemberName(dst, "record"), oneLine(v.RecordJSON)...)
 		dst = appendStrands(who, dst, v.Strands)
 	}
 	if who == holder && len(v.Earlier) > 0 {
 		earlier, _ := json.Marshal(v.Earlier) // strings always encode
-		dst = append(AppendName(dst, "earlier"), earlier...)
+		dst = append(AppendMemberName(dst, "earlier"), earlier...)
 	}
 
 	if v.Organisation != nil {
-		dst = appendOrgStatus(AppendName(dst, "organisation"), v.Organisation)
+		dst = appendOrgStatus(AppendMemberName(dst, "organisation"), v.Organisation)
 	}
 	if len(v.AccreditedUses) > 0 {
 		uses, _ := json.Marshal(v.AccreditedUses) // cannot fail: decoded from JSON
-		dst = append(AppendName(dst, "accreditedUses"), uses...)
+		dst = append(AppendMemberName(dst, "accreditedUses"), uses...)
 	}
 	if v.Proof != nil && len(v.Proof.LastEndpoints) > 0 {
 		endpoints, _ := json.Marshal(v.Proof.LastEndpoints) // cannot fail: decoded from JSON
-		dst = append(AppendName(dst, "lastEndpoints"), endpoints...)
+		dst = append(AppendMemberName(dst, "lastEndpoints"), endpoints...)
 	}
 	return closeProved(dst, "proof", v)
 }
@@ -87,14 +87,14 @@ func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Mill
 // closeProved closes a JSON object. If v is from a resolver, it first adds the proof summary (wire.Proof) under the given name.
 func closeProved(dst []byte, name string, v *view.Record) []byte {
 	if v.Proof != nil {
-		dst = append(AppendName(dst, name), v.Proof.JSON...)
+		dst = append(AppendMemberName(dst, name), v.Proof.JSON...)
 	}
 	return append(dst, '}')
 }
 
 // AppendTime writes ,"name": and the time at.
 func AppendTime(dst []byte, name string, at registry.Millis) []byte {
-	dst = append(AppendName(dst, name), '"')
+	dst = append(AppendMemberName(dst, name), '"')
 	return append(wire.AppendTime(dst, at), '"')
 }
 
@@ -102,7 +102,7 @@ func AppendTime(dst []byte, name string, at registry.Millis) []byte {
 func appendStrands(who audience, dst []byte, strands []view.Strand) []byte {
 	for i := range strands {
 		if i == 0 {
-			dst = append(AppendName(dst, "strands"), '[')
+			dst = append(AppendMemberName(dst, "strands"), '[')
 		} else {
 			dst = append(dst, ',')
 		}
@@ -118,15 +118,15 @@ func appendStrand(who audience, dst []byte, v *view.Strand) []byte {
 	s := &v.Strand
 	dst = append(dst, `{"id":`...)
 	dst = AppendString(dst, s.ID)
-	dst = AppendMember(dst, "digest", v.Digest)
-	dst = AppendMember(dst, "provider", s.Provider)
-	dst = AppendMember(dst, "path", s.Path)
-	dst = AppendMember(dst, "visibility", s.Visibility)
+	dst = AppendStringMember(dst, "digest", v.Digest)
+	dst = AppendStringMember(dst, "provider", s.Provider)
+	dst = AppendStringMember(dst, "path", s.Path)
+	dst = AppendStringMember(dst, "visibility", s.Visibility)
 	if len(s.Class) > 0 {
-		dst = appendStrings(AppendName(dst, "class"), s.Class)
+		dst = appendStrings(AppendMemberName(dst, "class"), s.Class)
 	}
 	if len(s.Tags) > 0 {
-		dst = appendStrings(AppendName(dst, "tags"), s.Tags)
+		dst = appendStrings(AppendMemberName(dst, "tags"), s.Tags)
 	}
 
 	// An acceptance is the provider's signed confirmation that the strand is in its vault.
@@ -136,13 +136,13 @@ func appendStrand(who audience, dst []byte, v *view.Strand) []byte {
 		dst = append(dst, `,"accepted":false`...)
 	}
 	if v.Withheld != "" { // the reason why the endpoint is not shown
-		dst = AppendMember(dst, "withheld", v.Withheld)
+		dst = AppendStringMember(dst, "withheld", v.Withheld)
 	}
 	if who == holder {
-		dst = AppendMember(dst, "disclosure", v.Text)
+		dst = AppendStringMember(dst, "disclosure", v.Text)
 	}
 	if v.Withheld == "" {
-		dst = appendEndpoints(AppendName(dst, "endpoints"), s, v.Endpoints)
+		dst = appendEndpoints(AppendMemberName(dst, "endpoints"), s, v.Endpoints)
 	}
 	return append(dst, '}')
 }
@@ -176,7 +176,7 @@ func appendOrgStatus(dst []byte, o *view.Organisation) []byte {
 		dst = AppendTime(dst, "since", o.Since)
 	}
 	if o.Reason != "" {
-		dst = AppendMember(dst, "reason", o.Reason)
+		dst = AppendStringMember(dst, "reason", o.Reason)
 	}
 	return append(dst, '}')
 }

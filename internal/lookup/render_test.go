@@ -335,7 +335,7 @@ func FuzzScanStrings(f *testing.F) {
 	})
 }
 
-func TestJWKSetOfMovedPassportNamesNewCountry(t *testing.T) {
+func TestJWKSetOfMovedPassportIncludesNewCountry(t *testing.T) {
 	t.Parallel()
 	_, err := renderJWKSet(nil, &view.Record{ID: testID, Status: registry.Moved, To: "xb"}, testTime)
 	if p := wire.ProblemOf(err); p.Status != http.StatusMisdirectedRequest || p.Country != "xb" {

@@ -198,7 +198,7 @@ func renderResolution(body []byte, as representation, v *view.Record, now regist
 // cache.
 func newRenderedDocument(contentType []string, body []byte, v *view.Record, now registry.Millis) *rendered {
 	a := newRendered(http.StatusOK, contentType, valueVaryAccept, body, v, now)
-	if why := IncompleteReason(v); why != "" && v.Proof == nil {
+	if why := MissingServiceReason(v); why != "" && v.Proof == nil {
 		a.incomplete = []string{string(why)}
 		a.etag = []string{etagOf(slices.Concat(body, []byte(why)), nil)}
 	}

@@ -28,9 +28,9 @@ func problemBody(c *echo.Context, p wire.Problem) DIDProblem {
 	}
 
 	if req.dereferences() {
-		body.Dereferencing = DereferencingProblem(p)
+		body.Dereferencing = FailedDereferencing(p)
 	} else {
-		body.Resolution = ResolutionProblem(p)
+		body.Resolution = FailedResolution(p)
 	}
 	return body
 }

@@ -54,8 +54,10 @@ func (s *Resources) RejectionCounter(limit string) prometheus.Counter {
 	return s.metrics.limited.WithLabelValues(limit)
 }
 
-// ReportInUse registers a gauge for how much of the named budget is in use.
-func (s *Resources) ReportInUse(budget string, value func() float64) { s.metrics.inUse(budget, value) }
+// RegisterBudgetGauge registers a gauge for how much of the named budget is in use.
+func (s *Resources) RegisterBudgetGauge(budget string, value func() float64) {
+	s.metrics.inUse(budget, value)
+}
 
 // NewLongWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.
 func NewLongWorkSemaphore() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }

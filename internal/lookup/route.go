@@ -88,7 +88,7 @@ func (s *Server) runLimited(c *echo.Context, rt *Route) (err error) {
 
 	from := s.Limits.Source(c.Request())
 	if !from.Exempt { // clients on this machine are usually exempt from the limits per address
-		s.Limits.WarnOfProxy(c.Request(), s.Log)
+		s.Limits.WarnIfUntrustedProxy(c.Request(), s.Log)
 	}
 	if err := s.Limits.request(from, rt.cost.requests); err != nil {
 		s.metrics.limited.WithLabelValues("requests").Inc()

@@ -22,7 +22,7 @@ type Server struct {
 	handler      http.Handler // Echo, with request IDs
 	routes       []*Route
 	resolves     *resolveHandlers
-	unreadyLines *limit.Rates // limits "not ready" log lines, as monitors probe several times a second
+	unreadyLines *limit.RateLimiter // limits "not ready" log lines, as monitors probe several times a second
 	closing      sync.Once
 }
 
@@ -54,7 +54,7 @@ func NewServer(resources *Resources, from Source, options Options) (*Server, err
 	}
 
 	s := &Server{
-		Resources: resources, Echo: echo.New(), options: options, unreadyLines: limit.NewRates(1.0/60, 1),
+		Resources: resources, Echo: echo.New(), options: options, unreadyLines: limit.NewRateLimiter(1.0/60, 1),
 		resolves: &resolveHandlers{Resources: resources, records: from, cache: cache},
 	}
 	s.Echo.Logger = resources.Log

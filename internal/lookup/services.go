@@ -61,9 +61,9 @@ func findService(v *view.Record, fragment string) (found service, ok bool) {
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
-// IncompleteReason returns the reason why v's DID document may be missing a service, or "" if it is complete. A failure to get a
+// MissingServiceReason returns the reason why v's DID document may be missing a service, or "" if it is complete. A failure to get a
 // proof takes precedence over a provider merely being in another country.
-func IncompleteReason(v *view.Record) (why registry.Withheld) {
+func MissingServiceReason(v *view.Record) (why registry.Withheld) {
 	if v.Status != registry.Active { // there is no document
 		return ""
 	}

@@ -27,7 +27,7 @@ func (s *Resources) live(c *echo.Context) error { return WriteText(c, "ok\n") }
 
 // NotReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
 func NotReady(why error) error {
-	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error(), Cause: cause.FromArgs(why)}
+	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error(), Cause: cause.FromFormatArgs(why)}
 	if refusal, ok := errors.AsType[*registry.Error](why); ok {
 		unready.RetryAfter = refusal.RetryAfter
 	}

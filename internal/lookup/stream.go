@@ -66,7 +66,7 @@ func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 	return w
 }
 
-func (s *Stream) Committed() bool { return s.response.Committed }
+func (s *Stream) HeadersSent() bool { return s.response.Committed }
 
 func (s *Stream) Header() http.Header { return s.response.Header() }
 

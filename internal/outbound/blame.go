@@ -51,8 +51,8 @@ func DNSOrProxyFailure(err error) error {
 	return nil
 }
 
-// CheckConnect returns an error if a proxy has refused a tunnel. It implements http.Transport.OnProxyConnectResponse.
-func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, response *http.Response) error {
+// CheckProxyResponse returns an error if a proxy has refused a tunnel. It implements http.Transport.OnProxyConnectResponse.
+func CheckProxyResponse(ctx context.Context, _ *url.URL, request *http.Request, response *http.Response) error {
 	tripOf(ctx).tunnelled.Store(true)
 	if response.StatusCode/100 == 2 {
 		return nil
@@ -63,9 +63,9 @@ func CheckConnect(ctx context.Context, _ *url.URL, request *http.Request, respon
 	return ProxyError{cause.ProxyRefuses.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
 }
 
-// Awaiting records what a dial is waiting for, until done is called. If a request under Failover times out in the meantime, its
+// SetTimeoutCause records what a dial is waiting for, until done is called. If a request under Failover times out in the meantime, its
 // error wraps onTimeout.
-func Awaiting(ctx context.Context, onTimeout error) (done func()) {
+func SetTimeoutCause(ctx context.Context, onTimeout error) (done func()) {
 	t := tripOf(ctx)
 	outer := t.awaiting.Swap(&onTimeout)
 	return func() { t.awaiting.Store(outer) }

@@ -35,9 +35,9 @@ func Redact(text string) string { return credentials.ReplaceAllString(text, "${1
 // need no credentials.
 func StripCredentials(text []byte) []byte { return credentials.ReplaceAll(text, []byte("${1}")) }
 
-// Authorize sends the credentials of a request's URL as Basic authentication. http.Client does that by itself, but
+// SetBasicAuthFromURL sends the credentials of a request's URL as Basic authentication. http.Client does that by itself, but
 // a transport does not.
-func Authorize(r *http.Request) {
+func SetBasicAuthFromURL(r *http.Request) {
 	if user := r.URL.User; user != nil {
 		password, _ := user.Password()
 		r.SetBasicAuth(user.Username(), password)

@@ -33,7 +33,7 @@ var Lookup = func(ctx context.Context, r *net.Resolver, host, port string) (addr
 // Resolve calls Lookup with a timeout, and reports a failure as a dial error.
 func Resolve(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
 	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Err: err} }
-	done := Awaiting(ctx, dialError(&net.DNSError{Name: host, Err: "no response in time", IsTimeout: true}))
+	done := SetTimeoutCause(ctx, dialError(&net.DNSError{Name: host, Err: "no response in time", IsTimeout: true}))
 	defer done()
 
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)

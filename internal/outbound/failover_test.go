@@ -164,7 +164,7 @@ func TestFailoverSkipsUnresponsiveAddresses(t *testing.T) {
 
 // The first address takes 5 s to connect, and the others refuse. DialAny tries the others in the meantime, alternating IPv6 and
 // IPv4, without abandoning the first.
-func TestDialAnyKeepsASlowAddressAndAlternatesFamilies(t *testing.T) {
+func TestDialAnyTriesOtherAddressesWhileFirstIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tried []string
 		addresses := []string{"[::1]:1", "[::1]:2", "[::1]:3", "127.0.0.1:4"}
@@ -210,7 +210,7 @@ func TestReloadingUsesChangedRootCAs(t *testing.T) {
 		_, trusting := startReplicas(t, true)
 		config := trusting
 		build := func(c *tls.Config) http.RoundTripper { return withoutProxy(c) }
-		c := &http.Client{Transport: Reloading(func() *tls.Config { return config }, build)}
+		c := &http.Client{Transport: NewReloadingTransport(func() *tls.Config { return config }, build)}
 		defer c.CloseIdleConnections()
 		expectStatuses(t, c, 200)
 

@@ -22,7 +22,7 @@ func reachedBy(ctx context.Context, transport http.RoundTripper) (_ *http.Respon
 	return response, tripOf(response.Request.Context()).address()
 }
 
-func TestHedgePoolReplacesOnlyStalledPool(t *testing.T) {
+func TestHedgingReplacesOnlyStalledConnectionPool(t *testing.T) {
 	for _, othersSucceed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			all, config := startReplicas(t, true)

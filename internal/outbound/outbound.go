@@ -30,7 +30,7 @@ func New(config *tls.Config) *http.Transport {
 		config = new(tls.Config)
 	}
 	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, OnProxyConnectResponse: CheckConnect, DialContext: DialContextFor(NewDialer()),
+		Proxy: http.ProxyFromEnvironment, OnProxyConnectResponse: CheckProxyResponse, DialContext: DialContextFor(NewDialer()),
 		TLSClientConfig: config.Clone(), TLSHandshakeTimeout: connectTimeout,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 		MaxIdleConns: 1024, MaxIdleConnsPerHost: 128, IdleConnTimeout: time.Minute,

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 )
 
-// Reloading returns a transport that is rebuilt whenever config returns a different pointer, as after the CA file has changed.
+// NewReloadingTransport returns a transport that is rebuilt whenever config returns a different pointer, as after the CA file has changed.
 // Later requests never reuse a connection that was verified with the old settings.
-func Reloading(config func() *tls.Config, build func(*tls.Config) http.RoundTripper) http.RoundTripper {
+func NewReloadingTransport(config func() *tls.Config, build func(*tls.Config) http.RoundTripper) http.RoundTripper {
 	t := &reloading{config: config, build: build}
 	first := config()
 	t.current.Store(&configured{build(first), first})

@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 )
 
-// TraceSending returns a context for one request. After the request has failed, notSent reports whether it never got a
+// TraceRequestSent returns a context for one request. After the request has failed, notSent reports whether it never got a
 // connection, in which case the server cannot have acted on it. notSent returns false if the transport does not support
 // httptrace.
-func TraceSending(ctx context.Context) (_ context.Context, notSent func() bool) {
+func TraceRequestSent(ctx context.Context) (_ context.Context, notSent func() bool) {
 	var connecting, connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GetConn: func(string) { connecting.Store(true) },

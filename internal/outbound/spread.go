@@ -40,8 +40,8 @@ const (
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts
 )
 
-// Bulk describes a request with a large response. Small requests avoid its connection, so that they do not queue behind it.
-type Bulk struct {
+// BulkRequest describes a request with a large response. Small requests avoid its connection, so that they do not queue behind it.
+type BulkRequest struct {
 	Weight int // the response's size, as a multiple of an ordinary response
 
 	// Spread gives the request its own connection. Otherwise it uses the host's first connection, because on a good link a single
@@ -51,17 +51,17 @@ type Bulk struct {
 
 type bulkKey struct{}
 
-// WithBulk returns the context for a bulk request.
-func WithBulk(ctx context.Context, b Bulk) context.Context {
+// WithBulkRequest returns the context for a bulk request.
+func WithBulkRequest(ctx context.Context, b BulkRequest) context.Context {
 	return context.WithValue(ctx, bulkKey{}, b)
 }
 
 // bulkOf returns the Bulk in a request's context. An ordinary request has weight 1.
-func bulkOf(r *http.Request) Bulk {
-	if b, ok := r.Context().Value(bulkKey{}).(Bulk); ok {
+func bulkOf(r *http.Request) BulkRequest {
+	if b, ok := r.Context().Value(bulkKey{}).(BulkRequest); ok {
 		return b
 	}
-	return Bulk{Weight: 1, Spread: true}
+	return BulkRequest{Weight: 1, Spread: true}
 }
 
 // spreader is a transport that sends each request over the least loaded lane.
@@ -125,7 +125,7 @@ func (s *spreader) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // acquire chooses a lane, and adds a request to its load.
-func (s *spreader) acquire(to *url.URL, bulk Bulk, now time.Time) (*http.Transport, *hostLoad, *lane) {
+func (s *spreader) acquire(to *url.URL, bulk BulkRequest, now time.Time) (*http.Transport, *hostLoad, *lane) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -174,7 +174,7 @@ func (h *hostLoad) add(to *lane, weight int, now time.Time) {
 }
 
 // choose returns the lane number for a new request. Among equally loaded lanes it picks the lowest, so that higher lanes go idle.
-func (h *hostLoad) choose(bulk Bulk, now time.Time) int {
+func (h *hostLoad) choose(bulk BulkRequest, now time.Time) int {
 	second := 1
 	if bulk.Weight > 1 {
 		second += smallLanes

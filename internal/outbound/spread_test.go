@@ -141,7 +141,7 @@ func TestSmallRequestAvoidsBulkRequestConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		large := make(chan string)
-		go func() { large <- h.get(WithBulk(t.Context(), Bulk{Weight: 64}), "/") }()
+		go func() { large <- h.get(WithBulkRequest(t.Context(), BulkRequest{Weight: 64}), "/") }()
 		synctest.Wait()
 
 		if small := h.get(t.Context(), "/"); small == <-large {
@@ -151,14 +151,14 @@ func TestSmallRequestAvoidsBulkRequestConnection(t *testing.T) {
 }
 
 // On a link that large responses have saturated, opening a new connection would take seconds.
-func TestBulkRequestsLeaveConnectionOpenForSmallRequests(t *testing.T) {
+func TestConnectionIsKeptOpenForSmallRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		smallBeside := func(large int) string {
 			var requests sync.WaitGroup
 			defer requests.Wait()
 			for range large {
-				requests.Go(func() { h.get(WithBulk(t.Context(), Bulk{Weight: 64, Spread: true}), "/") })
+				requests.Go(func() { h.get(WithBulkRequest(t.Context(), BulkRequest{Weight: 64, Spread: true}), "/") })
 				synctest.Wait()
 			}
 			return h.get(t.Context(), "/")
@@ -172,7 +172,7 @@ func TestBulkRequestsLeaveConnectionOpenForSmallRequests(t *testing.T) {
 }
 
 // A timeout may mean that a NAT has dropped the connection, so the client reconnects. A 503 does not make it reconnect.
-func TestIPHostReconnectsAfterTimeoutButNotAfter503(t *testing.T) {
+func TestClientReconnectsAfterTimeoutButNotAfter503(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		first := h.get(t.Context(), "/unready")

@@ -44,7 +44,7 @@ func (f *Folder) Save(name string, content io.Reader, existing IfExists) error {
 		d.Discard()
 		return err
 	}
-	if err := hostfs.Retry(func() error { return f.takeName(temporary, name, existing) }); err != nil {
+	if err := hostfs.RetryWhileInUse(func() error { return f.takeName(temporary, name, existing) }); err != nil {
 		d.Discard()
 		return NameError{err}
 	}

@@ -31,18 +31,18 @@ const (
 	SetAside                 // rename the old file, adding Verdict.Time to its name
 )
 
-// Verdict is the result of a successful Check. It tells Commit what to do if the target already exists.
-type Verdict struct {
+// CheckResult is the result of a successful Check. It tells Commit what to do if the target already exists.
+type CheckResult struct {
 	Existing IfExists
 	Time     time.Time
 }
 
 // Check validates the finished draft at path. If it returns an error, Commit changes no file.
-type Check func(path string) (Verdict, error)
+type Check func(path string) (CheckResult, error)
 
 // AlreadyVerified returns a Check for content that was verified while it was written. err is the result of that verification.
 func AlreadyVerified(err error, existing IfExists) Check {
-	return func(string) (Verdict, error) { return Verdict{Existing: existing}, err }
+	return func(string) (CheckResult, error) { return CheckResult{Existing: existing}, err }
 }
 
 // Draft is a temporary file that Commit renames to its target. It is not safe for concurrent use.
@@ -105,9 +105,9 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 }
 
 // finish closes the draft and, unless a write, the sync or the close failed, runs check. unsynced is the error from the sync.
-func (d *Draft) finish(check Check, unsynced error) (Verdict, error) {
+func (d *Draft) finish(check Check, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
-		return Verdict{}, fmt.Errorf("write %s: %w", d.target, err)
+		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)
 	}
 	return check(d.file.Name())
 }

@@ -55,11 +55,11 @@ func (d *Disk) Configure(o *pebble.Options) {
 	o.EventListener = &pebble.EventListener{
 		BackgroundError: func(err error) {
 			if !errors.Is(err, errClosing) {
-				d.fail(PlainError(err))
+				d.fail(WrapFileError(err))
 			}
 		},
 		DataCorruption: func(i pebble.DataCorruptionInfo) {
-			d.recordDamage(cause.FileDamaged.Errorf("the state's file %s is damaged: %v", i.Path, PlainError(i.Details)))
+			d.recordDamage(cause.FileDamaged.Errorf("the state's file %s is damaged: %v", i.Path, WrapFileError(i.Details)))
 		},
 		FlushEnd: func(i pebble.FlushInfo) {
 			if i.Err == nil {
@@ -69,8 +69,8 @@ func (d *Disk) Configure(o *pebble.Options) {
 	}
 }
 
-// Damage returns an error that names the first corrupt file found by a read, or nil.
-func (d *Disk) Damage() error {
+// CorruptionError returns an error that names the first corrupt file found by a read, or nil.
+func (d *Disk) CorruptionError() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.damage

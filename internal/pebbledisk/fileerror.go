@@ -6,8 +6,8 @@ import "strings"
 // %+v, and their text can end in a marker line that means nothing to an operator.
 type fileError struct{ err error }
 
-// PlainError wraps err as a fileError. It returns nil if err is nil.
-func PlainError(err error) error {
+// WrapFileError wraps err as a fileError. It returns nil if err is nil.
+func WrapFileError(err error) error {
 	if err == nil {
 		return nil
 	}

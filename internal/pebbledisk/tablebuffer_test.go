@@ -10,7 +10,7 @@ import (
 
 // tableBufferFS buffers writes to sstables. Each way to sync or close must flush the buffer, and return the disk's
 // error.
-func TestSyncAndCloseFlushTableBuffer(t *testing.T) {
+func TestTableBufferIsFlushedOnSyncAndClose(t *testing.T) {
 	const name, content = "000001.sst", "a block"
 	endings := map[string]func(vfs.File) error{
 		"Sync":     vfs.File.Sync,

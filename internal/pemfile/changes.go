@@ -62,7 +62,7 @@ func stampOf(path string) (stamp, error) {
 
 // LoadPair reads a certificate and its key from PEM files. It rejects a key file that users other than its owner and group can
 // access. The error names the file and begins with "cert" or "key", so that the caller can prepend a setting's prefix. It wraps
-// ErrMismatch if the key does not match the certificate.
+// ErrKeyMismatch if the key does not match the certificate.
 func LoadPair(cert, key string) (tls.Certificate, error) {
 	certPEM, err := Read(cert)
 	if err != nil {
@@ -79,13 +79,13 @@ func LoadPair(cert, key string) (tls.Certificate, error) {
 		return tls.Certificate{}, fmt.Errorf("key: %s has a passphrase: use a key without one, "+
 			"because the server must reload the key without a prompt", key)
 	case err != nil && bytes.Contains(certPEM, []byte("-----END CERTIFICATE-----")) && bytes.Contains(keyPEM, []byte("PRIVATE KEY-----")):
-		return tls.Certificate{}, fmt.Errorf("cert %s and key %s: %w: %w", cert, key, ErrMismatch, err)
+		return tls.Certificate{}, fmt.Errorf("cert %s and key %s: %w: %w", cert, key, ErrKeyMismatch, err)
 	case err != nil:
 		return tls.Certificate{}, fmt.Errorf("cert %s with key %s: %w", cert, key, err)
 	}
 	return pair, nil
 }
 
-// ErrMismatch means that the key does not match the certificate. This happens briefly during a renewal, when only one of the two
+// ErrKeyMismatch means that the key does not match the certificate. This happens briefly during a renewal, when only one of the two
 // files has been replaced.
-var ErrMismatch = errors.New("the certificate and key do not match: check that both were renewed")
+var ErrKeyMismatch = errors.New("the certificate and key do not match: check that both were renewed")

@@ -39,7 +39,7 @@ func readCapped(f *os.File) ([]byte, error) {
 	if n > MaxBytes {
 		return nil, fmt.Errorf("the file %s is too large: expected at most %d bytes", f.Name(), MaxBytes)
 	}
-	return input.Certificates(b.Bytes(), f.Name())
+	return input.CertificatesToPEM(b.Bytes(), f.Name())
 }
 
 // readKey reads a private key, and rejects a world-accessible file. It checks the mode of the opened file, because the path may

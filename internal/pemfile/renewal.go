@@ -21,7 +21,7 @@ const (
 // it finds a mismatched pair or an empty file, and its last error is returned. Any other error is returned at once.
 func AwaitRenewal(load func() error, files ...string) error {
 	halfRenewed := func(err error) (bool, time.Duration) {
-		return (errors.Is(err, ErrMismatch) || errors.Is(err, errEmpty)) && canReadAgain(files), 0
+		return (errors.Is(err, ErrKeyMismatch) || errors.Is(err, errEmpty)) && canReadAgain(files), 0
 	}
 	return retry.Run(context.Background(), retry.Policy{For: renewalTimeout, First: renewalPoll, If: halfRenewed}, load)
 }

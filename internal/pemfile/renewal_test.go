@@ -24,10 +24,10 @@ func TestAwaitRenewalWaitsOnlyForHalfRenewedFiles(t *testing.T) {
 		wantWait time.Duration
 	}{
 		{name: "good files", file: regular},
-		{name: "lasting mismatch", file: regular, loadErr: ErrMismatch, wantWait: renewalTimeout},
+		{name: "lasting mismatch", file: regular, loadErr: ErrKeyMismatch, wantWait: renewalTimeout},
 		{name: "file stays empty", file: regular, loadErr: errEmpty, wantWait: renewalTimeout},
 		{name: "another error", file: regular, loadErr: fs.ErrPermission},
-		{name: "no regular file", file: os.DevNull, loadErr: ErrMismatch},
+		{name: "no regular file", file: os.DevNull, loadErr: ErrKeyMismatch},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()

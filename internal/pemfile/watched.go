@@ -14,9 +14,9 @@ import (
 // checkEvery is the minimum interval at which a Watched checks its file for changes.
 const checkEvery = time.Second
 
-// Watched is a value that is loaded from a file, and reloaded when the file changes. If the new content is unusable, it keeps the
+// WatchedFile is a value that is loaded from a file, and reloaded when the file changes. If the new content is unusable, it keeps the
 // last good value. It needs no goroutine, and is safe for concurrent use.
-type Watched[T any] struct {
+type WatchedFile[T any] struct {
 	path    string // empty if the file cannot be read twice
 	load    func() (T, error)
 	current atomic.Pointer[loaded[T]]
@@ -33,8 +33,8 @@ type loaded[T any] struct {
 
 // Watch calls load, which reads the file at path, and returns a Watched that calls it again when the file changes. It fails if
 // the first load fails. A pipe is read only once.
-func Watch[T any](path string, load func() (T, error)) (*Watched[T], error) {
-	w := &Watched[T]{load: load}
+func Watch[T any](path string, load func() (T, error)) (*WatchedFile[T], error) {
+	w := &WatchedFile[T]{load: load}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		w.path = path
 		_, _ = w.changes.Changed(path) // before load, so that no change is missed; load reports an unreadable file
@@ -49,10 +49,10 @@ func Watch[T any](path string, load func() (T, error)) (*Watched[T], error) {
 }
 
 // Value returns the last good value.
-func (w *Watched[T]) Value() T { return w.refresh().value }
+func (w *WatchedFile[T]) Value() T { return w.refresh().value }
 
 // Warnings returns a warning if the file currently cannot be reloaded. setting is the name of the file's setting. w may be nil.
-func (w *Watched[T]) Warnings(setting string) []string {
+func (w *WatchedFile[T]) Warnings(setting string) []string {
 	if w == nil {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (w *Watched[T]) Warnings(setting string) []string {
 	return []string{fmt.Sprintf("the file of the setting '%s' cannot be reloaded, so its earlier content is in use: %s", setting, why)}
 }
 
-func (w *Watched[T]) refresh() *loaded[T] {
+func (w *WatchedFile[T]) refresh() *loaded[T] {
 	last := w.current.Load()
 	if w.path == "" || time.Since(last.checked) < checkEvery {
 		return last

@@ -31,7 +31,7 @@ const (
 type Check struct {
 	Name     string // stable, and unique in its list: operators alert on it
 	Level    Level
-	Problems []error // texts are public, except on an organisation's server: wrap hosts and paths in errtext.Private
+	Problems []error // texts are public, except on an organisation's server: wrap hosts and paths in errtext.AddPrivateDetails
 	OwnAlert bool    // a dedicated metric reports these problems, so dcann_warning ignores them
 }
 
@@ -41,8 +41,8 @@ func (l Level) Check(name string, errs ...error) Check {
 	return Check{Name: name, Level: l, Problems: problems}
 }
 
-// Texts is like Check, for plain messages without a cause code. It ignores empty strings.
-func (l Level) Texts(name string, texts ...string) Check {
+// CheckFromMessages is like Check, for plain messages without a cause code. It ignores empty strings.
+func (l Level) CheckFromMessages(name string, texts ...string) Check {
 	c := l.Check(name)
 	for _, text := range texts {
 		if text != "" {
@@ -52,12 +52,12 @@ func (l Level) Texts(name string, texts ...string) Check {
 	return c
 }
 
-// If returns a check of this level that reports text as its problem if wrong is true, and passes otherwise.
-func (l Level) If(name string, wrong bool, text string) Check {
+// ProblemIf returns a check of this level that reports text as its problem if wrong is true, and passes otherwise.
+func (l Level) ProblemIf(name string, wrong bool, text string) Check {
 	if !wrong {
 		return l.Check(name)
 	}
-	return l.Texts(name, text)
+	return l.CheckFromMessages(name, text)
 }
 
 // WithOwnAlert returns c with OwnAlert set.
@@ -91,12 +91,12 @@ func Join(problems []error) (all error) {
 	return all
 }
 
-// ForOperator returns the messages of all problems at the given level, including their private details.
-func (l List) ForOperator(level Level) (texts []string) {
+// OperatorMessages returns the messages of all problems at the given level, including their private details.
+func (l List) OperatorMessages(level Level) (texts []string) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			if c.Level == level {
-				texts = append(texts, strings.ToValidUTF8(errtext.Full(err), "?")) // they are sent to other nodes
+				texts = append(texts, strings.ToValidUTF8(errtext.TextWithDetails(err), "?")) // they are sent to other nodes
 			}
 		}
 	}

@@ -15,9 +15,9 @@ import (
 )
 
 var (
-	healthy  = List{Fail.Check("store", nil), Warn.Texts("disk", ""), Warn.If("zone", false, "old")}
-	degraded = List{Fail.Check("store"), Warn.Texts("disk", "low", "slow").WithOwnAlert(), Note.Texts("hint", "fine")}
-	failing  = List{Warn.If("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
+	healthy  = List{Fail.Check("store", nil), Warn.CheckFromMessages("disk", ""), Warn.ProblemIf("zone", false, "old")}
+	degraded = List{Fail.Check("store"), Warn.CheckFromMessages("disk", "low", "slow").WithOwnAlert(), Note.CheckFromMessages("hint", "fine")}
+	failing  = List{Warn.ProblemIf("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
 )
 
 func ask(h http.Handler, method, target string) string {

@@ -16,8 +16,8 @@ func ID(w http.ResponseWriter) string {
 	return ""
 }
 
-// ClaimFailure returns the request ID, and tells Handler not to log the request's failure, because the caller logs it.
-func ClaimFailure(w http.ResponseWriter) string {
+// SuppressFailureLog returns the request ID, and tells Handler not to log the request's failure, because the caller logs it.
+func SuppressFailureLog(w http.ResponseWriter) string {
 	if res := find(w); res != nil {
 		res.claimed = true
 	}
@@ -33,16 +33,16 @@ func LogUnanswered(w http.ResponseWriter, log *slog.Logger, level slog.Level, fi
 	limit.Log(log, level, "request not answered", fields...)
 }
 
-// SetPlannedOutage registers a function that reports whether the server is deliberately out of service, as during shutdown. A 503
+// SetPlannedOutageFunc registers a function that reports whether the server is deliberately out of service, as during shutdown. A 503
 // is then logged at INFO instead of WARN. isPlanned is called only if there is a line to write.
-func SetPlannedOutage(w http.ResponseWriter, isPlanned func() bool) {
+func SetPlannedOutageFunc(w http.ResponseWriter, isPlanned func() bool) {
 	if res := find(w); res != nil {
 		res.isPlanned = isPlanned
 	}
 }
 
-// UnansweredLevel returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutage), otherwise WARN.
-func UnansweredLevel(w http.ResponseWriter) slog.Level {
+// UnavailableLogLevel returns the log level for a 502 or 503: INFO during a planned outage (see SetPlannedOutageFunc), otherwise WARN.
+func UnavailableLogLevel(w http.ResponseWriter) slog.Level {
 	if res := find(w); res != nil && res.isPlanned != nil && res.isPlanned() {
 		return slog.LevelInfo
 	}

@@ -120,7 +120,7 @@ func TestSlowAndFailedRequestsAreLogged(t *testing.T) {
 			w.WriteHeader(503)
 		}, `level=WARN msg="request not answered" route=data method=POST status=503 duration=0s request_id=mine reason=unreachable`},
 		"logged by the handler": {func(w http.ResponseWriter, _ *http.Request) {
-			ClaimFailure(w)
+			SuppressFailureLog(w)
 			w.WriteHeader(500)
 		}, ""},
 		"readiness probe": {func(w http.ResponseWriter, _ *http.Request) {

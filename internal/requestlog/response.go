@@ -46,7 +46,7 @@ func find(w http.ResponseWriter) *response {
 // requestID returns the client's ID if it is valid, and otherwise a random one.
 func (res *response) requestID() string {
 	if res.id == "" {
-		res.id = httpheader.RequestIDIn(res.request.Header)
+		res.id = httpheader.ParseRequestID(res.request.Header)
 	}
 	if res.id == "" {
 		res.id = rand.Text()
@@ -63,7 +63,7 @@ func (res *response) begin(status int) {
 	res.begun = true
 
 	res.handler.report(res, status)
-	if status >= http.StatusInternalServerError || res.id != "" || httpheader.RequestIDIn(res.request.Header) != "" {
+	if status >= http.StatusInternalServerError || res.id != "" || httpheader.ParseRequestID(res.request.Header) != "" {
 		res.Header()[httpheader.RequestID] = []string{res.requestID()}
 	}
 }

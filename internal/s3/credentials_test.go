@@ -144,7 +144,7 @@ func TestRoleKeysAreRenewedBeforeTheyExpire(t *testing.T) {
 	})
 }
 
-func TestCachedRoleKeysAreUsedUntilExpiryIfRenewalFails(t *testing.T) {
+func TestCachedCredentialsAreUsedIfRenewalFails(t *testing.T) {
 	for status, cause := range agentFaults {
 		t.Run(cause, func(t *testing.T) {
 			testkit.InVirtualTime(t, func(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 )
 
 // A machine outside a cloud must not wait for a metadata service.
-func TestUnreachableCredentialsAgentIsTemporaryOnlyIfConfigured(t *testing.T) {
+func TestCredentialsAgentIsRetriedOnlyIfConfigured(t *testing.T) {
 	refused := &url.Error{Op: "Get", Err: syscall.ECONNREFUSED}
 	variables := []string{"AWS_CONTAINER_CREDENTIALS_FULL_URI", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_WEB_IDENTITY_TOKEN_FILE"}
 	for _, name := range variables {

@@ -28,7 +28,7 @@ func NewMarkerFile(kind, identity, keyFile string, env map[string]string) Marker
 }
 
 // ExistingPaths returns the paths at which the marker file exists.
-func (m MarkerFile) ExistingPaths() []string { return m.paths.Existing() }
+func (m MarkerFile) ExistingPaths() []string { return m.paths.ExistingPaths() }
 
 // Write creates the marker file, and logs any failure. A server in a real (non-test) country calls it once its data exists.
 func (m MarkerFile) Write(log *slog.Logger) {

@@ -38,7 +38,7 @@ type Parts struct {
 	Alive func() error
 	// Describe adds fields to the ready file and to the "ready" log line.
 	Describe func(*Addresses)
-	// AnnouncesLater means that a job calls HTTP.Announce. Otherwise the server announces its readiness as soon as it listens.
+	// AnnouncesLater means that a job calls HTTP.AnnounceReady. Otherwise the server announces its readiness as soon as it listens.
 	AnnouncesLater bool
 
 	// Middleware wraps all routes of the public listener, including the probes.
@@ -128,7 +128,7 @@ func (h *HTTP) Run(parent context.Context) error {
 		})
 	}
 	if !h.parts.AnnouncesLater {
-		h.Announce()
+		h.AnnounceReady()
 	}
 
 	select {
@@ -171,8 +171,8 @@ func (h *HTTP) Addresses() Addresses {
 	return a
 }
 
-// Announce logs the "ready" line. The first call also closes the Ready channel, which causes the ready file to be written.
-func (h *HTTP) Announce() {
+// AnnounceReady logs the "ready" line. The first call also closes the Ready channel, which causes the ready file to be written.
+func (h *HTTP) AnnounceReady() {
 	if a := h.Addresses(); a.HTTP != "" {
 		line := []any{"http", a.HTTP}
 		for _, fact := range [][2]string{{"key", a.Key}, {"zone", a.Zone}, {"issuer", a.Issuer}, {"api", a.API}} {
@@ -193,8 +193,8 @@ func (h *HTTP) Checks() readiness.List {
 	}
 	list = append(list, h.parts.Checks()...)
 	return append(list,
-		readiness.Warn.Texts("certificate", h.Listener.Certificate().ValidityWarning()),
-		readiness.Warn.Texts("certificate-files", h.Listener.Certificate().ReloadWarning()))
+		readiness.Warn.CheckFromMessages("certificate", h.Listener.Certificate().ValidityWarning()),
+		readiness.Warn.CheckFromMessages("certificate-files", h.Listener.Certificate().ReloadWarning()))
 }
 
 // Probes returns a handler for the server's probes, which passes other requests to next. metrics may be nil.

@@ -29,7 +29,7 @@ func (r *logReader) Write(p []byte) (int, error) {
 
 func textHandler(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) }
 
-func TestManualStatesLogQueueSize(t *testing.T) {
+func TestLogQueueSizeIsDocumented(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../docs/reference/limits.md")
 	if err != nil {
@@ -81,7 +81,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 }
 
 // Lines that cannot be written are counted. The log reports them when the reader is back.
-func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
+func TestDroppedLinesAreReportedWhenReaderReturns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{}), gone: true}

@@ -36,10 +36,10 @@ func (h *HTTP) collect(s metric.Scrape) {
 	s.Counter("dcann_http_connections_closed_total", closedHelp, refused, "which", "new")
 }
 
-// OpenLastBackup reads the time of the server's last good backup, and registers its metric. A role that has backups calls it once.
-func (h *HTTP) OpenLastBackup() *lastbackup.Record {
+// OpenLastBackupRecord reads the time of the server's last good backup, and registers its metric. A role that has backups calls it once.
+func (h *HTTP) OpenLastBackupRecord() *lastbackup.Timestamp {
 	record := lastbackup.Open(h.Listener.DataDir())
 	options := prometheus.GaugeOpts{Name: lastbackup.Metric, Help: lastbackup.Help}
-	h.Metrics.MustRegister(prometheus.NewGaugeFunc(options, record.Seconds))
+	h.Metrics.MustRegister(prometheus.NewGaugeFunc(options, record.UnixSeconds))
 	return record
 }

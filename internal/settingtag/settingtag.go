@@ -147,9 +147,9 @@ func (f Field) parse(text string) reflect.Value {
 	var err error
 	switch {
 	case f.Value.Type() == reflect.TypeFor[time.Duration]():
-		value, err = input.Duration(text)
+		value, err = input.ParseDuration(text)
 	case f.HasOption("size"):
-		value, err = input.Size(text)
+		value, err = input.ParseSize(text)
 	case f.IsNumber():
 		value, err = strconv.ParseFloat(text, 64)
 	default:

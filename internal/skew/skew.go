@@ -63,8 +63,8 @@ type Reading struct {
 	Server time.Time
 }
 
-// Read compares local, the present time on this machine, with the server's.
-func Read(local time.Time, server Source) Reading {
+// CompareClocks compares local, the present time on this machine, with the server's.
+func CompareClocks(local time.Time, server Source) Reading {
 	now, known := server.Now()
 	if !known || local.Sub(now).Abs() <= tolerance {
 		return Reading{Local: local, Server: local}
@@ -72,8 +72,8 @@ func Read(local time.Time, server Source) Reading {
 	return Reading{Local: local, Server: now}
 }
 
-// Differs reports whether the clocks disagree.
-func (r Reading) Differs() bool { return !r.Local.Equal(r.Server) }
+// ClocksDiffer reports whether the clocks disagree.
+func (r Reading) ClocksDiffer() bool { return !r.Local.Equal(r.Server) }
 
 // CorrectedTime returns the server's time, or the local time if the clocks are more than ten minutes apart.
 func (r Reading) CorrectedTime() time.Time {
@@ -86,7 +86,7 @@ func (r Reading) CorrectedTime() time.Time {
 // AnnotateError appends the clock offset to err if the clocks disagree. server names the other side, such as "registry". err may
 // be nil.
 func (r Reading) AnnotateError(err error, server string) error {
-	if err == nil || !r.Differs() {
+	if err == nil || !r.ClocksDiffer() {
 		return err
 	}
 

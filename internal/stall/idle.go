@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// Idle is an http.RoundTripper that cancels a request if the server neither accepts nor sends any data for Limit. The whole
+// IdleTimeoutTransport is an http.RoundTripper that cancels a request if the server neither accepts nor sends any data for Limit. The whole
 // transfer may take any time, and waiting for the local side, such as a pipe, does not count.
-type Idle struct {
+type IdleTimeoutTransport struct {
 	Next          http.RoundTripper
 	Limit         time.Duration
 	StallError    error                              // returned for a request that Idle has cancelled
 	WrapBodyError func(host string, err error) error // optional; converts an error from reading the response body
 }
 
-func (t Idle) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t IdleTimeoutTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	stalled := func() { cancel(t.StallError) }
 
@@ -53,7 +53,7 @@ func (u upload) Read(p []byte) (int, error) {
 
 // download wraps a response body. Its idle timer runs during reads.
 type download struct {
-	idle   Idle
+	idle   IdleTimeoutTransport
 	host   string
 	body   io.ReadCloser
 	timer  *time.Timer

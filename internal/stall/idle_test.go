@@ -37,13 +37,13 @@ func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // The timeout is a minute. The caller's own pauses of an hour must not count towards it.
-func TestIdleTimesOutSilentServerButNotSlowCaller(t *testing.T) {
+func TestIdleTimeoutAppliesToServerButNotCaller(t *testing.T) {
 	for serverPause, passes := range map[time.Duration]bool{59 * time.Second: true, 61 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
 			pipe := func(r io.Reader) io.Reader { return slowReader{r, t.Context(), time.Hour} }
 			r, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "/", pipe(strings.NewReader("shoes")))
 			var text []byte
-			answer, err := Idle{Next: slowEcho(serverPause), Limit: time.Minute, StallError: Error(time.Minute)}.RoundTrip(r)
+			answer, err := IdleTimeoutTransport{Next: slowEcho(serverPause), Limit: time.Minute, StallError: Error(time.Minute)}.RoundTrip(r)
 			if err == nil {
 				defer answer.Body.Close()
 				text, err = io.ReadAll(pipe(answer.Body))

@@ -21,9 +21,9 @@ func Is(err error) bool {
 	return ok
 }
 
-// Every calls f repeatedly, pausing before each call, until ctx is done or stop is called. stop waits for f to return; call it
+// StartPeriodic calls f repeatedly, pausing before each call, until ctx is done or stop is called. stop waits for f to return; call it
 // only once.
-func Every(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
+func StartPeriodic(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t := after(pause, func() {
 		f(ctx)
@@ -56,12 +56,12 @@ func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) 
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
 
-	stopCounting := Every(ctx, limit/steps, func(context.Context) {
+	stopCounting := StartPeriodic(ctx, limit/steps, func(context.Context) {
 		if w.silent.Add(1) >= steps {
 			cancel(Error(limit))
 		}
 	})
-	stopPinging := Every(ctx, limit/steps, func(ctx context.Context) {
+	stopPinging := StartPeriodic(ctx, limit/steps, func(ctx context.Context) {
 		if ping(ctx) == nil {
 			w.silent.Store(0)
 		}

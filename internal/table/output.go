@@ -71,7 +71,7 @@ func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*
 	o := &Output{Progress: Progress{V: progressVersion, Began: now}, path: path, lock: lock, sum: sha256.New()}
 	var err error
 	if o.file, err = os.OpenFile(path+".partial", fileowner.LockFlags, 0o600); err != nil {
-		return nil, errors.Join(fileowner.Explain(path+".partial", err), o.unlock())
+		return nil, errors.Join(fileowner.ExplainOpenError(path+".partial", err), o.unlock())
 	}
 	fileowner.ChownToDirOwner(o.file.Name()) // so that a trial run as root does not break the job's later runs
 

@@ -108,7 +108,7 @@ func TestOutputDiscardsMismatchedOrStaleProgress(t *testing.T) {
 }
 
 // The resume window starts at the last result, so a long run can be resumed, but attempts that add no result do not extend it.
-func TestOutputResumeWindowStartsAtLastResult(t *testing.T) {
+func TestResumeWindowStartsAtLastResult(t *testing.T) {
 	path := interrupted(t)
 	for _, run := range []struct {
 		after    time.Duration

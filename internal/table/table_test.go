@@ -106,7 +106,7 @@ func TestLiteralQuotesInCellDoNotAffectOtherCells(t *testing.T) {
 	}
 }
 
-func TestBadTableErrorsNameTheCause(t *testing.T) {
+func TestErrorForBadTableIncludesCause(t *testing.T) {
 	tests := map[string]struct{ text, columnFlag, want string }{
 		"a workbook":          {text: "PK\x03\x04\x14\x00", want: "save a workbook as CSV"},
 		"not UTF-8":           {text: "K\xe4ufer,b\n$A,$B\n", columnFlag: "Käufer", want: "the header is not UTF-8"},
@@ -150,7 +150,7 @@ func TestRowsAfterSampleAreRead(t *testing.T) {
 }
 
 // Cells keep their original bytes, so IsUTF8 may be true only if the sample shows that the file is UTF-8.
-func TestEncodingIsReportedAsUTF8OnlyIfSampleShowsIt(t *testing.T) {
+func TestUTF8IsReportedOnlyIfSampleProvesIt(t *testing.T) {
 	ascii := expand("$A," + strings.Repeat("x", 4000) + "\n")
 	long := strings.Repeat(ascii, sampleBytes/4000+1)
 	for name, tt := range map[string]struct {

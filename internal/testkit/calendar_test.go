@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// AvoidMonthEnd(time.Hour) sleeps until the next month if at most an hour of this one is left. Time is virtual here.
+// SleepIfMonthEndsWithin(time.Hour) sleeps until the next month if at most an hour of this one is left. Time is virtual here.
 func TestAvoidMonthEndWaitsOnlyNearTheEnd(t *testing.T) {
 	InVirtualTime(t, func(t *testing.T) {
 		newYear := time.Date(2051, time.January, 1, 0, 0, 0, 0, time.UTC)
@@ -15,7 +15,7 @@ func TestAvoidMonthEndWaitsOnlyNearTheEnd(t *testing.T) {
 			{newYear, newYear}, // the month has just begun: no wait
 		} {
 			time.Sleep(time.Until(c.from))
-			AvoidMonthEnd(time.Hour)
+			SleepIfMonthEndsWithin(time.Hour)
 			if !time.Now().Equal(c.want) {
 				t.Errorf("from %v it has waited until %v, want %v", c.from, time.Now().UTC(), c.want)
 			}

@@ -1,5 +1,5 @@
 // Package testkit provides common test helpers: keys (Key), polling (Eventually), free ports (FreeAddress), time (InVirtualTime,
-// AvoidMonthEnd) and external programs (Tool). Its subpackages provide processes and larger fixtures. On Linux, a test binary
+// SleepIfMonthEndsWithin) and external programs (Tool). Its subpackages provide processes and larger fixtures. On Linux, a test binary
 // that imports testkit skips fsync, unless it is built with the e2e tag.
 //
 // Only tests and the programs in scripts/e2e and scripts/ import testkit. From this module, it imports only registry/jws and

@@ -16,17 +16,17 @@ const WaitTimeout = 90 * time.Second
 // Eventually waits until ok returns true. After WaitTimeout, it fails t with a message that includes what.
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	Until(t, Condition(what, ok))
+	RetryUntilOK(t, Condition(what, ok))
 }
 
-// Until retries try until it returns nil. After WaitTimeout, it fails t with the last error.
-func Until(t testing.TB, try func() error) {
+// RetryUntilOK retries try until it returns nil. After WaitTimeout, it fails t with the last error.
+func RetryUntilOK(t testing.TB, try func() error) {
 	t.Helper()
-	Within(t, WaitTimeout, try)
+	RetryWithin(t, WaitTimeout, try)
 }
 
-// Within is like Until, with the given timeout.
-func Within(t testing.TB, timeout time.Duration, try func() error) {
+// RetryWithin is like Until, with the given timeout.
+func RetryWithin(t testing.TB, timeout time.Duration, try func() error) {
 	t.Helper()
 	// Do not use t.Context, which is already cancelled when t's cleanups run.
 	if err := Poll(context.Background(), timeout, try); err != nil {

@@ -13,10 +13,10 @@ import (
 )
 
 // Key returns a new random Ed25519 key.
-func Key() jws.PrivateKey { return KeyOf(jws.Ed25519) }
+func Key() jws.PrivateKey { return NewKeyWithAlgorithm(jws.Ed25519) }
 
-// KeyOf returns a new random key. It panics if jws does not know the algorithm.
-func KeyOf(alg jws.Algorithm) jws.PrivateKey { return must(jws.GenerateKey(alg)) }
+// NewKeyWithAlgorithm returns a new random key. It panics if jws does not know the algorithm.
+func NewKeyWithAlgorithm(alg jws.Algorithm) jws.PrivateKey { return must(jws.GenerateKey(alg)) }
 
 // SeededKey returns the Ed25519 key of a seed (RFC 8032). It panics unless the seed has 32 bytes.
 func SeededKey(seed []byte) jws.PrivateKey {
@@ -30,9 +30,9 @@ func Seed(name string) []byte {
 	return seed[:]
 }
 
-// HighS returns the compact form of an ES256 message with its signature in high-S form, which most libraries produce half of the
+// WithHighSSignature returns the compact form of an ES256 message with its signature in high-S form, which most libraries produce half of the
 // time.
-func HighS(m jws.Message) string {
+func WithHighSSignature(m jws.Message) string {
 	header, payload, low := m.Parts()
 	s := new(big.Int).SetBytes(low[32:])
 	s.Sub(elliptic.P256().Params().N, s)

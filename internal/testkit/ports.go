@@ -18,7 +18,7 @@ const firstPort, portCount = 10000, 10000
 // FreeAddress returns a free TCP address on Loopback. Its port is reserved until t ends.
 func FreeAddress(t testing.TB) string {
 	t.Helper()
-	return FreeAddressOn(t, Loopback())
+	return FreeAddressOn(t, LoopbackHost())
 }
 
 // FreeAddressOn returns a free TCP address on host. Its port is reserved until t ends.
@@ -30,12 +30,12 @@ func FreeAddressOn(t testing.TB, host string) string {
 // FreePort returns a free TCP port on 127.0.0.1, which is reserved until t ends.
 func FreePort(t testing.TB) string {
 	t.Helper()
-	return strconv.Itoa(BasePort(t, 0))
+	return strconv.Itoa(FreeBasePort(t, 0))
 }
 
-// BasePort returns a base such that base+offset is a free TCP port on 127.0.0.1 for each offset. These ports are reserved until t
+// FreeBasePort returns a base such that base+offset is a free TCP port on 127.0.0.1 for each offset. These ports are reserved until t
 // ends.
-func BasePort(t testing.TB, offsets ...int) int {
+func FreeBasePort(t testing.TB, offsets ...int) int {
 	t.Helper()
 	return reserveFor(t, "127.0.0.1", offsets...)
 }
@@ -49,9 +49,9 @@ func ReserveAddress(host string) (string, error) {
 	return net.JoinHostPort(host, strconv.Itoa(port)), nil
 }
 
-// Loopback returns a random loopback address on Linux, which other programs are unlikely to use. On other systems it returns
+// LoopbackHost returns a random loopback address on Linux, which other programs are unlikely to use. On other systems it returns
 // 127.0.0.1.
-func Loopback() string {
+func LoopbackHost() string {
 	if runtime.GOOS != "linux" {
 		return "127.0.0.1"
 	}

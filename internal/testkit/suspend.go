@@ -6,11 +6,11 @@ import (
 	"unsafe"
 )
 
-// AfterSuspend returns now as it would read after the machine was suspended for d: the wall time has advanced, but the monotonic
+// TimeAfterSuspend returns now as it would read after the machine was suspended for d: the wall time has advanced, but the monotonic
 // reading has not. With a negative d, it moves a stored time to before such a suspend.
 //
 // Package time cannot set the two readings separately, so this relies on the layout of time.Time, and checks the result.
-func AfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {
+func TimeAfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {
 	t.Helper()
 	later := now.Add(d)
 	if hasMonotonic := now != now.Round(0); !hasMonotonic {

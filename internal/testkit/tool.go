@@ -6,21 +6,21 @@ import (
 	"testing"
 )
 
-// Tool returns the path of an external program that an e2e test needs, or fails t. It also searches /usr/sbin, which Debian omits
+// ToolPath returns the path of an external program that an e2e test needs, or fails t. It also searches /usr/sbin, which Debian omits
 // from a user's PATH.
-func Tool(t testing.TB, name string) string {
+func ToolPath(t testing.TB, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
 		path, err = exec.LookPath("/usr/sbin/" + name)
 	}
-	NeedTool(t, name, err)
+	FailIfToolMissing(t, name, err)
 	return path
 }
 
-// NeedTool fails the test with installation advice if err, the result of looking for a tool, is not nil. It does not skip,
+// FailIfToolMissing fails the test with installation advice if err, the result of looking for a tool, is not nil. It does not skip,
 // because a skipped test looks like a passed one.
-func NeedTool(t testing.TB, what string, err error) {
+func FailIfToolMissing(t testing.TB, what string, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatalf("this test needs %s (%v): `.ci/run tools` installs it, and prints the directory to add to PATH", what, err)

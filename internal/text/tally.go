@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Tally returns the most frequent name, the sum of the counts, and a summary such as "3 a, 1 b".
-func Tally(counts map[string]int) (most string, total int, all string) {
+// SummariseCounts returns the most frequent name, the sum of the counts, and a summary such as "3 a, 1 b".
+func SummariseCounts(counts map[string]int) (most string, total int, all string) {
 	var each []string
 	for _, name := range slices.SortedFunc(maps.Keys(counts), func(x, y string) int {
 		return cmp.Or(counts[y]-counts[x], strings.Compare(x, y))

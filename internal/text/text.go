@@ -60,7 +60,7 @@ func Plural(n int, one, several string) string {
 	return fmt.Sprintf("%d %s", n, several)
 }
 
-// ShellWord quotes s as one word of a shell command, on one line.
-func ShellWord(s string) string {
+// ShellQuote quotes s as one word of a shell command, on one line.
+func ShellQuote(s string) string {
 	return "'" + strings.NewReplacer("'", `'\''`, "\n", `'$'\n''`, "\r", `'$'\r''`).Replace(s) + "'"
 }

@@ -12,7 +12,7 @@ func TestBetweenIncludesSuspendAndIgnoresClockRollback(t *testing.T) {
 	start := time.Now()
 	later := start.Add(time.Minute)
 	for wallStep, want := range map[time.Duration]time.Duration{0: time.Minute, time.Hour: time.Hour + time.Minute, -time.Hour: time.Minute} {
-		if got := timeutil.Between(start, testkit.AfterSuspend(t, later, wallStep)); got != want {
+		if got := timeutil.Between(start, testkit.TimeAfterSuspend(t, later, wallStep)); got != want {
 			t.Errorf("after a minute, and a step of the wall clock by %s: got %s, want %s", wallStep, got, want)
 		}
 	}
@@ -23,7 +23,7 @@ func TestExpiryIsReachedDuringSuspend(t *testing.T) {
 	if timeutil.Reached(expiry) {
 		t.Error("an expiry in an hour is reached already")
 	}
-	if !timeutil.Reached(testkit.AfterSuspend(t, expiry, -2*time.Hour)) {
+	if !timeutil.Reached(testkit.TimeAfterSuspend(t, expiry, -2*time.Hour)) {
 		t.Error("an expiry in an hour is not reached after a suspend of two hours")
 	}
 	if !timeutil.Reached(time.Time{}) {

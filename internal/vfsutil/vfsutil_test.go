@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// Directories and files created by MakeDir and ReplaceOn survive a power failure that loses all unsynced data.
-func TestMakeDirAndReplaceOnSurvivePowerFailure(t *testing.T) {
+// Directories and files created by MakeDir and ReplaceOnFS survive a power failure that loses all unsynced data.
+func TestNewFilesAndDirectoriesSurvivePowerFailure(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()
 	if err := MakeDir(disk, "a/b/c"); err != nil {
@@ -23,7 +23,7 @@ func TestMakeDirAndReplaceOnSurvivePowerFailure(t *testing.T) {
 	}
 
 	for _, content := range []string{"old", "new"} {
-		if err := ReplaceOn(disk, "a/b/c/file", []byte(content)); err != nil {
+		if err := ReplaceOnFS(disk, "a/b/c/file", []byte(content)); err != nil {
 			t.Fatal(err)
 		}
 		f, err := disk.CrashClone(vfs.CrashCloneCfg{}).Open("a/b/c/file")

@@ -70,11 +70,11 @@ func fetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	return asked, history, nil
 }
 
-// HandedIn reports whether the application is an update that the registry does not have yet.
-func (p *Application) HandedIn() bool { return p.handedIn }
+// IsUnpublishedUpdate reports whether the application is an update that the registry does not have yet.
+func (p *Application) IsUnpublishedUpdate() bool { return p.handedIn }
 
-// KeepsDomain reports whether the application has the domain that its last accreditation confirmed.
-func (p *Application) KeepsDomain() bool {
+// IsDomainUnchanged reports whether the application has the domain that its last accreditation confirmed.
+func (p *Application) IsDomainUnchanged() bool {
 	return p.accredited != nil && p.accredited.Domain == p.Head.Record.Domain
 }
 

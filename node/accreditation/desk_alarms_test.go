@@ -11,7 +11,7 @@ import (
 
 // The clerk downloads a file of approvals, and then withdraws the approvals. If the file is submitted anyway, the desk page shows
 // an alert.
-func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
+func TestClerkIsWarnedIfOutdatedDecisionsAreSubmitted(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		fraud := c.apply("Evergreen")
 		grows := c.apply("Falcon")
@@ -67,7 +67,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	})
 }
 
-func TestDeskAlertsOnlyIfTheDeclinedNameIsAccredited(t *testing.T) {
+func TestClerkIsWarnedOnlyIfDeclinedNameIsAccredited(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		const alarm = "Accredited without your approval"
 		id := c.apply("Evergreen")
@@ -86,7 +86,7 @@ func TestDeskAlertsOnlyIfTheDeclinedNameIsAccredited(t *testing.T) {
 	})
 }
 
-func TestDeskAlertsIfRegistryContradictsLatestDecision(t *testing.T) {
+func TestClerkIsWarnedIfRegistryContradictsDecision(t *testing.T) {
 	const alarm = `role="alert"`
 	inCountry(t, func(t *testing.T, c *country) {
 		link, _ := c.startDesk(c.url, t.TempDir())

@@ -56,7 +56,7 @@ func (l *slowList) expectScans(t *testing.T, when string, want int32) {
 	}
 }
 
-func TestDeskCachesOrganisationListAcrossRequests(t *testing.T) {
+func TestClerkPageCachesOrganisationList(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		first := c.apply("Evergreen")
 		list := c.newSlowList()
@@ -102,7 +102,7 @@ func TestDeskCachesOrganisationListAcrossRequests(t *testing.T) {
 	})
 }
 
-func TestDeskWaitsForSlowScanOnlyOnRefreshAndDownload(t *testing.T) {
+func TestOnlyRefreshAndDownloadWaitForSlowScan(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		approved := c.apply("Evergreen")
 		for i := range 14 {
@@ -150,7 +150,7 @@ func TestDeskWaitsForSlowScanOnlyOnRefreshAndDownload(t *testing.T) {
 	})
 }
 
-func TestDeskPaginationSkipsNoRowAfterConcurrentDecision(t *testing.T) {
+func TestPaginationSkipsNoRowAfterConcurrentDecision(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		var ids []registry.ID
 		for i := range 52 {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func TestDeskFromApplicationToSignedDecision(t *testing.T) {
+func TestClerkCanTurnApplicationIntoSignedDecision(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		sold := c.apply("Seller")
 		c.setStatus(sold, registry.OrgActive, "")
@@ -84,7 +84,7 @@ func TestDeskFromApplicationToSignedDecision(t *testing.T) {
 	})
 }
 
-func TestDeskRejectsStaleFormAfterAnotherDecision(t *testing.T) {
+func TestClerkPageRejectsStaleForm(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.apply("Evergreen")
 		link, _ := c.startDesk(c.url, t.TempDir())
@@ -106,7 +106,7 @@ func TestDeskRejectsStaleFormAfterAnotherDecision(t *testing.T) {
 	})
 }
 
-func TestDeskKeepsTypedNoteWhenFormIsNotSaved(t *testing.T) {
+func TestClerkPageKeepsNoteIfSavingFails(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		const shown = ">first line\nsecond line</textarea>"
 		id := c.apply("Evergreen")
@@ -136,7 +136,7 @@ func TestDeskKeepsTypedNoteWhenFormIsNotSaved(t *testing.T) {
 	})
 }
 
-func TestDeskSearchFindsSubmittedDecisions(t *testing.T) {
+func TestClerkCanFindSubmittedDecisions(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		good := c.apply("Evergreen")
 		bad := c.apply("Falcon")
@@ -160,7 +160,7 @@ func TestDeskSearchFindsSubmittedDecisions(t *testing.T) {
 	})
 }
 
-func TestDeskRejectsFormWithoutVerdict(t *testing.T) {
+func TestClerkPageRejectsFormWithoutVerdict(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		link, _ := c.startDesk(c.url, t.TempDir())
 		id := c.apply("Nomad", atDomain(""), using())

@@ -118,8 +118,8 @@ func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, found func(
 	_ = work.Wait() // no function returns an error
 }
 
-// CheckInPlace is like Check, but stores each result in its entry.
-func (d *DomainChecker) CheckInPlace(ctx context.Context, entries ...*Entry) {
+// CheckAndStoreResults is like Check, but stores each result in its entry.
+func (d *DomainChecker) CheckAndStoreResults(ctx context.Context, entries ...*Entry) {
 	d.Check(ctx, entries, func(e *Entry, c DomainCheck) { e.Check = c })
 }
 

@@ -28,7 +28,7 @@ type domainFile struct {
 // pages show text that strangers have written.
 func parseDomainFile(saved []byte) (domainFile, error) {
 	f := domainFile{listed: map[registry.ID]bool{}}
-	text, err := input.Text(saved, "the file")
+	text, err := input.DecodeText(saved, "the file")
 	if err != nil {
 		return f, err
 	}
@@ -48,7 +48,7 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 		isContact := strings.EqualFold(input.Trim(field), "contact")
 		if isContact && len(value) <= maxContact && utf8.ValidString(value) && names.CheckText(value) == nil {
 			f.contact = cmp.Or(f.contact, strings.Clone(value)) // a result must not keep the whole file in memory
-		} else if id, err := input.ID(line); err == nil {
+		} else if id, err := input.ParseID(line); err == nil {
 			f.listed[id] = true
 		} else {
 			f.wrong = cmp.Or(f.wrong, i+1)

@@ -85,7 +85,7 @@ func TestDomainFileContact(t *testing.T) {
 	}
 }
 
-func TestDomainCheckReportsMalformedLineIfContactIsMissing(t *testing.T) {
+func TestMalformedLineIsReportedIfContactIsMissing(t *testing.T) {
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	for saved, want := range map[string]string{
 		"ID\nemail: a@b.example":             "line 2 of URL could not be read",

@@ -118,7 +118,7 @@ func (c *country) startNode() {
 	c.url = n.URL()
 	c.client = c.clientOf(c.url)
 	c.operatorKey = rogue.Must(jws.ParsePrivateKey(rogue.Must(os.ReadFile(filepath.Join(config.Data, node.AccreditationKeyFile)))))
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		_, err := c.client.CheckpointKey(t.Context())
 		return err
 	})

@@ -21,9 +21,9 @@ import (
 // for long.
 const maxNotice = 30 * 24 * time.Hour
 
-// FetchHandedInUpdate is like FetchApplication, but returns the application as it would be after the update. It verifies the
+// FetchApplicationWithUpdate is like FetchApplication, but returns the application as it would be after the update. It verifies the
 // update's signature, and rejects an update that the registry would not accept at the agreed time.
-func FetchHandedInUpdate(ctx context.Context, c *client.Client, update *registry.Operation) (*Application, error) {
+func FetchApplicationWithUpdate(ctx context.Context, c *client.Client, update *registry.Operation) (*Application, error) {
 	asked, history, err := fetchApplication(ctx, c, update.ID)
 	if err != nil {
 		return nil, err
@@ -93,9 +93,9 @@ func (f *DecisionFile) handedIn() *registry.Operation {
 	return f.heads[0]
 }
 
-// AgreedTime returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
+// UpdateSendWindow returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
 // file has no such update.
-func (f *DecisionFile) AgreedTime() (at, until time.Time, ok bool) {
+func (f *DecisionFile) UpdateSendWindow() (at, until time.Time, ok bool) {
 	update := f.handedIn()
 	if update == nil {
 		return at, until, false

@@ -28,12 +28,12 @@ func (c *country) accredited(name string) registry.ID {
 // approveUpdate returns the signed approval of a handed-in update.
 func (c *country) approveUpdate(update *registry.Operation) *accreditation.DecisionFile {
 	c.t.Helper()
-	asked, err := accreditation.FetchHandedInUpdate(c.t.Context(), c.client, update)
+	asked, err := accreditation.FetchApplicationWithUpdate(c.t.Context(), c.client, update)
 	c.must(err)
 	return c.sign(c.fileOf(asked.Decide(accreditation.Approved, 0, nil)).Bytes())
 }
 
-func TestHandedInUpdateIsSentWithItsApprovalAtAgreedTime(t *testing.T) {
+func TestPresignedUpdateIsSentWithApprovalOnTime(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		agreed := time.Now().Add(12 * time.Minute).Truncate(time.Second)
@@ -54,11 +54,11 @@ func TestHandedInUpdateIsSentWithItsApprovalAtAgreedTime(t *testing.T) {
 	})
 }
 
-func TestInvalidLateOrOutdatedHandedInUpdateIsRejected(t *testing.T) {
+func TestInvalidOrOutdatedPresignedUpdateIsRejected(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		fetch := func(update *registry.Operation) error {
-			_, err := accreditation.FetchHandedInUpdate(t.Context(), c.client, update)
+			_, err := accreditation.FetchApplicationWithUpdate(t.Context(), c.client, update)
 			return err
 		}
 

@@ -72,7 +72,7 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	switch status := e.Accreditation.Status; {
 	case status == registry.OrgPending && e.Accreditation.Epoch == 0:
 		e.Waits = QueuedAsNew
-	case decline.Reapplied(status, e.Accreditation.Reason, shown.Seq):
+	case decline.HasReapplied(status, e.Accreditation.Reason, shown.Seq):
 		e.Waits = QueuedAsNew
 		e.Since = shown.Updated
 	case status == registry.OrgPending:
@@ -168,9 +168,9 @@ func OldestFirst(a, b *Entry) int {
 	return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 }
 
-// Queue returns the entries that await a decision, oldest first, and fills in their look-alikes. all must be the result of
+// PendingEntries returns the entries that await a decision, oldest first, and fills in their look-alikes. all must be the result of
 // ListOrganisations.
-func (x LookAlikeIndex) Queue(all []*Entry) (waiting []*Entry) {
+func (x LookAlikeIndex) PendingEntries(all []*Entry) (waiting []*Entry) {
 	for _, e := range all {
 		if e.Waits != "" {
 			e.Alike = x.Find(e)

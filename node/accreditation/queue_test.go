@@ -19,7 +19,7 @@ func (c *country) queue() []*accreditation.Entry {
 	c.t.Helper()
 	all, err := accreditation.ListOrganisations(c.t.Context(), c.client, nil)
 	c.must(err)
-	return accreditation.NewLookAlikeIndex(all).Queue(all)
+	return accreditation.NewLookAlikeIndex(all).PendingEntries(all)
 }
 
 // expectWaiting checks the number of applications in the queue and in the node's metrics.
@@ -34,7 +34,7 @@ func (c *country) expectWaiting(n int) {
 }
 
 // The queue lists new companies, changed names and new uses, each with its warnings.
-func TestQueueListsNewCompaniesChangedNamesAndNewUses(t *testing.T) {
+func TestQueueIncludesNewAndChangedApplicants(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		used := c.apply("Firm 1")
 		renamed := c.apply("Old")
@@ -47,7 +47,7 @@ func TestQueueListsNewCompaniesChangedNamesAndNewUses(t *testing.T) {
 		c.update(used, using("Age", "Health"))
 
 		queue := c.queue()
-		newDomains().CheckInPlace(t.Context(), queue...)
+		newDomains().CheckAndStoreResults(t.Context(), queue...)
 		var got strings.Builder
 		for _, e := range queue {
 			fmt.Fprintln(&got, e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses)
@@ -93,7 +93,7 @@ func TestDomainIsConfirmedOnlyIfFileListsApplicant(t *testing.T) {
 				}
 				test.answer(w, r)
 			})}
-			newDomains().CheckInPlace(t.Context(), e)
+			newDomains().CheckAndStoreResults(t.Context(), e)
 
 			expectMatch(t, e.Check.Detail, test.detail)
 			err := e.Check.Err()

@@ -196,7 +196,7 @@ func TestApprovalRoute(t *testing.T) {
 		alice, vault, _ := f.passportWithProvider("https://a.example/")
 
 		// Some JWT libraries produce the high-S form of an ES256 signature, so the update is sent in that form.
-		p256 := testkit.KeyOf(jws.ES256)
+		p256 := testkit.NewKeyWithAlgorithm(jws.ES256)
 		vault.update(func(r *registry.Record) { r.Rotation[0] = p256.Public().Multikey() })
 		vault.rotation[0] = p256
 		vault.record.Name = "Another Vault"
@@ -207,7 +207,7 @@ func TestApprovalRoute(t *testing.T) {
 			body := wire.Approval{Operation: operation, Status: rogue.Must(content.Sign(f.accreditation)).Compact()}
 			return f.post(wire.PathApprovals, wire.TypeJSON, rogue.Must(wire.Encode(body)))
 		}
-		high := testkit.HighS(update.Message()) + "~"
+		high := testkit.WithHighSSignature(update.Message()) + "~"
 		for want, a := range map[string]answer{
 			"approves another operation":            send(high, vault.head, registry.OrgActive),
 			"expected active":                       send(high, update.Name, registry.OrgSuspended),

@@ -19,7 +19,7 @@ import (
 )
 
 // Every read response must report the node's staleness, measured before the lookup. Write responses must not report it.
-func TestReadsReportStaleness(t *testing.T) {
+func TestReadResponseIncludesStaleness(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}

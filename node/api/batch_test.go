@@ -222,7 +222,7 @@ func TestOperationBatch(t *testing.T) {
 
 // The first line identifies its passport, but its signer is not a valid key. The second line is valid, but must be skipped
 // because it is for the same passport.
-func TestMalformedBatchLineSkipsLaterLinesForSamePassport(t *testing.T) {
+func TestBatchSkipsPassportAfterItsMalformedLine(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -298,7 +298,7 @@ func (e *endlessBody) Read(p []byte) (int, error) {
 
 // The list of organisations can be filtered and paged. Of the seven providers here, 0, 2, 4 and 6 are active, and the rest
 // pending.
-func TestOrganisationListFiltersAndPagination(t *testing.T) {
+func TestOrganisationListCanBeFilteredAndPaged(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -107,7 +107,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 
 // heldBy returns how much of the budget b an address is using.
 func heldBy(b *limit.Budget, addr string) int64 {
-	return b.Held(limit.SourceOf(netip.MustParseAddr(addr)))
+	return b.HeldBy(limit.SourceOf(netip.MustParseAddr(addr)))
 }
 
 // A batch's operations may take longer than the deadline for reading its body. The server must not mistake the expired deadline

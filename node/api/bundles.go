@@ -93,7 +93,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.Format) error {
 func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) error {
 	var size uint64
 	for _, id := range ids {
-		needed, err := s.state.Log().RequiredSize(id, proof.Query{})
+		needed, err := s.state.Log().RequiredPublishedSize(id, proof.Query{})
 		if err != nil {
 			return err
 		}
@@ -136,12 +136,12 @@ func (s proofHandlers) renderBundles(
 	read := 0
 	defer func() { s.Limits.Charge(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 
-	err := s.state.Log().Bundles(ctx, ids, policyFrom, lookup.PageStep, func(b *proof.Bundle) error {
+	err := s.state.Log().Bundles(ctx, ids, policyFrom, lookup.EntriesPerPageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof failed or needs over PageStep entries, so the client must request it separately
+		case b == nil: // the proof failed or needs over EntriesPerPageStep entries, so the client must request it separately
 			line = []byte("{}")
-			read += lookup.PageStep
+			read += lookup.EntriesPerPageStep
 		case b.Record == nil: // the policy
 			s.setConsistencyProof(c, b)
 			line = b.JSON()
@@ -156,7 +156,7 @@ func (s proofHandlers) renderBundles(
 		}
 		p.Body = append(append(p.Body, line...), '\n')
 		lines++
-		if lines%lookup.PageStep != 0 {
+		if lines%lookup.EntriesPerPageStep != 0 {
 			return nil
 		}
 		return p.Yield(ctx)

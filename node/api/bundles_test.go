@@ -31,7 +31,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		moved, _, d := b.home.passportWithProvider("https://b.example/")
 		deactivated, _, _ := b.home.passportWithProvider("https://c.example/")
 		longHistory, _ := b.home.passport()
-		for range lookup.PageStep {
+		for range lookup.EntriesPerPageStep {
 			longHistory.update(func(*registry.Record) {})
 		}
 
@@ -51,7 +51,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			t.Fatalf("got %d lines for %d identifiers, want one more than identifiers", len(lines), len(ids))
 		}
 
-		// Each line equals the bundle fetched alone. A history longer than PageStep and an identifier of another country
+		// Each line equals the bundle fetched alone. A history longer than EntriesPerPageStep and an identifier of another country
 		// get an error line instead.
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])

@@ -43,7 +43,7 @@ func (c *sharedCache) get(origin string) http.Header {
 
 // A lookup response lists its CORS-exposed headers only if it may reach a browser. A browser must be able to read those headers
 // even if a different client filled the shared cache.
-func TestBrowserBehindSharedCacheReadsLookupHeaders(t *testing.T) {
+func TestBrowserCanReadHeadersBehindSharedCache(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

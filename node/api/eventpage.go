@@ -196,7 +196,7 @@ func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 	dst = strconv.AppendUint(dst, e.Position, 10)
 	dst = append(dst, `,"cursor":"`...)
 	dst = append(cursor.Append(dst), '"')
-	dst = lookup.AppendMember(dst, "type", kind)
+	dst = lookup.AppendStringMember(dst, "type", kind)
 	dst = lookup.AppendTime(dst, "time", e.Time)
 
 	// In a seal, Subject holds the root hash and Seq holds the timeline number, so their JSON members have other names.
@@ -206,7 +206,7 @@ func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 		subject = "root"
 		seq = "epoch"
 	}
-	dst = append(lookup.AppendName(dst, subject), '"')
+	dst = append(lookup.AppendMemberName(dst, subject), '"')
 	dst = append(hex.AppendEncode(dst, e.Subject[:]), '"')
 	dst = lookup.AppendUint(dst, seq, e.Seq)
 
@@ -222,22 +222,22 @@ func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 // the signed object. For a change of status, the object is the status statement or the operation that caused it.
 func appendEventObject(dst []byte, e *state.LogEntry) ([]byte, error) {
 	if e.ID != "" {
-		dst = lookup.AppendMember(dst, "id", e.ID)
+		dst = lookup.AppendStringMember(dst, "id", e.ID)
 	}
 	if len(e.Object) == 0 {
 		return dst, nil
 	}
 	if e.Type == registry.EntryZone {
-		return append(lookup.AppendName(dst, "zone"), e.Object...), nil // JSON already, unlike the objects below
+		return append(lookup.AppendMemberName(dst, "zone"), e.Object...), nil // JSON already, unlike the objects below
 	}
 
 	msg, err := jws.Parse(e.Object, registry.MaxOperation)
 	if err != nil {
 		return dst, err
 	}
-	dst = lookup.AppendMember(dst, "op", msg.Name())
+	dst = lookup.AppendStringMember(dst, "op", msg.Name())
 	if msg.Header().Typ == registry.TypOperation { // an operation is an SD-JWT, which ends in ~
-		return lookup.AppendMember(dst, "operation", string(e.Object)+"~"), nil
+		return lookup.AppendStringMember(dst, "operation", string(e.Object)+"~"), nil
 	}
-	return lookup.AppendMember(dst, "statement", string(e.Object)), nil
+	return lookup.AppendStringMember(dst, "statement", string(e.Object)), nil
 }

@@ -47,7 +47,7 @@ func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.Page, wan
 	p.Body = append(p.Body, opening...)
 
 	more := true
-	for steps := 0; more && steps < maxEventSteps && p.NextStep() > 0; steps++ {
+	for steps := 0; more && steps < maxEventSteps && p.NextStepSize() > 0; steps++ {
 		want.limit = p.Left
 		step := eventPage{next: want.after}
 		if err := s.appendEvents(&step.text, &want, &step); err != nil {
@@ -69,7 +69,7 @@ func (s *eventHandlers) renderEventList(ctx context.Context, p *lookup.Page, wan
 	events := lookup.JoinLines(p.Body[len(opening):])
 	p.Body = append(p.Body[:len(opening)+len(events)], ']')
 	if more {
-		p.Body = lookup.AppendMember(p.Body, "next", want.after.String())
+		p.Body = lookup.AppendStringMember(p.Body, "next", want.after.String())
 	}
 	p.Body = append(p.Body, '}')
 	return nil

@@ -113,7 +113,7 @@ func (w *eventReader) event() wire.Event {
 
 // The events list every change in order. An organisation's events carry its identifier and the signed object. A passport's events
 // reveal only a hashed subject.
-func TestEventStreamListsChangesInOrder(t *testing.T) {
+func TestEventStreamDeliversChangesInOrder(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -190,7 +190,7 @@ func TestEventStreamListsChangesInOrder(t *testing.T) {
 
 // A cursor may be past the end of this node's log. If the node is merely lagging, it catches up and accepts the cursor. If no
 // node has reached that position, the cursor is from another history, and is rejected.
-func TestCursorPastEndOfLogIsRejectedUnlessNodeLags(t *testing.T) {
+func TestFutureCursorIsRejectedUnlessNodeLags(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}

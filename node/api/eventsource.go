@@ -27,7 +27,7 @@ func appendRetry(dst []byte, after time.Duration) []byte {
 // EventSource, or if the problem is permanent.
 func EventSourceRetryBody(r *http.Request, problem wire.Problem) []byte {
 	temporary := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
-	if !temporary || r.URL.Path != wire.PathEvents || !lookup.AcceptsEvents(r.Header["Accept"]) {
+	if !temporary || r.URL.Path != wire.PathEvents || !lookup.PrefersServerSentEvents(r.Header["Accept"]) {
 		return nil
 	}
 	body := appendRetry(nil, time.Duration(problem.RetryAfter)*time.Second+reconnectDelay())

@@ -56,7 +56,7 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 }
 
 // renderHistory writes wire.History: the operations whose sequence number is above *after, or all if after is nil. It reads
-// p.NextStep() operations at a time, until the page is full.
+// p.NextStepSize() operations at a time, until the page is full.
 func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id registry.ID, after *uint64) error {
 	p.Body = append(p.Body, `{"operations":[`...)
 	more := true
@@ -67,10 +67,10 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.Page, id re
 		s.Limits.Charge(p.Memory.From, written/wire.ScanCost)
 	}()
 
-	for more && p.NextStep() > 0 {
+	for more && p.NextStepSize() > 0 {
 		var entries []state.HistoryEntry
 		var err error
-		if entries, more, err = s.state.History(id, after, p.NextStep()); err != nil {
+		if entries, more, err = s.state.History(id, after, p.NextStepSize()); err != nil {
 			return err
 		}
 		for i := range entries {

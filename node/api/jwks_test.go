@@ -45,7 +45,7 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 
 // A JWK Set has a passport's grant keys or an organisation's signing keys, except for retired ones. A deactivated record's set is
 // empty. A node and a resolver must agree.
-func TestJWKSetListsOnlyActiveSigningKeys(t *testing.T) {
+func TestJWKSetContainsOnlyActiveSigningKeys(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

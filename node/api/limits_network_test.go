@@ -38,7 +38,7 @@ func TestCreationLimitCanBeSetPerNetwork(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 			c.CreationsPerHour = 2
-			c.CreationsByNetwork = []lookup.NetworkLimit{
+			c.CreationsByNetwork = []lookup.NetworkCreationLimit{
 				{Network: netip.MustParsePrefix("192.0.2.0/24"), PerHour: 4},
 				{Network: netip.MustParsePrefix("192.0.2.128/25"), PerHour: 1},
 				{Network: netip.MustParsePrefix("2001:db8:1::/48"), PerHour: 3},
@@ -73,7 +73,7 @@ func TestCreationLimitCanBeSetPerNetwork(t *testing.T) {
 		if got := fmt.Sprintf("%+v", f.LimitReport()); got != want {
 			t.Errorf("at their limits:\ngot  %s\nwant %s", got, want)
 		}
-		if later := f.Limits.Creations.Exhausted(time.Now().Add(time.Hour)); len(later) > 0 {
+		if later := f.Limits.Creations.ClientsAtLimit(time.Now().Add(time.Hour)); len(later) > 0 {
 			t.Errorf("an hour later, %v are still at their limits", later)
 		}
 

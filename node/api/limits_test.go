@@ -114,7 +114,7 @@ func TestMetricsScrapesHaveSeparateRateLimit(t *testing.T) {
 
 // The creation limit is checked last. A creation that is a duplicate, or invalid for another reason, gets its usual response
 // instead of 429. Only successful creations count towards the limit.
-func TestCreationLimitCountsOnlySuccessfulCreations(t *testing.T) {
+func TestCreationLimitAppliesOnlyToSuccessfulCreations(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
@@ -167,7 +167,7 @@ func TestCreationLimitCountsOnlySuccessfulCreations(t *testing.T) {
 
 // An address over its limit sends creations whose iat is just outside the allowed range. The node must respond with Quota, not
 // Invalid, because the leader's clock may differ slightly and the leader might accept that iat.
-func TestCreationOverLimitGets429IfIatIsBorderline(t *testing.T) {
+func TestQuotaErrorOutranksBorderlineIssueTime(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var leader *countingCluster

@@ -63,7 +63,7 @@ func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
 
 // The error for a bad cursor must name the offending header or parameter, and must not suggest a value that would also be
 // rejected.
-func TestBadCursorErrorNamesHeaderOrParameter(t *testing.T) {
+func TestErrorForBadCursorIdentifiesHeaderOrParameter(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

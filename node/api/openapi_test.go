@@ -175,7 +175,7 @@ func TestOpenAPILimitsMatchCode(t *testing.T) {
 		{file.at("components", "parameters", "minIndex"), []string{"at most " + seconds(wire.MaxWait)}},
 		{did.at("get"), []string{fmt.Sprintf("at most %d bytes", wire.MaxDIDURL)}},
 		{did.at("post", "requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxOptions>>10)}},
-		{bundles, []string{fmt.Sprintf("more than %d entries", lookup.PageStep), fmt.Sprintf("exceeds %d MiB", wire.MaxPageBytes>>20)}},
+		{bundles, []string{fmt.Sprintf("more than %d entries", lookup.EntriesPerPageStep), fmt.Sprintf("exceeds %d MiB", wire.MaxPageBytes>>20)}},
 		{bundles.at("requestBody"), []string{fmt.Sprintf("At most %d KiB", wire.MaxBundlesBytes>>10)}},
 		{batch, []string{fmt.Sprintf("At most %d MiB", wire.MaxResolveBytes>>20)}},
 		{file.at("paths", wire.PathBatch, "post", "requestBody"), []string{

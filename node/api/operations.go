@@ -82,7 +82,7 @@ func (s *writeHandlers) submitSigned(c *echo.Context, how wire.Submission) (stat
 	if err != nil {
 		return state.Result{}, err
 	}
-	return s.parseAndSubmit(c.Request(), state.CommandForTyp(how.Typ), body)
+	return s.parseAndSubmit(c.Request(), state.CommandTypeForJWSTyp(how.Typ), body)
 }
 
 // submitApproval submits an organisation's update together with the status that accredits it.
@@ -231,7 +231,7 @@ func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 func appendSubmitted(dst []byte, r state.Result) []byte {
 	dst = append(dst, `{"id":`...)
 	dst = lookup.AppendString(dst, r.ID)
-	dst = lookup.AppendMember(dst, "op", r.Op)
+	dst = lookup.AppendStringMember(dst, "op", r.Op)
 	dst = lookup.AppendUint(dst, "seq", r.Seq)
 	dst = lookup.AppendUint(dst, "position", r.Position)
 	return append(dst, '}')

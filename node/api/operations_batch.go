@@ -135,7 +135,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 	defer running.Wait()
 
 	r := c.Request()
-	lines := newLineReader(s.TimedBody(c))
+	lines := newLineReader(s.BodyWithTimeout(c))
 	for {
 		text, err := lines.next()
 		if err == io.EOF {
@@ -255,11 +255,11 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	dst = append(dst, `{"status":`...)
 	dst = strconv.AppendInt(dst, int64(status), 10)
 	if item.result.ID != "" {
-		dst = lookup.AppendMember(dst, "id", item.result.ID)
-		dst = lookup.AppendMember(dst, "op", item.result.Op)
+		dst = lookup.AppendStringMember(dst, "id", item.result.ID)
+		dst = lookup.AppendStringMember(dst, "op", item.result.Op)
 	}
 	if item.err != nil {
-		dst = lookup.AppendProblem(lookup.AppendName(dst, "problem"), problem)
+		dst = lookup.AppendProblem(lookup.AppendMemberName(dst, "problem"), problem)
 	} else {
 		dst = lookup.AppendUint(dst, "seq", item.result.Seq)
 		dst = lookup.AppendUint(dst, "position", item.result.Position)

@@ -38,7 +38,7 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 	})
 }
 
-// renderOrganisations writes wire.OrganisationPage. It searches for p.NextStep() results at a time, until the page is full, the
+// renderOrganisations writes wire.OrganisationPage. It searches for p.NextStepSize() results at a time, until the page is full, the
 // list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined organisations,
 // because a search with few matches is work too.
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page, want state.OrganisationQuery) error {
@@ -48,7 +48,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 	first := true
 	defer func() { s.Limits.Charge(p.Memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
 
-	for want.Limit = p.NextStep(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextStep() {
+	for want.Limit = p.NextStepSize(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextStepSize() {
 		views, next, err := s.state.Organisations(want)
 		if err != nil {
 			return err
@@ -79,7 +79,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Page,
 
 	p.Body = append(p.Body, ']')
 	if want.After != "" {
-		p.Body = lookup.AppendMember(p.Body, "next", want.After)
+		p.Body = lookup.AppendStringMember(p.Body, "next", want.After)
 	}
 	p.Body = append(p.Body, '}')
 	return nil

@@ -125,7 +125,7 @@ func TestConditionalRequests(t *testing.T) {
 }
 
 // A 412 response must name the header whose condition failed, and must not claim that an unchanged ETag has changed.
-func TestPreconditionFailedNamesHeader(t *testing.T) {
+func TestStatus412IdentifiesFailedHeader(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -180,8 +180,8 @@ func TestHEADOnEventStreamReturnsHeadersAtOnce(t *testing.T) {
 	})
 }
 
-// TestUnsupportedMediaTypeNamesSupportedOne checks that 415 names what is supported (RFC 9110, section 15.5.16).
-func TestUnsupportedMediaTypeNamesSupportedOne(t *testing.T) {
+// TestStatus415IncludesSupportedMediaType checks that 415 names what is supported (RFC 9110, section 15.5.16).
+func TestStatus415IncludesSupportedMediaType(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -173,7 +173,7 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 		}
 	}
 
-	needed := func() (uint64, error) { return s.state.Log().RequiredSize(id, want) }
+	needed := func() (uint64, error) { return s.state.Log().RequiredPublishedSize(id, want) }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if s.state.Policy() == nil {
 			return nil, s.noPolicy()
@@ -271,7 +271,7 @@ func (s proofHandlers) bundle(
 		defer func() { s.Limits.Charge(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 		b, err := prove(ctx, func() error {
 			read++
-			if read%lookup.PageStep != 0 {
+			if read%lookup.EntriesPerPageStep != 0 {
 				return nil
 			}
 			return p.Yield(ctx)
@@ -286,7 +286,7 @@ func (s proofHandlers) bundle(
 
 var errLongBundle = errors.New("the proof bundle is too long to be built without queueing")
 
-// shortBundle builds a bundle of at most PageStep entries. For a longer one, it returns errLongBundle.
+// shortBundle builds a bundle of at most EntriesPerPageStep entries. For a longer one, it returns errLongBundle.
 func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
 	select {
 	case s.WorkerTokens <- struct{}{}:
@@ -298,7 +298,7 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 	read := 0
 	b, err := prove(ctx, func() error {
 		read++
-		if read > lookup.PageStep {
+		if read > lookup.EntriesPerPageStep {
 			return errLongBundle
 		}
 		return nil
@@ -329,7 +329,7 @@ func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
 
 	log := s.state.Log()
 	for {
-		next := log.NotifyPublished()
+		next := log.NextPublishSignal()
 		if p := log.Published(); p != nil && uint64(p.Size) >= size {
 			return true
 		}

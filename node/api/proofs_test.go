@@ -109,7 +109,7 @@ func TestEachKindOfBundleVerifies(t *testing.T) {
 	})
 }
 
-// A node renders only a few pages at a time, limited by the semaphore PageTokens. A bundle of more than PageStep entries needs a
+// A node renders only a few pages at a time, limited by the semaphore PageTokens. A bundle of more than EntriesPerPageStep entries needs a
 // token. A shorter bundle is served even while all tokens are taken.
 func TestOnlyLongBundlesQueueForRendering(t *testing.T) {
 	t.Parallel()
@@ -117,7 +117,7 @@ func TestOnlyLongBundlesQueueForRendering(t *testing.T) {
 		f := newSigningFixture(t)
 		short, _ := f.passport()
 		long, _ := f.passport()
-		for range lookup.PageStep {
+		for range lookup.EntriesPerPageStep {
 			long.update(func(*registry.Record) {})
 		}
 

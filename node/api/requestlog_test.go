@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestResolverLogsSlowAndFailedLookupsWithoutPassportID(t *testing.T) {
+func TestSlowAndFailedLookupsAreLoggedWithoutPassportID(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
@@ -52,7 +52,7 @@ func TestRequestedWaitIsNotLoggedAsSlow(t *testing.T) {
 	})
 }
 
-func TestNodeRateLimitsWarningsAboutUnavailableRequests(t *testing.T) {
+func TestWarningsAboutUnavailabilityAreRateLimited(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		cl := &faultyCluster{}
@@ -74,7 +74,7 @@ func TestNodeRateLimitsWarningsAboutUnavailableRequests(t *testing.T) {
 		time.Sleep(time.Minute + time.Second)
 		cl.bounded = registry.Errorf(registry.Unavailable, "cut off")
 		lookUp(1, http.StatusServiceUnavailable)
-		cl.bounded = peerrpc.PlannedStop(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
+		cl.bounded = peerrpc.WrapPlannedStop(registry.Errorf(registry.Unavailable, "the leader stops")) // a planned outage logs no warning
 		lookUp(1, http.StatusServiceUnavailable)
 
 		for text, want := range map[string]int{

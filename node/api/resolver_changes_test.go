@@ -29,7 +29,7 @@ func (b *twoCountries) changes(t *testing.T, query string) (changes wire.Changes
 	return changes
 }
 
-func TestChangeFeedListsWatchTokenOfUpdatedRecord(t *testing.T) {
+func TestChangeFeedIncludesTokenOfUpdatedRecord(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)
@@ -82,7 +82,7 @@ func TestChangeFeedErrorsIncludeAdvice(t *testing.T) {
 	})
 }
 
-func TestChangeFeedLongPollsAreLimitedAndEndAtShutdown(t *testing.T) {
+func TestLongPollsAreLimitedAndEndAtShutdown(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := followingTwoCountries(t)

@@ -410,7 +410,7 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 	record := wire.RecordPath(alice.id)
 	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 	s := b.home.store
-	for grown := s.NotifyAppend(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.NotifyAppend(false) {
+	for grown := s.NextAppendSignal(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.NextAppendSignal(false) {
 		<-grown
 	}
 	pages := b.home.post(record+wire.SuffixBundle+"?sealed=true", wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
@@ -420,7 +420,7 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 }
 
 // In a batch, each identifier gets its own status, and the limit on cache misses refuses only the lookups beyond it.
-func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
+func TestCacheMissLimitAppliesToBatchAcrossCountries(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
@@ -483,7 +483,7 @@ func TestResolverStreamsResultsOfSlowBatch(t *testing.T) {
 }
 
 // An attacker can make a company look up one passport repeatedly. That must not block the company's other lookups.
-func TestResolverLimitsCacheMissesPerIdentifier(t *testing.T) {
+func TestCacheMissesAreLimitedPerIdentifier(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, 1) // one miss a second
@@ -527,7 +527,7 @@ func TestMoveOverHTTP(t *testing.T) {
 		// The holder signs the transfer, and waits until it is final.
 		alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 		s := b.home.store
-		for grown := s.NotifyAppend(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.NotifyAppend(false) {
+		for grown := s.NextAppendSignal(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.NextAppendSignal(false) {
 			<-grown
 		}
 
@@ -590,7 +590,7 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 
 // A deactivation without finalAt tells a company to delete data. The resolver may therefore remove finalAt only when it has a
 // newer proof, and never just because its own clock has passed that time.
-func TestResolverKeepsFinalAtOfStaleRecord(t *testing.T) {
+func TestResolverDoesNotTreatStaleRecordAsFinal(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

@@ -109,9 +109,9 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 	})
 }
 
-// TestBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens remain for
+// TestBatchHasBoundedNumberOfLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens remain for
 // other batches.
-func TestBatchLimitsLinesInFlight(t *testing.T) {
+func TestBatchHasBoundedNumberOfLinesInFlight(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
@@ -150,7 +150,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 }
 
 // An event stream that waits for a token sends heartbeats, and ends when the server closes.
-func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
+func TestQueuedEventStreamSendsHeartbeats(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestWithholdHidesOnlySuspendedOrRevokedOrgsFromSearch(t *testing.T) {
+func TestSearchWithholdsOnlySuspendedOrRevokedOrganisations(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{signer: testkit.Key()})

@@ -19,18 +19,18 @@ import (
 
 // This file writes and reads a change file: a range of applied Raft entries. The package comment has the format.
 
-// ChangesPrefix is the start of every change file, whatever its format version.
-const ChangesPrefix = "dcann changes "
+// ChangeFilePrefix is the start of every change file, whatever its format version.
+const ChangeFilePrefix = "dcann changes "
 
 const (
-	changesMagic = ChangesPrefix + "1\n"
+	changesMagic = ChangeFilePrefix + "1\n"
 
 	// maxBlock bounds the header and each entry's data, in bytes, so that a corrupt length cannot cause a huge allocation.
 	maxBlock = 4 * state.MaxBatchBytes
 )
 
-// ChangesHeader describes a change file.
-type ChangesHeader struct {
+// ChangeFileHeader describes a change file.
+type ChangeFileHeader struct {
 	Country string `json:"country"`
 	Node    string `json:"node"`    // name of the node that made it
 	Version string `json:"version"` // version of the release that made it
@@ -55,9 +55,9 @@ type entryPrefix struct {
 	Configuration bool
 }
 
-// WriteChanges writes a change file. The entries must ascend, and end at h.Index. After an error, the output lacks its
+// WriteChangeFile writes a change file. The entries must ascend, and end at h.Index. After an error, the output lacks its
 // checksum, so no reader accepts it.
-func WriteChanges(w io.Writer, h ChangesHeader, entries iter.Seq2[state.Entry, error]) error {
+func WriteChangeFile(w io.Writer, h ChangeFileHeader, entries iter.Seq2[state.Entry, error]) error {
 	text, err := json.Marshal(h)
 	if err != nil {
 		return err
@@ -95,11 +95,11 @@ func writeBlock(w io.Writer, data []byte) error {
 	return err
 }
 
-// ReadChanges reads a change file to its end, and verifies it. If visit is not nil, it is called with each entry, and may retain
+// ReadChangeFile reads a change file to its end, and verifies it. If visit is not nil, it is called with each entry, and may retain
 // it. The checksum is verified only after the last entry, so a caller that cannot undo its work should read the file twice.
 //
 // The error is a *DamagedError if the stream is not a complete change file. Otherwise it is the error from r or visit.
-func ReadChanges(r io.Reader, visit func(state.Entry) error) (ChangesHeader, error) {
+func ReadChangeFile(r io.Reader, visit func(state.Entry) error) (ChangeFileHeader, error) {
 	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
 	h, err := in.header()
 	if err != nil {
@@ -126,8 +126,8 @@ func ReadChanges(r io.Reader, visit func(state.Entry) error) (ChangesHeader, err
 	return h, in.end()
 }
 
-// ReadChangesHeader reads the beginning of a change file. The header is not verified, since the checksum comes last.
-func ReadChangesHeader(r io.Reader) (ChangesHeader, error) {
+// ReadChangeFileHeader reads the beginning of a change file. The header is not verified, since the checksum comes last.
+func ReadChangeFileHeader(r io.Reader) (ChangeFileHeader, error) {
 	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
 	return in.header()
 }
@@ -138,14 +138,14 @@ type changesReader struct {
 	offset int64
 }
 
-func (in *changesReader) header() (h ChangesHeader, _ error) {
+func (in *changesReader) header() (h ChangeFileHeader, _ error) {
 	start, err := in.read(len(changesMagic))
 	if err != nil {
 		return h, err
 	}
 	if string(start) != changesMagic {
 		var version int
-		_, _ = fmt.Sscanf(string(start), ChangesPrefix+"%d", &version) // version stays 0 if the prefix does not match
+		_, _ = fmt.Sscanf(string(start), ChangeFilePrefix+"%d", &version) // version stays 0 if the prefix does not match
 		if err := formatversion.Check("the change file", version, 1); err != nil {
 			return h, intactError{&DamagedError{Detail: err.Error()}}
 		}

@@ -12,14 +12,14 @@ import (
 )
 
 var (
-	sampleHeader  = ChangesHeader{Country: "xa", Node: "n1", Timeline: "0a", After: 4, Index: 7, Term: 3, StateHash: "ff"}
+	sampleHeader  = ChangeFileHeader{Country: "xa", Node: "n1", Timeline: "0a", After: 4, Index: 7, Term: 3, StateHash: "ff"}
 	sampleEntries = []state.Entry{{Index: 5, Term: 2, Data: []byte("batch")}, {Index: 7, Term: 3, Configuration: true, Data: []byte("c")}}
 )
 
 // encodeChanges returns a file with sampleHeader and these entries.
 func encodeChanges(t testing.TB, entries ...state.Entry) []byte {
 	var file bytes.Buffer
-	err := WriteChanges(&file, sampleHeader, func(yield func(state.Entry, error) bool) {
+	err := WriteChangeFile(&file, sampleHeader, func(yield func(state.Entry, error) bool) {
 		for _, e := range entries {
 			yield(e, nil)
 		}
@@ -44,7 +44,7 @@ func TestChangesRoundTrip(t *testing.T) {
 	}
 
 	var got []state.Entry
-	h, err := ReadChanges(bytes.NewReader(file), func(e state.Entry) error {
+	h, err := ReadChangeFile(bytes.NewReader(file), func(e state.Entry) error {
 		got = append(got, e)
 		return nil
 	})
@@ -69,7 +69,7 @@ func TestReadChangesRejectsDamagedFile(t *testing.T) {
 	}
 
 	for _, file := range bad {
-		_, err := ReadChanges(bytes.NewReader(file), nil)
+		_, err := ReadChangeFile(bytes.NewReader(file), nil)
 		if _, damaged := errors.AsType[*DamagedError](err); !damaged {
 			t.Errorf("%q: got %v, want a DamagedError", file, err)
 		}
@@ -77,18 +77,18 @@ func TestReadChangesRejectsDamagedFile(t *testing.T) {
 }
 
 // The first line names the format version. This release supports only version 1.
-func TestNewerChangeFileFormatAdvisesUpgrade(t *testing.T) {
-	_, err := ReadChanges(strings.NewReader("dcann changes 2\n"), nil)
+func TestErrorForNewerFormatSuggestsUpgrade(t *testing.T) {
+	_, err := ReadChangeFile(strings.NewReader("dcann changes 2\n"), nil)
 	if err == nil || !strings.Contains(err.Error(), "upgrade") || strings.HasPrefix(err.Error(), "damaged") {
 		t.Errorf("got %v, want the advice to upgrade", err)
 	}
 }
 
-// ReadChanges must either succeed or return a DamagedError, whatever the input.
+// ReadChangeFile must either succeed or return a DamagedError, whatever the input.
 func FuzzReadChanges(f *testing.F) {
 	f.Add(encodeChanges(f, sampleEntries...))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		_, err := ReadChanges(bytes.NewReader(file), nil)
+		_, err := ReadChangeFile(bytes.NewReader(file), nil)
 		if _, damaged := errors.AsType[*DamagedError](err); err != nil && !damaged {
 			t.Errorf("got %v, want a DamagedError", err)
 		}

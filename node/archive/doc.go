@@ -46,7 +46,7 @@
 // backup yields the registry's later state. Below, a block is a 4-byte length followed by that many bytes.
 //
 //   - 16 bytes: "dcann changes 1" and a line feed.
-//   - A block: a ChangesHeader as JSON.
+//   - A block: a ChangeFileHeader as JSON.
 //   - For each entry, up to the header's index: its index and its term, 8 bytes each; 1 byte, which is 1 for a Raft
 //     configuration and 0 for a batch of commands; and a block with its data. Raft's own entries are left out.
 //   - 32 bytes: SHA-256 of all bytes before.

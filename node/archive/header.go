@@ -172,7 +172,7 @@ func (h *Header) json() ([]byte, error) {
 
 // decodePrefix reads magic, version and the length of the header.
 func decodePrefix(b []byte) (headerLen int, err error) {
-	if bytes.HasPrefix(b, []byte(ChangesPrefix)) {
+	if bytes.HasPrefix(b, []byte(ChangeFilePrefix)) {
 		return 0, intactError{&DamagedError{Detail: "this is a change file: expected the full backup that it follows"}}
 	}
 	if string(b[:len(magic)]) != magic {

@@ -57,7 +57,7 @@ func TestReceiveRefusesTrailingBytes(t *testing.T) {
 }
 
 // The error for a damaged archive names the file, and the offset in the archive.
-func TestDamagedErrorNamesFileAndOffset(t *testing.T) {
+func TestDamageErrorIncludesFileAndOffset(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 
@@ -194,7 +194,7 @@ func TestReceiveChecksFreeSpace(t *testing.T) {
 }
 
 // The destination must not exist, and its parent must. Leftovers of an earlier attempt in DIR.partial are discarded.
-func TestReceiveRequiresNewDestinationWithExistingParent(t *testing.T) {
+func TestReceiveRequiresNewDestination(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()

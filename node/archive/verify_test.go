@@ -39,7 +39,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-func TestUnknownAsOfTimeSurvivesRoundTrip(t *testing.T) {
+func TestUnknownTimestampSurvivesRoundTrip(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())

@@ -13,7 +13,7 @@ import (
 )
 
 // Opening a damaged log file must return an error that tells the operator what to do, and must not crash the process.
-func TestOpenReportsDamagedFileWithResetAdvice(t *testing.T) {
+func TestOpeningDamagedFileSuggestsReset(t *testing.T) {
 	t.Parallel()
 	const page = 4096
 	path := filepath.Join(t.TempDir(), "raft.db")

@@ -13,7 +13,7 @@ func TestLogSurvivesManyTornTransactions(t *testing.T) {
 }
 
 // This is TestBitFlipIsDetectedOrHarmless with every byte of the page headers, instead of every fifth.
-func TestBitFlipInAnyPageHeaderByteIsDetectedOrHarmless(t *testing.T) {
+func TestEveryHeaderBitFlipIsDetectedOrHarmless(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 1)
 }

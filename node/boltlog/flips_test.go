@@ -140,7 +140,7 @@ func (c *corruptor) setByte(at int, to byte) {
 	case err == nil && !reflect.DeepEqual(got, c.want):
 		c.t.Errorf("%s: the damage is undetected, and the log reads as entries %d to %d with the values %.40q",
 			what, got.First, got.Last, got.Values)
-	case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), ResetAdvice)):
+	case err != nil && (!IsDamageError(err) || !strings.Contains(err.Error(), ResetAdvice)):
 		c.t.Errorf("%s: got %v, want an error that says that the log is damaged, and what to do", what, err)
 	case err != nil:
 		c.detected++
@@ -274,7 +274,7 @@ func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 		must(t, db.Close())
 		const entry = "\x86\xaaAppendedAt" // the start of every encoded entry, which directly follows its key
 		replaceIn(t, db.Path(), string(bigEndian(tt.from))+entry, string(bigEndian(tt.to))+entry)
-		if _, err := Open(db.Path(), unsynced(0)); !IsDamage(err) {
+		if _, err := Open(db.Path(), unsynced(0)); !IsDamageError(err) {
 			t.Errorf("%+v: got %v, want damage", tt, err)
 		}
 	}
@@ -294,16 +294,16 @@ func replaceIn(t *testing.T, path, old, text string) {
 }
 
 // If an open log loses its last entry, writes must fail. A write would copy the damaged page into one that passes every check.
-func TestLogThatLostLastEntryRefusesWrites(t *testing.T) {
+func TestWritesFailAfterLastEntryIsLost(t *testing.T) {
 	t.Parallel()
 	db, err := Open(sampleLog(t, 4), unsynced(0))
 	must(t, err)
 	defer db.Close()
 	must(t, db.store.DeleteRange(13, 13)) // bypasses this package's bookkeeping; 13 is the last entry
-	if err := db.GetLog(13, new(raft.Log)); !IsDamage(err) {
+	if err := db.GetLog(13, new(raft.Log)); !IsDamageError(err) {
 		t.Errorf("reading the last entry: got %v, want damage", err)
 	}
-	if err := db.StoreLog(&raft.Log{Index: 14, Term: 4}); !IsDamage(err) {
+	if err := db.StoreLog(&raft.Log{Index: 14, Term: 4}); !IsDamageError(err) {
 		t.Errorf("an append: got %v, want damage", err)
 	}
 }

@@ -58,13 +58,13 @@ func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 
 	// An entry's checksum is in its field Extensions, so misspelling that name removes it.
 	replaceIn(t, path, "Extensions", "Extensionr")
-	if err := new(logContents).read(path); !IsDamage(err) {
+	if err := new(logContents).read(path); !IsDamageError(err) {
 		t.Errorf("entries that have lost their checksums: got %v, want damage", err)
 	}
 
 	path = releasedLog(t)
 	replaceIn(t, path, "LastVoteCandn2", "LastVoteCandn3")
-	if err := new(logContents).read(path); !IsDamage(err) {
+	if err := new(logContents).read(path); !IsDamageError(err) {
 		t.Errorf("a vote that the legacy checksums contradict: got %v, want damage", err)
 	}
 }
@@ -128,7 +128,7 @@ func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 	// After the migration, a new entry without a checksum is damaged.
 	replaceIn(t, path, "Extensions", "Extensionr")
 	withCurrentRelease(t, path, func(db *File) error {
-		if err := db.GetLog(10, new(raft.Log)); !IsDamage(err) {
+		if err := db.GetLog(10, new(raft.Log)); !IsDamageError(err) {
 			t.Errorf("an entry that has lost its checksum: got %v, want damage", err)
 		}
 		return nil
@@ -163,7 +163,7 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 
 	before := contentOf(t, path)
 	_, err := Open(path, Options(0))
-	if err == nil || IsDamage(err) || !strings.Contains(err.Error(), path+": a newer release of dcann wrote the Raft log, in format 2") {
+	if err == nil || IsDamageError(err) || !strings.Contains(err.Error(), path+": a newer release of dcann wrote the Raft log, in format 2") {
 		t.Errorf("got %v, want the file, its format and the newer release, and no damage", err)
 	}
 	if !slices.Equal(contentOf(t, path), before) {

@@ -122,7 +122,7 @@ func (w *Watch) Check(leads bool) error {
 		what := fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now))
 		w.Event(event.ClockTrusted, what, "member", w.node)
 	case w.AutoConfirm(why):
-		w.Confirm()
+		w.ConfirmClock()
 		return nil
 	default:
 		w.Event(event.ClockSuspect, why, "member", w.node)
@@ -272,8 +272,8 @@ func (w *Watch) recordCorrect(now time.Time, offset time.Duration) {
 	w.unsaved = true
 }
 
-// Confirm declares the clock correct and clears any warning. After Save, that also holds across a restart.
-func (w *Watch) Confirm() {
+// ConfirmClock declares the clock correct and clears any warning. After Save, that also holds across a restart.
+func (w *Watch) ConfirmClock() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()

@@ -64,7 +64,7 @@ func (m *machine) do(event string) {
 	case "lead":
 		_ = m.watch.Check(asLeader)
 	case "confirm":
-		m.watch.Confirm()
+		m.watch.ConfirmClock()
 	case "majority-agrees":
 		m.watch.NoteAgreesWithMajority()
 	case "leader-agrees":

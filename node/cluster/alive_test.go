@@ -52,7 +52,7 @@ func submitLater(t *testing.T, n *node) {
 }
 
 // CheckAlive blocks while Raft hangs in a Raft log write. pauseRaft causes the hang, and returns a function that ends it.
-func TestLivenessBlocksWhileLogIsStuck(t *testing.T) {
+func TestNodeIsNotAliveWhileRaftLogHangs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		mustBlockLiveness(t, n, n.pauseRaft(t))
@@ -80,7 +80,7 @@ func (d *stateDisk) MaybeError(op errorfs.Op) error {
 
 // A node is not alive while Apply waits for a disk that hangs. It is alive while Apply waits for space on a
 // full disk, because a restart frees no space.
-func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
+func TestNodeIsNotAliveWhileApplyHangs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var disk stateDisk
 		smallState := state.Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20}
@@ -146,7 +146,7 @@ func (f *fleet) mustBeAlive() {
 
 // A node is alive even if its clock differs from the majority's or is suspect, because a restart would not fix the clock. A
 // replica is alive although it never votes or leads.
-func TestLivenessCheckPassesWithWrongClockAndOnReplica(t *testing.T) {
+func TestReplicasAndNodesWithWrongClockAreAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock), "r1": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })

@@ -44,7 +44,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.StateSnapshot, e
 	}
 
 	if err := c.checkHasData(); err != nil {
-		if hasEntries, _ := c.data.HasRun(); stale && hasEntries {
+		if hasEntries, _ := c.data.HasEntriesAfterBootstrap(); stale && hasEntries {
 			return nil, peerrpc.Unavailable("this node has no data yet in its state, but its Raft log has entries: " +
 				"wait until it is ready or, if the majority is lost, keep them with dcann cluster recover")
 		}

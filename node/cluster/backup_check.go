@@ -71,21 +71,21 @@ func readLaterBackups(dir string) (later laterBackups) {
 	return later
 }
 
-// WasBehindBackups reports whether the stopped node in dir found backups of this timeline that are newer than its data. It
+// HasBackupHold reports whether the stopped node in dir found backups of this timeline that are newer than its data. It
 // returns false if an operator has overruled that finding. Comparing the backups with the node's last index would not work,
 // because that index grows with each start and each check.
-func WasBehindBackups(dir, timeline string) bool {
+func HasBackupHold(dir, timeline string) bool {
 	later := readLaterBackups(dir)
 	return later.Timeline == timeline && len(later.Found) > 0
 }
 
-// CheckNotBehindBackups returns an error if a stopped node would be put on hold at its next start, because its backups are newer
+// CheckNoNewerBackups returns an error if a stopped node would be put on hold at its next start, because its backups are newer
 // than its data. It does not open the Raft log or the state, so it is only a prediction. dir is Config.Dir, and names are the
 // backup files that the node has no record of.
-func CheckNotBehindBackups(dir, node string, names []string, runs *lastbackup.Runs) error {
+func CheckNoNewerBackups(dir, node string, names []string, runs *lastbackup.UptimeHistory) error {
 	last := runs.Last()
-	isLater := func(f backups.IndexedFile) bool { return f.Node == node && f.Last > last.Position }
-	if WasBehindBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(names, runs), isLater) {
+	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == node && f.Last > last.Position }
+	if HasBackupHold(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(names, runs), isLater) {
 		return errWillBeBehind
 	}
 	return nil
@@ -139,11 +139,11 @@ func (b *backupCheck) allowBackup() error {
 func (c *Cluster) startBackupCheck(logEnd uint64, takesPart bool) {
 	b := &c.backupCheck
 	b.logEnd = logEnd
-	b.wasSole = logEnd > publish.FoundingIndex && startup.IsSoleVoter(c.raft.Members(), c.cfg.Name)
+	b.wasSole = logEnd > publish.BootstrapIndex && startup.IsSoleVoter(c.raft.Members(), c.cfg.Name)
 	b.later = readLaterBackups(c.cfg.Dir)
 
 	switch {
-	case c.cfg.Runs == nil || c.cfg.Replica || logEnd == publish.FoundingIndex:
+	case c.cfg.Runs == nil || c.cfg.Replica || logEnd == publish.BootstrapIndex:
 	case takesPart && !b.wasSole:
 		// A leader has admitted the node as a nonvoter, so nothing depends on the entries that it acknowledged earlier.
 		_ = c.overruleBackups() // on failure, the next start just requests admission again
@@ -177,13 +177,13 @@ func (c *Cluster) compareAtStart() {
 	}
 
 	// Ignore other voters' files: they are normally ahead of a node that was down.
-	own := slices.DeleteFunc(files, func(f backups.IndexedFile) bool { return f.Node != c.cfg.Name })
+	own := slices.DeleteFunc(files, func(f backups.FileWithRaftIndex) bool { return f.Node != c.cfg.Name })
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// CompareWithBackups puts a sole voter on hold if one of the named backup files is newer than its data. names are the files that
+// HoldIfBackupsAreNewer puts a sole voter on hold if one of the named backup files is newer than its data. names are the files that
 // a backup command has found, and that this node has no record of.
-func (c *Cluster) CompareWithBackups(names []string) {
+func (c *Cluster) HoldIfBackupsAreNewer(names []string) {
 	if c.backupCheck.isBehind() {
 		return
 	}
@@ -200,7 +200,7 @@ func (c *Cluster) CompareWithBackups(names []string) {
 }
 
 // compare puts the node on hold if any of the files ends after the node's data. why is the error to report for the hold.
-func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.IndexedFile, why error) {
+func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.FileWithRaftIndex, why error) {
 	b := &c.backupCheck
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -276,7 +276,7 @@ func (c *Cluster) overruleBackups() error {
 		}
 		b.later = later
 	}
-	c.cfg.Runs.Accept(time.Now())
+	c.cfg.Runs.AcceptLossUntil(time.Now())
 	b.behind.Set(nil)
 	return nil
 }

@@ -39,7 +39,7 @@ func startBackedUpFleet(t *testing.T) *backedUpFleet {
 
 func (f *backedUpFleet) configure(_ string, c *Config) {
 	c.onEvent = f.said.add
-	c.Runs = lastbackup.OpenRuns(filepath.Dir(c.Dir))
+	c.Runs = lastbackup.OpenUptimeHistory(filepath.Dir(c.Dir))
 	c.ListBackups = func(context.Context, string, time.Time) ([]string, error) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -118,7 +118,7 @@ func (f *backedUpFleet) rollBackUnseen() *passport {
 	return lost
 }
 
-func TestVoterOlderThanItsBackupsCannotVoteUntilReadmitted(t *testing.T) {
+func TestVoterBehindItsBackupsMustBeReadmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		lost := f.rollBackUnseen()
@@ -142,7 +142,7 @@ func TestVoterOlderThanItsBackupsCannotVoteUntilReadmitted(t *testing.T) {
 }
 
 // Recover must not count a voter that is on hold towards a surviving majority, or the operator could not recover the registry.
-func TestVoterOlderThanItsBackupsDoesNotBlockRecovery(t *testing.T) {
+func TestVoterBehindItsBackupsDoesNotBlockRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)
 		f.rollBackUnseen()
@@ -173,7 +173,7 @@ func TestBackupCheckCanBeOverruledWithoutLeader(t *testing.T) {
 		f.mustBeHeld("n1", "n2", "n3")
 
 		for _, name := range []string{"n1", "n2"} {
-			if err := f.server(name).node().Overrule(wire.OverruleBackups); err != nil {
+			if err := f.server(name).node().OverruleObjection(wire.OverruleBackups); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -198,7 +198,7 @@ func TestBackupCheckCanBeOverruledAfterLeaderLosesQuorum(t *testing.T) {
 		f.server("n2").halt()
 		f.mustBeHeld("n2")
 
-		if err := f.server("n2").node().Overrule(wire.OverruleBackups); err != nil {
+		if err := f.server("n2").node().OverruleObjection(wire.OverruleBackups); err != nil {
 			t.Fatal(err)
 		}
 		f.createPassports("n2", 1)
@@ -207,7 +207,7 @@ func TestBackupCheckCanBeOverruledAfterLeaderLosesQuorum(t *testing.T) {
 
 // In each case, n2 has not lost data, although a backup file is ahead of it or the backups cannot be listed. n2 and n3 must still
 // elect a leader without n1.
-func TestBackupCheckPassesVoterThatLostNoData(t *testing.T) {
+func TestBackupCheckAcceptsIntactVoter(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(f *backedUpFleet){
 		"a shared bucket": func(f *backedUpFleet) {
@@ -218,7 +218,7 @@ func TestBackupCheckPassesVoterThatLostNoData(t *testing.T) {
 		},
 		"a drill while it ran": func(f *backedUpFleet) {
 			f.backUp("n2", 1000)
-			f.server("n2").node().CompareWithBackups(nil) // as each backup job does
+			f.server("n2").node().HoldIfBackupsAreNewer(nil) // as each backup job does
 		},
 		"an unreachable bucket": func(f *backedUpFleet) {
 			f.setListError(errors.New("connection refused"))

@@ -50,11 +50,11 @@ func (c *Cluster) WriteChanges(ctx context.Context, w io.Writer, after, term uin
 			return err
 		}
 	}
-	return archive.WriteChanges(w, h, c.appliedEntries(ctx, h.After, h.Index))
+	return archive.WriteChangeFile(w, h, c.appliedEntries(ctx, h.After, h.Index))
 }
 
 // changesHeader returns the header of a file without entries, at the applied index.
-func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
+func (c *Cluster) changesHeader() (h archive.ChangeFileHeader, _ error) {
 	st := c.data.State
 	if err := c.checkHasData(); err != nil {
 		return h, err
@@ -65,7 +65,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 	}
 
 	// Until the new timeline has begun, new entries would be mistaken for the old timeline's entries at the same indexes.
-	_, _, diverged, err := c.data.Divergence()
+	_, _, diverged, err := c.data.DivergencePoint()
 	if err != nil {
 		return h, err
 	}
@@ -82,7 +82,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 			continue
 		}
 
-		return archive.ChangesHeader{
+		return archive.ChangeFileHeader{
 			Country: string(st.Policy().Country), Node: c.cfg.Name, Version: c.cfg.Version,
 			Timeline: hex.EncodeToString(timeline.Name[:]),
 			After:    index, Index: index, Term: term, StateHash: hex.EncodeToString(hash[:]),
@@ -92,7 +92,7 @@ func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
 }
 
 // checkLogContinues checks that the Raft log holds all entries in h's range, and that the entry before them has the given term.
-func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangesHeader, term uint64) error {
+func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangeFileHeader, term uint64) error {
 	if h.After > h.Index && h.Stale {
 		return peerrpc.Unavailable("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",
 			h.Index, h.After)
@@ -112,7 +112,7 @@ func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangesHeader
 		if errors.Is(err, raft.ErrLogNotFound) {
 			return registry.Errorf(registry.NotFound, "the Raft log of node %s no longer has the entries after %d", h.Node, h.After)
 		}
-		if boltlog.IsDamage(err) {
+		if boltlog.IsDamageError(err) {
 			return registry.Errorf(registry.NotFound, "%v", err)
 		}
 		if err != nil {

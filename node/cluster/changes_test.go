@@ -38,7 +38,7 @@ func restoredState(t *testing.T, n *node) *state.Store {
 }
 
 // replayFrom fetches a change file from n, applies it to st, and checks the resulting state hash against the file's header.
-func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
+func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangeFileHeader {
 	t.Helper()
 	var file bytes.Buffer
 	after, term := st.Applied()
@@ -46,7 +46,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 		t.Fatal(err)
 	}
 
-	h, err := archive.ReadChanges(&file, func(e state.Entry) error {
+	h, err := archive.ReadChangeFile(&file, func(e state.Entry) error {
 		_, err := st.ApplyBatch([]state.Entry{e})
 		return err
 	})
@@ -60,7 +60,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 
 // A backup plus successive change files reproduces the registry's state, even if the files come from different
 // nodes, and the leader and the members change in between.
-func TestChangeFilesReplayAcrossLeaderAndMembershipChanges(t *testing.T) {
+func TestChangeFilesFromDifferentNodesReproduceState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()
@@ -95,7 +95,7 @@ func TestChangeFilesReplayAcrossLeaderAndMembershipChanges(t *testing.T) {
 }
 
 // WriteChanges writes nothing unless the Raft log continues from the given index and term. Term 0 means unknown.
-func TestWriteChangesRejectsStartNotInRaftLog(t *testing.T) {
+func TestWriteChangesRejectsUnknownStartPosition(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()
@@ -126,7 +126,7 @@ func TestWriteChangesRejectsStartNotInRaftLog(t *testing.T) {
 }
 
 // Writes and Raft log compaction continue while the consumer of WriteChanges stalls after one byte.
-func TestStalledChangeFileReaderDoesNotBlockWrites(t *testing.T) {
+func TestWritesContinueWhileIncrementalBackupStalls(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()

@@ -70,7 +70,7 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 
 // If the wall clock is stepped by more than clock.MaxOffset (5 s), a single node rejects writes and warns once. It resumes when
 // the clock is correct again. In a fakeClock, ahead moves only the wall clock, and asleep also moves the uptime.
-func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
+func TestSingleNodeRejectsWritesAfterClockJump(t *testing.T) {
 	t.Parallel()
 	for _, step := range []time.Duration{10 * year, day, 6 * time.Second, -6 * time.Second, -time.Hour} {
 		runInBubble(t, step.String(), func(t *testing.T) {
@@ -143,7 +143,7 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 
 // A starting node needs the operator's confirmation in two cases: its clock was stepped while the node was stopped, or, after a
 // reboot, the clock is behind the last entry or more than 30 days ahead of it. A confirmation survives restarts.
-func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
+func TestSuspectClockNeedsConfirmationAtStartup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
 		useClock := func(c *Config) { c.Clock = &machine }
@@ -249,7 +249,7 @@ func TestConfigHookCanOverrideClockWarning(t *testing.T) {
 }
 
 // This simulates a faulty time server that all nodes follow.
-func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
+func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
@@ -365,8 +365,8 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 
 		confirm()
 		testkit.Eventually(t, "the node writes by the right clock", func() bool { return n.canWrite(t, 0) })
-		if n.TimeAhead() == 0 || n.Ready() != nil {
-			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.TimeAhead(), n.Ready())
+		if n.RegistryTimeAhead() == 0 || n.Ready() != nil {
+			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.RegistryTimeAhead(), n.Ready())
 		}
 		testkit.Eventually(t, "the node says that registry time is ahead", func() bool {
 			return operator.count(" ahead of the clock") == 1
@@ -375,8 +375,8 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		// An hour passes.
 		machine.asleep.Store(int64(time.Hour))
 		testkit.Eventually(t, "the node says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
-		if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
-			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.TimeAhead(), n.Ready())
+		if n.RegistryTimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
+			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.RegistryTimeAhead(), n.Ready())
 		}
 		if times := operator.count(" ahead of the clock"); times != 2 { // the "not ahead" message matches too
 			t.Errorf("it said %d times that registry time is ahead, want once: %q", times, operator.all)
@@ -386,7 +386,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 
 // Writes continue when the machines are paused one after the other, and their clocks are corrected as they resume. If
 // each node kept distrusting its stepped clock, none would be left to write.
-func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
+func TestWritesContinueWhenMachinesArePausedInTurn(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		machines := map[string]*fakeClock{"n1": {}, "n2": {}, "n3": {}}
 		f := startClusterOn(t, 3, newNet(), nil, func(name string, c *Config) { c.Clock = machines[name] })
@@ -413,7 +413,7 @@ func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 
 // Registry time stays close to the clock, however fast entries are written. Each entry adds at least a millisecond, so
 // over a thousand entries a second would push it ahead until the node distrusted its clock.
-func TestWriteBurstDoesNotPushRegistryTimeAheadOfClock(t *testing.T) {
+func TestRegistryTimeFollowsClockUnderHeavyLoad(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) {
 			c.OpenLog = func(path string) (raftlog.File, error) { // its appends take no time

@@ -28,9 +28,9 @@ import (
 type Cluster struct {
 	cfg           *Config
 	life          *lifecycle.Lifetime
-	participation *lifecycle.Participation
+	participation *lifecycle.RaftParticipation
 	raft          *lifecycle.Raft
-	transport     *transport.Base
+	transport     *transport.Unfiltered
 	data          *startup.Data
 	others        *startup.Peers
 	machine       *fsm.Machine
@@ -48,22 +48,22 @@ type Cluster struct {
 	recentMembers *transport.RecentMembers
 	clocks        *health.Clocks
 	health        *health.Monitor
-	transferWatch *handover.TransferWatch
+	transferWatch *handover.TransferWatchdog
 	handover      *handover.Coordinator
 	stepDown      *handover.StepDown
 	candidacy     *handover.Candidacy
 	earlyElection *handover.EarlyElection
-	self          *membership.Self
+	self          *membership.OwnStatus
 	duplicates    *membership.DuplicateDetector
-	eligibility   *membership.Eligibility
+	eligibility   *membership.VoterEligibility
 	changer       *membership.Changer
 	quarantine    *maintenance.Quarantine
 	compactor     *maintenance.Compactor
-	retention     *maintenance.Retention
+	retention     *maintenance.RaftLogRetention
 	scrubber      *maintenance.Scrubber
 	watchdog      *maintenance.Watchdog
-	hasher        *maintenance.Hasher
-	comparer      *maintenance.Comparer
+	hasher        *maintenance.StateHasher
+	comparer      *maintenance.StateComparer
 	signer        *publish.Signer
 	witnessProbe  *publish.WitnessProbe
 	objections    *publish.Objections
@@ -78,7 +78,7 @@ type Cluster struct {
 }
 
 // Done returns a channel that is closed when the node must stop. For example, the state could not apply an entry, the Raft log
-// could not be written, or a snapshot from another node was installed (fsm.ErrReplaced). Err then says why. Close the Cluster at
+// could not be written, or a snapshot from another node was installed (fsm.ErrStateReplaced). Err then says why. Close the Cluster at
 // once: it must not serve further requests.
 func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
 
@@ -212,10 +212,10 @@ func (c *Cluster) ClockReport() wire.ClockReport {
 	}
 }
 
-// TimeAhead returns how far the time of the last applied entry (registry time) is ahead of this node's clock. It returns 0 for a
+// RegistryTimeAhead returns how far the time of the last applied entry (registry time) is ahead of this node's clock. It returns 0 for a
 // difference of up to MaxClockOffset, which is tolerated. A positive result means that this clock is wrong, or that an entry was
 // written with a wrong clock.
-func (c *Cluster) TimeAhead() time.Duration { return c.clocks.RegistryTimeAhead() }
+func (c *Cluster) RegistryTimeAhead() time.Duration { return c.clocks.RegistryTimeAhead() }
 
 // ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
 // example because it was stepped, writes nothing until then. The confirmation survives a restart. ConfirmClock returns the clock
@@ -223,14 +223,14 @@ func (c *Cluster) TimeAhead() time.Duration { return c.clocks.RegistryTimeAhead(
 // writes nothing.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	before := c.ClockReport()
-	c.clocks.Watch.Confirm()
+	c.clocks.Watch.ConfirmClock()
 	c.leadership.retryNow()
 	return before, c.clocks.Watch.Save()
 }
 
-// Objections returns the witness objections that block the signing of the registry's log. A witness objects if it has cosigned a
+// WitnessObjections returns the witness objections that block the signing of the registry's log. A witness objects if it has cosigned a
 // checkpoint that the log does not extend. Only voters track objections.
-func (c *Cluster) Objections() []logsigner.Objection {
+func (c *Cluster) WitnessObjections() []logsigner.Objection {
 	release, err := c.life.AcquireState()
 	if err != nil {
 		return nil
@@ -243,12 +243,12 @@ func (c *Cluster) Objections() []logsigner.Objection {
 // information.
 func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
-// Overrule dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It returns
+// OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It returns
 // the errors of logsigner.Objections.Overrule.
 //
 // The special name wire.OverruleBackups instead lifts the hold that CheckBackupHold reports. That affects only this node, and
 // needs no leader.
-func (c *Cluster) Overrule(witness string) error {
+func (c *Cluster) OverruleObjection(witness string) error {
 	release, err := c.life.AcquireState()
 	if err != nil {
 		return err

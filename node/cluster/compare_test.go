@@ -135,7 +135,7 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 	}
 
 	checksum := append([]byte("Extensions\xa4"), entry.Extensions...) // its MessagePack encoding
-	err := n.data.Log.Exclusively(func() error {
+	err := n.data.Log.RunExclusively(func() error {
 		text, err := os.ReadFile(n.data.Log.Path())
 		if err != nil {
 			return err
@@ -191,7 +191,7 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 		leader.corruptEntry(t, index)
 		s.start()
 		testkit.Eventually(t, leader.cfg.Name+" exits", func() bool { return leader.Err() != nil })
-		if err := leader.Err(); !boltlog.IsDamage(err) || !strings.Contains(err.Error(), "entry ") {
+		if err := leader.Err(); !boltlog.IsDamageError(err) || !strings.Contains(err.Error(), "entry ") {
 			t.Errorf("%s exited with %v, want a damage error that names the entry", leader.cfg.Name, err)
 		}
 		f.mustHavePassports(s.name, all...)
@@ -287,7 +287,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 
 		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
 		if err := n.Ready(); cause.Of(err) != cause.FileDamaged || strings.Contains(err.Error(), "/") ||
-			!strings.Contains(errtext.Full(err), ".sst") {
+			!strings.Contains(errtext.TextWithDetails(err), ".sst") {
 			t.Errorf("Ready: got %v, want an error that names the damaged file", err)
 		}
 
@@ -313,7 +313,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 
 // A node refuses to start if an entry that its state has not applied yet has a flipped bit. Applying the entry would
 // make it serve a wrong record, or none.
-func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
+func TestCorruptRaftEntryPreventsStartup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })
 		p, op := newPassport()
@@ -346,7 +346,7 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 			_ = reopened.close()
 			t.Fatalf("the node started and serves %+v, %v, want it to refuse to start", v, err)
 		}
-		if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") ||
+		if !boltlog.IsDamageError(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") ||
 			!strings.Contains(err.Error(), boltlog.ResetAdvice) {
 			t.Errorf("open: got %v, want the file, the entry and what to do", err)
 		}

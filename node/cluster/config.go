@@ -152,7 +152,7 @@ type Config struct {
 
 	// Runs records when this node was running, to distinguish the backups of a test restore from those with lost writes. If it is
 	// nil, the node's data are not compared with its backups.
-	Runs *lastbackup.Runs
+	Runs *lastbackup.UptimeHistory
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
 	// a leader before it returns Unavailable. A dial that is in progress may take longer.
@@ -203,7 +203,7 @@ type Config struct {
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string
 
-	// OnWait is called with an error that says what Open is waiting for. The error may have private details (errtext.Private).
+	// OnWait is called with an error that says what Open is waiting for. The error may have private details (errtext.AddPrivateDetails).
 	// OnWait may be nil.
 	OnWait func(what error)
 

@@ -84,14 +84,14 @@ func (r *reads) queryTerm(name string) uint64 {
 	defer cancel()
 
 	var reply confirmReply
-	if err := r.others.Call(ctx, name, peerrpc.MethodConfirmLeadership, peerrpc.None{}, &reply); err != nil {
+	if err := r.others.Call(ctx, name, peerrpc.MethodConfirmLeadership, peerrpc.EmptyMessage{}, &reply); err != nil {
 		return 0
 	}
 	return reply.Term
 }
 
 // handleConfirm answers a leader's queryTerm.
-func (r *reads) handleConfirm(context.Context, peerrpc.None) (confirmReply, error) {
+func (r *reads) handleConfirm(context.Context, peerrpc.EmptyMessage) (confirmReply, error) {
 	return confirmReply{Term: r.raft.CurrentTerm()}, nil
 }
 

@@ -88,7 +88,7 @@ func watchNets(names ...string) (nets map[string]*watchedNet, change func(name s
 
 // Linearizable reads share one confirm call to each voter, and never cancel it. Cancelling the call to the slower voter
 // would close its connection, and the leader would spend most of its time on TLS handshakes.
-func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
+func TestLeadershipChecksAreSharedAndNeverCancelled(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		nets, change := watchNets("n1")
 		f := startCluster(t, 3, change)
@@ -124,7 +124,7 @@ func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 //
 // startDeposedLeaderWith calls its second function just before the election. p is a passport whose latest update n1 lacks. With
 // the guard off, the test expects the stale read.
-func TestReadIndexIgnoresReplyToEarlierConfirmCall(t *testing.T) {
+func TestReadIgnoresOutdatedLeadershipConfirmation(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		nets, change := watchNets("n3")
 		var reader atomic.Pointer[node]

@@ -45,7 +45,7 @@ func (ws *witnessGroup) hasAllQuorums(n *node) bool {
 	return p != nil && ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, p.Checkpoint))
 }
 
-func TestZoneAuditorOutageDelaysOnlyFirstCheckpoint(t *testing.T) {
+func TestOnlyFirstCheckpointWaitsForUnreachableAuditor(t *testing.T) {
 	for name, c := range map[string]struct {
 		auditor    http.HandlerFunc
 		firstDelay time.Duration
@@ -118,7 +118,7 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 
 // If either quorum sufficed, a cloned registry could fork the log by signing with one quorum while the original signs with the
 // other.
-func TestNewLeaderNeedsOwnWitnessQuorumBeforeSigning(t *testing.T) {
+func TestNewLeaderCannotSignWithoutItsOwnWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		ws.servers[ownWitness].Fail(registry.Unavailable)
@@ -144,7 +144,7 @@ func TestNewLeaderNeedsOwnWitnessQuorumBeforeSigning(t *testing.T) {
 
 // The registry's own witness may have lost its data together with the nodes. Only the auditor can then detect a fork, so a new
 // leader must wait for it.
-func TestSlowAuditorObjectsBeforeForkIsSigned(t *testing.T) {
+func TestSlowAuditorStillPreventsFork(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		ws.publishesWithQuorum(t, start(t, t.TempDir(), ws.configure))
@@ -156,7 +156,7 @@ func TestSlowAuditorObjectsBeforeForkIsSigned(t *testing.T) {
 			second.configure(c)
 			c.QuorumWait = logsigner.QuorumWait
 		})
-		testkit.Eventually(t, "the auditor objects", func() bool { return len(n.Objections()) > 0 })
+		testkit.Eventually(t, "the auditor objects", func() bool { return len(n.WitnessObjections()) > 0 })
 		if second.signatures() > 0 {
 			t.Errorf("%d checkpoints of a fork were signed, want 0", second.signatures())
 		}

@@ -199,7 +199,7 @@ func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 }
 
 // When the board drops a dead witness, the leader does not wait out the timeout for that witness.
-func TestChangedQuorumEndsWaitForCosignatures(t *testing.T) {
+func TestLeaderStopsWaitingForRemovedWitness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
 		var trust atomic.Pointer[proof.Trust]
@@ -229,7 +229,7 @@ func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 		n := start(t, t.TempDir(), ws.configure)
 		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
 		const warning = "the log is not published: the leader is waiting for a quorum of witnesses and auditors"
-		if got := n.PublishWarning(); fmt.Sprint(got) != warning || !strings.Contains(errtext.Full(got), "; w0: ") {
+		if got := n.PublishWarning(); fmt.Sprint(got) != warning || !strings.Contains(errtext.TextWithDetails(got), "; w0: ") {
 			t.Errorf("got the warnings %q, want %q with the witness's error as a detail", got, warning)
 		}
 		if ws.signatures() > 0 {

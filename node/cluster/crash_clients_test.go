@@ -31,7 +31,7 @@ const (
 // subject is a passport that several clients write concurrently, with the history of their requests. They all share its key.
 type subject struct {
 	mu      sync.Mutex
-	trace   history.Subject
+	trace   history.PassportHistory
 	ops     []*registry.Operation // every operation signed so far
 	head    *registry.Operation   // the newest operation seen to be accepted, or nil
 	indexes []uint64              // Raft indexes of acknowledged operations

@@ -37,7 +37,7 @@ type simulation struct {
 	bug  bug        // the seeded bug, if any
 
 	passportPool passportPool
-	ledger       history.Ledger
+	ledger       history.PositionChecker
 	verified     []*subject // passports whose histories have been checked
 	begun        time.Time
 	background   sync.WaitGroup // operators' commands and extra clients
@@ -110,7 +110,7 @@ func (sim *simulation) configure(_ string, c *Config) {
 // reopen the node.
 func (sim *simulation) onNodeExit(s *server, why error) bool {
 	switch {
-	case errors.Is(why, fsm.ErrReplaced):
+	case errors.Is(why, fsm.ErrStateReplaced):
 		sim.counts.installs.Add(1)
 		sim.hintCrash(s.name)
 	case strings.Contains(why.Error(), "leadership transfer"):
@@ -235,7 +235,7 @@ func (sim *simulation) joinAll() error {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		err := l.changer.SendOnce(ctx, membership.Request{
+		err := l.changer.SendToLeaderOnce(ctx, membership.Request{
 			Change:  membership.ChangeJoin,
 			Name:    srv.name,
 			Address: addressOf(srv.name),
@@ -321,7 +321,7 @@ func (sim *simulation) checkHistories() {
 }
 
 // formatEvents lists the events of a passport in the order of their calls.
-func formatEvents(s *history.Subject) string {
+func formatEvents(s *history.PassportHistory) string {
 	var b strings.Builder
 	events := slices.Clone(s.Events)
 	slices.SortFunc(events, func(a, b history.Event) int { return int(a.Call - b.Call) })
@@ -357,7 +357,7 @@ func (sim *simulation) inspect(all []*subject) {
 				standing[entry.Operation.Name] = !entry.Undone
 			}
 
-			for op, ack := range s.trace.Acked() {
+			for op, ack := range s.trace.AckedOperations() {
 				if !standing[op] {
 					sim.violated(history.AckedWriteLost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", srv.name, op, s.trace.ID, ack.Node, err, formatEvents(&s.trace))
 				}

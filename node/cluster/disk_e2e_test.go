@@ -150,7 +150,7 @@ func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 }
 
 // With 64 MiB free and a reserve of 128 MiB, a node refuses writes before the disk is really full, and stays ready.
-func TestWritesStopAtDiskReserve(t *testing.T) {
+func TestWritesAreRejectedBeforeDiskIsFull(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := smallDisk(t, "192m")
 		n := start(t, dir, func(c *Config) {
@@ -175,7 +175,7 @@ func TestWritesStopAtDiskReserve(t *testing.T) {
 }
 
 // Raft panics if it cannot save its term, so the stable store waits for disk space instead of returning an error.
-func TestSavingTermWaitsForDiskSpace(t *testing.T) {
+func TestTermIsSavedOnceDiskHasSpace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk := smallDisk(t, "4m")
 		open := func(path string) (raftlog.File, error) { return boltlog.Open(path, boltlog.Options(1<<20)) }
@@ -259,7 +259,7 @@ func TestStartOnFullDiskWaitsForSpace(t *testing.T) {
 }
 
 // An idle node, which writes nothing, must also detect that its disk hangs.
-func TestLivenessBlocksWhileIdleDiskHangs(t *testing.T) {
+func TestIdleNodeIsNotAliveWhileDiskHangs(t *testing.T) {
 	t.Parallel() // not in a bubble, whose clock stops during a system call
 	n := start(t, t.TempDir(), onRealDisk)
 	n.waitIdle(t)
@@ -289,7 +289,7 @@ func TestAcknowledgedWriteIsSynced(t *testing.T) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
 			var pages unix.Cachestat_t
-			err := n.data.Log.Exclusively(func() error {
+			err := n.data.Log.RunExclusively(func() error {
 				f, err := os.Open(n.data.Log.Path())
 				if err != nil {
 					return err

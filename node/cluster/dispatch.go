@@ -20,7 +20,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	// Only members may call most methods. The error's kind is Unavailable and not Forbidden: a removed node may pass it on to
 	// a client whose write it forwarded, and that client should retry at another node.
 	if !c.mayCall(from, method) {
-		return peerrpc.EncodeReply(peerrpc.None{}, peerrpc.ErrCallerNotMember)
+		return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.ErrCallerNotMember)
 	}
 
 	switch method {
@@ -36,7 +36,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	case peerrpc.MethodFollowerReport:
 		return peerrpc.Respond(ctx, request, func(_ context.Context, r report.Report) (reportReply, error) {
 			reply, err := c.follower.handleReport(from, r)
-			reply.SplitWarning = c.others.SplitWarning()
+			reply.SplitWarning = c.others.SplitBrainWarning()
 			return reply, err
 		})
 	case peerrpc.MethodPing:
@@ -44,7 +44,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 			return c.follower.handlePing(from, r), nil
 		})
 	case peerrpc.MethodOverview:
-		return peerrpc.Respond(ctx, request, func(context.Context, peerrpc.None) (wire.Overview, error) {
+		return peerrpc.Respond(ctx, request, func(context.Context, peerrpc.EmptyMessage) (wire.Overview, error) {
 			return c.localOverview(), nil
 		})
 
@@ -58,8 +58,8 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 			return c.changer.Admit(ctx, from, r.ProcessID)
 		})
 	case peerrpc.MethodMembership:
-		return peerrpc.Respond(ctx, request, func(ctx context.Context, r membership.Request) (peerrpc.None, error) {
-			return peerrpc.None{}, c.changer.Handle(ctx, from, r)
+		return peerrpc.Respond(ctx, request, func(ctx context.Context, r membership.Request) (peerrpc.EmptyMessage, error) {
+			return peerrpc.EmptyMessage{}, c.changer.Handle(ctx, from, r)
 		})
 
 	// Snapshots.
@@ -72,9 +72,9 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	case peerrpc.MethodStateHash:
 		return peerrpc.Respond(ctx, request, c.hasher.HandleHash)
 	case peerrpc.MethodStateDiffers:
-		return peerrpc.Respond(ctx, request, func(_ context.Context, r maintenance.StateMismatchRequest) (peerrpc.None, error) {
+		return peerrpc.Respond(ctx, request, func(_ context.Context, r maintenance.StateMismatchRequest) (peerrpc.EmptyMessage, error) {
 			c.comparer.HandleStateMismatch(from, r)
-			return peerrpc.None{}, nil
+			return peerrpc.EmptyMessage{}, nil
 		})
 	case peerrpc.MethodLogRoot:
 		return peerrpc.Respond(ctx, request, c.publisher.HandleRoot)
@@ -85,7 +85,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 // handleHello handles the hello RPC, with which nodes discover each other. An unlisted former member learns only that a recovery
 // dropped it.
 func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
-	leftBehind := c.others.DetectSplit(from, request)
+	leftBehind := c.others.DetectSplitBrain(from, request)
 	if c.isUnlistedFormerMember(from) {
 		if !leftBehind || request.Term == 0 { // if the caller sends no term, it may be a node that has rejoined
 			return startup.HelloReply{}, peerrpc.ErrCallerNotMember

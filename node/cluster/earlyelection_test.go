@@ -134,7 +134,7 @@ func (f *failover) lastContacts() map[string]time.Time {
 
 // When the leader's process dies, a single election right after its lease expires yields a successor, whichever follower has the
 // longer Raft log.
-func TestElectionStartsAtLeaseExpiryAfterLeaderCrash(t *testing.T) {
+func TestCrashedLeaderIsReplacedWhenLeaseExpires(t *testing.T) {
 	forSeeds(t, 32, 3, nil, func(t *testing.T, f *failover) {
 		switch f.random.IntN(3) {
 		case 0:

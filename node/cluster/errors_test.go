@@ -10,7 +10,7 @@ import (
 
 // The error for a failed write of the state names its cause. "The disk is full" would mislead the operator of a node
 // that has run out of file descriptors.
-func TestDiskErrorNamesItsCause(t *testing.T) {
+func TestDiskErrorIncludesItsCause(t *testing.T) {
 	t.Parallel()
 	for errno, want := range map[syscall.Errno]cause.Cause{
 		syscall.EMFILE: cause.TooManyFiles,

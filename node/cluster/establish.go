@@ -153,7 +153,7 @@ func (l *leadership) allSupportMaxClusterVersion() bool {
 		}
 
 		var hello startup.HelloReply
-		err := l.others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
+		err := l.others.Call(ctx, name, peerrpc.MethodHello, peerrpc.EmptyMessage{}, &hello)
 		if err != nil || hello.MaxClusterVersion < state.MaxClusterVersion {
 			return false
 		}
@@ -171,7 +171,7 @@ func (l *leadership) beginTimeline(ctx context.Context) error {
 		return nil
 	}
 
-	position, index, diverged, err := l.data.Divergence()
+	position, index, diverged, err := l.data.DivergencePoint()
 	if err != nil || !diverged {
 		return err
 	}

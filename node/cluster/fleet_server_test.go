@@ -112,7 +112,7 @@ func (s *server) config(dir string) Config {
 		Clock: steadyClock{}, OpenLog: openQuickLog,
 		OnWait: func(what error) {
 			s.mu.Lock()
-			s.waiting = errtext.Full(what)
+			s.waiting = errtext.TextWithDetails(what)
 			s.mu.Unlock()
 		},
 	}
@@ -228,7 +228,7 @@ func (n *node) afterPowerFailure(t testing.TB, disk *vfs.MemFS, unsynced vfs.Cra
 	dir = t.TempDir()
 	// Copy both disks at the same moment, between two appends. Surviving a crash during an append is Bolt's job, and is not
 	// tested here.
-	err := n.data.Log.Exclusively(func() error {
+	err := n.data.Log.RunExclusively(func() error {
 		left = disk.CrashClone(unsynced)
 		return copyFile(n.data.Log.Path(), filepath.Join(dir, "raft", raftlog.FileName))
 	})

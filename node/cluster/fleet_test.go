@@ -69,7 +69,7 @@ func newFleet(t testing.TB, n int, network *memNet, change func(name string, c *
 	f := &fleet{t: t, net: network, change: change}
 	network.log = &f.log
 	f.reopens = func(_ *server, why error) bool {
-		return errors.Is(why, fsm.ErrReplaced) || errors.Is(why, ErrRolledBack)
+		return errors.Is(why, fsm.ErrStateReplaced) || errors.Is(why, ErrRolledBack)
 	}
 	for i := range n {
 		name := fmt.Sprintf("n%d", i+1)

@@ -43,9 +43,9 @@ type follower struct {
 	witnessProbe *publish.WitnessProbe
 	candidacy    *handover.Candidacy
 	election     *handover.EarlyElection
-	self         *membership.Self
+	self         *membership.OwnStatus
 	duplicates   *membership.DuplicateDetector
-	retention    *maintenance.Retention
+	retention    *maintenance.RaftLogRetention
 	recent       *transport.RecentMembers
 
 	pauses        atomic.Uint64 // reported as Status.Pauses

@@ -16,7 +16,7 @@ import (
 // n1 is recovered after a quorum loss, and n2 then joins it. The former members still have n2 in their configuration, so n2 must
 // drop their Raft messages, as n1 does. Otherwise they would learn n2's term, win an election with its vote, and overwrite its
 // entries.
-func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
+func TestNewNodeIgnoresMembersFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var refused atomic.Bool
 		f := startCluster(t, 5, func(name string, c *Config) {

@@ -152,7 +152,7 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 		n1 := f.server("n1")
 		if !guardOff {
 			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil && n1.node() == nil })
-			if err := n1.err(); errors.Is(err, fsm.ErrReplaced) || !strings.Contains(err.Error(), "tried to overwrite entry") {
+			if err := n1.err(); errors.Is(err, fsm.ErrStateReplaced) || !strings.Contains(err.Error(), "tried to overwrite entry") {
 				t.Errorf("n1 exited with %v, want an error that a leader tried to overwrite an entry", err)
 			}
 			return

@@ -22,7 +22,7 @@ import (
 type freshness struct {
 	life   *lifecycle.Lifetime
 	clocks *health.Clocks
-	self   *membership.Self
+	self   *membership.OwnStatus
 
 	// The state includes everything that the cluster acknowledged before asOf. It is nil until such a time is known.
 	asOf atomic.Pointer[health.Instant]

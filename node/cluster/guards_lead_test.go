@@ -78,7 +78,7 @@ func TestLeaderWithHungDiskExits(t *testing.T) {
 }
 
 // A leader must detect an erasure scrub that hangs while holding the Raft log's lock, just as it detects a hung append.
-func TestLeaderWithHungErasureScrubExits(t *testing.T) {
+func TestLeaderExitsWhenErasureScrubHangs(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.LogStall = 2 * time.Second

@@ -18,7 +18,7 @@ import (
 )
 
 // Raft's messages reach slog with their attributes, one level lower: error as WARN, warn as INFO, and info as DEBUG.
-func TestRaftLogsGoToSlog(t *testing.T) {
+func TestRaftMessagesAreForwardedToSlog(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	l := RaftLogger(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelInfo})))
@@ -40,7 +40,7 @@ func TestRaftLogsGoToSlog(t *testing.T) {
 	}
 }
 
-func TestRaftLogsEachDeadPeerOnceAMinute(t *testing.T) {
+func TestDeadPeerIsLoggedOncePerMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		l := RaftLogger(slog.New(slog.NewTextHandler(&out, nil)))
@@ -85,7 +85,7 @@ func TestOnlyExpectedRaftErrorsAreLoggedAtInfoLevel(t *testing.T) {
 	}
 }
 
-func TestRaftLogFieldsConformToJSONLogFormat(t *testing.T) {
+func TestRaftMessagesFollowJSONLogFormat(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	l := RaftLogger(slog.New(slog.NewJSONHandler(&out, nil)))

@@ -55,13 +55,13 @@ func (h storageHooks) Fail(why error) {
 // Replaced implements fsm.Node. It is called when a snapshot from the leader has been installed.
 func (h storageHooks) Replaced() { h.c.life.Go(h.stopAfterReply) }
 
-// stopAfterReply stops the node with fsm.ErrReplaced, so that its owner reopens it on the installed snapshot.
+// stopAfterReply stops the node with fsm.ErrStateReplaced, so that its owner reopens it on the installed snapshot.
 //
 // It first lets Raft reply to the leader. Without the reply, the leader would send the snapshot again, this node would stop
 // again, and it would never catch up.
 func (h storageHooks) stopAfterReply() {
 	life := h.c.life
-	defer life.Fail(fsm.ErrReplaced)
+	defer life.Fail(fsm.ErrStateReplaced)
 
 	select {
 	case <-h.c.raft.Started(): // a snapshot can arrive while Raft is starting

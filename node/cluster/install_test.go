@@ -143,7 +143,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			f.mustAgree()
 
 			n3 := f.server("n3").node()
-			installed, _, ok := n3.data.StateDir.InstalledAt()
+			installed, _, ok := n3.data.StateDir.InstalledIndexAndTerm()
 			if !ok {
 				t.Error("precondition not met: nothing was installed")
 			}
@@ -237,7 +237,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		if guardOff {
 			testkit.Eventually(t, "n1 does not start on what it was sent", func() bool {
 				err := f.server("n1").err()
-				return err != nil && !errors.Is(err, fsm.ErrReplaced)
+				return err != nil && !errors.Is(err, fsm.ErrStateReplaced)
 			})
 			if err := f.server("n1").err(); !strings.Contains(err.Error(), "from different histories") {
 				t.Errorf("n1 exited with %v, want an error about different histories", err)
@@ -246,7 +246,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		}
 		f.mustHavePassports("n1", all...)
 		f.mustAgree()
-		if _, _, ok := f.server("n1").node().data.StateDir.InstalledAt(); !ok {
+		if _, _, ok := f.server("n1").node().data.StateDir.InstalledIndexAndTerm(); !ok {
 			t.Error("precondition not met: nothing was installed")
 		}
 
@@ -259,7 +259,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 // A deposed leader has truncated its Raft log up to its applied index. Only two uncommitted entries of its own follow, which the
 // new leader must overwrite. Sending a snapshot would not help, because both states end at the same index. The third node is
 // down, so nothing commits until the deposed leader has caught up.
-func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
+func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			longTimeouts(name, c)
@@ -315,7 +315,7 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 				if n == nil {
 					return false
 				}
-				_, _, sent := n.data.StateDir.InstalledAt()
+				_, _, sent := n.data.StateDir.InstalledIndexAndTerm()
 				return sent
 			})
 			return

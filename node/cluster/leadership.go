@@ -32,8 +32,8 @@ type leadership struct {
 	others        *startup.Peers
 	clocks        *health.Clocks
 	reports       *report.Table
-	self          *membership.Self
-	transferWatch *handover.TransferWatch
+	self          *membership.OwnStatus
+	transferWatch *handover.TransferWatchdog
 
 	current    atomic.Pointer[lifecycle.LeaderTerm] // set while this node may propose
 	hasLed     atomic.Bool                          // current was set at least once since Open
@@ -95,10 +95,10 @@ func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uin
 // applyFailed handles an error of Raft's Apply, and returns the error for the submitter.
 func (l *leadership) applyFailed(err error) error {
 	if errors.Is(err, raft.ErrLeadershipTransferInProgress) {
-		l.transferWatch.SuspectHang()
+		l.transferWatch.RecordPossibleHang()
 	}
 
-	if lifecycle.IsNotAppended(err) {
+	if lifecycle.IsEntryNeverAppended(err) {
 		return l.Explain(peerrpc.ErrNoLeader)
 	}
 	return l.Explain(errOutcomeUnknown)
@@ -126,7 +126,7 @@ func (l *leadership) checkedTime() (registry.Millis, error) {
 func (l *leadership) watchClock() {
 	timeAhead := false
 	l.life.Repeat(clockCheckInterval, func() {
-		timeAhead = l.clocks.LogRegistryTimeAhead(timeAhead)
+		timeAhead = l.clocks.LogIfRegistryTimeIsAhead(timeAhead)
 
 		isLeader := l.raft.IsLeader()
 		if !isLeader {

@@ -109,7 +109,7 @@ func (n *node) blockLog(t testing.TB) (release func()) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = n.data.Log.Exclusively(func() error {
+		_ = n.data.Log.RunExclusively(func() error {
 			close(seized)
 			<-free
 			return nil

@@ -61,7 +61,7 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 }
 
 // While a snapshot is being sent, and until the receiver fetches the entries that follow it, the Raft log keeps those entries
-// even if it exceeds LogBytes. A larger limit, SnapshotLogFactor times LogBytes, still applies.
+// even if it exceeds LogBytes. A larger limit, LogLimitFactorDuringSnapshot times LogBytes, still applies.
 func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10
@@ -90,17 +90,17 @@ func TestRaftLogIsRetainedWhileSnapshotIsSent(t *testing.T) {
 		mustKeep("while a snapshot is open")
 
 		// The larger limit applies although the snapshot is still open.
-		n.growLog(t, maintenance.SnapshotLogFactor*limit)
+		n.growLog(t, maintenance.LogLimitFactorDuringSnapshot*limit)
 		mustCut("beyond the larger limit")
 
-		// After the snapshot is closed, the log is kept for the time set by KeepLogFor.
+		// After the snapshot is closed, the log is kept for the time set by KeepRaftLogFor.
 		if err := snapshot.Close(); err != nil {
 			t.Fatal(err)
 		}
 
-		n.machine.Snapshots().KeepLogFor(time.Hour) // longer than the test can take
+		n.machine.Snapshots().KeepRaftLogFor(time.Hour) // longer than the test can take
 		mustKeep("after a snapshot was sent")
-		n.machine.Snapshots().KeepLogFor(0)
+		n.machine.Snapshots().KeepRaftLogFor(0)
 		mustCut("after that")
 	})
 }

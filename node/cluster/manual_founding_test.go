@@ -7,7 +7,7 @@ import (
 
 // With manual bootstrap, the nodes create a registry only while an operator requests it, here at n1. Without a request, a single
 // wiped node still rejoins by itself, but three wiped nodes wait instead of bootstrapping a second registry.
-func TestManualBootstrapIsNotRepeatedAfterAllDisksAreLost(t *testing.T) {
+func TestManualBootstrapHappensOnlyOnRequest(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var requested atomic.Bool
 		requested.Store(true)

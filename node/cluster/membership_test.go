@@ -85,7 +85,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 		leader := f.makeLeader("n1")
 		sent := s.node().follower.ownReport()
 		sent.Replica = true // as reported by earlier releases, which started with such settings
-		leader.reports.Put("n2", report.Received{Report: sent, At: time.Now()})
+		leader.reports.Put("n2", report.ReceivedReport{Report: sent, At: time.Now()})
 		o := leader.localOverview()
 		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 ||
 			!o.Nodes[i].Voter || o.Nodes[i].Replica {
@@ -144,7 +144,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 				return asked.Join(timeoutContext(t), peerrpc.Peer{Name: moved.name, Address: moved.address}, false)
 			},
 			"the leader": func() error {
-				return asked.changer.SendOnce(timeoutContext(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
+				return asked.changer.SendToLeaderOnce(timeoutContext(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
 			},
 		} {
 			err := join()
@@ -269,7 +269,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 }
 
 // Every node serves the leader's overview of all members.
-func TestEveryNodeServesClusterOverviewFromLeader(t *testing.T) {
+func TestEveryNodeServesLeadersOverview(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.Version = "v9" })
 		leader := f.waitSettled()
@@ -323,7 +323,7 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 		awaitLost := func(leaderless bool, names ...string) {
 			t.Helper()
 			testkit.Eventually(t, fmt.Sprint("lost: ", names), func() bool {
-				total, lost := n1.LostVoters()
+				total, lost := n1.UnreachableVoters()
 				slices.Sort(lost)
 				return total == 3 && slices.Equal(lost, names) && n1.Leaderless() == leaderless
 			})
@@ -335,7 +335,7 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		awaitLost(true, "n2", "n3")
 
-		// After a restart, LostVoters must list both nodes as soon as networkCause names them.
+		// After a restart, UnreachableVoters must list both nodes as soon as networkCause names them.
 		f.server("n1").crash(vfs.CrashCloneCfg{})
 		f.server("n1").start()
 		testkit.Eventually(t, "a cause that names both", func() bool {
@@ -345,7 +345,7 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 			cause := n1.networkCause()
 			return strings.Contains(cause, "n2") && strings.Contains(cause, "n3")
 		})
-		if _, lost := n1.LostVoters(); len(lost) != 2 {
+		if _, lost := n1.UnreachableVoters(); len(lost) != 2 {
 			t.Errorf("after a restart: lost %v, want n2 and n3", lost)
 		}
 	})
@@ -353,7 +353,7 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 
 // The cluster version is raised only when every member is known to support it. Any other member would stop at the
 // first command of the new version.
-func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
+func TestRaisingClusterVersionRequiresAllMembersToSupportIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.makeLeader("n1")
@@ -380,7 +380,7 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 		expectRefusal("n3 was never heard", state.MaxClusterVersion, "node n3 has not been heard from lately")
 
 		// Now n3 reports an old release. The report is dated an hour ahead, so that it does not expire during the test.
-		leader.reports.Put("n3", report.Received{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
+		leader.reports.Put("n3", report.ReceivedReport{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
 		expectRefusal("n3 is of old", state.MaxClusterVersion, "node n3 runs release of old, which supports cluster versions up to 0:")
 	})
 }
@@ -409,7 +409,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 
 // Joining an existing member succeeds only once that member is alive and votes. An operator who replaces disks one by
 // one relies on this before going on to the next disk.
-func TestJoinOfExistingMemberChecksItIsAlive(t *testing.T) {
+func TestRepeatedJoinRequiresLiveMember(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 1)

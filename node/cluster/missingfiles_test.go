@@ -66,7 +66,7 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 
 // The error for a missing or damaged state file names the directory and says what to do, which Pebble's own message
 // does not.
-func TestMissingStateFileErrorIncludesRecoveryAdvice(t *testing.T) {
+func TestErrorForMissingStateFileIncludesAdvice(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		_, op := newPassport()

@@ -260,7 +260,7 @@ type memLinks struct {
 	acceptsRaft func(from string) bool // nil if a test's wrapper hides GuardRaft
 }
 
-// GuardRaft implements peerrpc.RaftGuard.
+// GuardRaft implements peerrpc.RaftConnFilter.
 func (l *memLinks) GuardRaft(accepts func(from string) bool) { l.acceptsRaft = accepts }
 
 // disconnect takes the node off the network. The caller holds mu.

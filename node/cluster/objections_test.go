@@ -96,7 +96,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 			ws.servers[0].SetHandlerFunc(witness)
 			n = n.restart(t, ws.configure)
 			n.growLogPast(t, lostSize)
-			testkit.Eventually(t, "the objection is known", func() bool { return len(n.Objections()) == 1 })
+			testkit.Eventually(t, "the objection is known", func() bool { return len(n.WitnessObjections()) == 1 })
 
 			// The objection stays even when the witness is no longer configured.
 			n = n.restart(t, func(c *Config) {
@@ -131,15 +131,15 @@ func TestPublishingStopsWhenWitnessRejectsConsistencyProof(t *testing.T) {
 		n = n.restart(t, ws.configure)
 		published := n.st.Log().Published().Size
 		n.growLogPast(t, published)
-		if p := n.st.Log().Published(); p.Size != published || len(n.Objections()) != 1 {
-			t.Errorf("want one objection and no new checkpoint, got %v and:\n%s", n.Objections(), p.Note)
+		if p := n.st.Log().Published(); p.Size != published || len(n.WitnessObjections()) != 1 {
+			t.Errorf("want one objection and no new checkpoint, got %v and:\n%s", n.WitnessObjections(), p.Note)
 		}
 	})
 }
 
 // A witness that has seen a checkpoint which the log lacks raises an objection. No leader may then sign checkpoints until the
 // operator overrules the objection.
-func TestWitnessObjectionBlocksSigningUntilOperatorOverrules(t *testing.T) {
+func TestWitnessObjectionPreventsSigningUntilOverruled(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1) // the witnesses w0 and w1, and a quorum of one
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
@@ -149,7 +149,7 @@ func TestWitnessObjectionBlocksSigningUntilOperatorOverrules(t *testing.T) {
 		f.createPassports(first.cfg.Name, 1)
 		for _, name := range f.followers(first) {
 			testkit.Eventually(t, "each voter knows the objection", func() bool {
-				return len(f.server(name).node().Objections()) == 1
+				return len(f.server(name).node().WitnessObjections()) == 1
 			})
 		}
 
@@ -165,13 +165,13 @@ func TestWitnessObjectionBlocksSigningUntilOperatorOverrules(t *testing.T) {
 
 		// The leader signs again after the operator overrules w0's objection at a follower.
 		ws.servers[0].SetHandlerFunc(claimsLongerLog)
-		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
+		if err := second.OverruleObjection("w1"); !errors.Is(err, registry.NotFound) {
 			t.Errorf("overruling a witness without an objection: got %v, want NotFound", err)
 		}
 
 		for _, name := range f.followers(second) {
 			if name != first.cfg.Name {
-				if err := f.server(name).node().Overrule("w0"); err != nil {
+				if err := f.server(name).node().OverruleObjection("w0"); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -185,7 +185,7 @@ func TestWitnessObjectionBlocksSigningUntilOperatorOverrules(t *testing.T) {
 
 // An operator's overrule lasts only until the witness cosigns again. A later objection from the same witness, here in the second
 // iteration, stops publishing again.
-func TestOperatorOverruleExpiresWhenWitnessCosignsAgain(t *testing.T) {
+func TestOverrulingExpiresWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
@@ -206,7 +206,7 @@ func TestOperatorOverruleExpiresWhenWitnessCosignsAgain(t *testing.T) {
 			f.makeLeader(leader)
 			ws.servers[0].SetHandlerFunc(claimsLongerLog)
 			waitOnAllNodes("the objection stands", func(o logsigner.Objection) bool { return !o.Overruled })
-			if err := f.server("n3").node().Overrule("w0"); err != nil {
+			if err := f.server("n3").node().OverruleObjection("w0"); err != nil {
 				t.Fatal(err)
 			}
 			f.mustPublish()
@@ -279,7 +279,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 		ws.servers[0].SetHandlerFunc(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, fmt.Sprint(size), http.StatusConflict)
 		})))
-		testkit.Eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
+		testkit.Eventually(t, "the objection is known", func() bool { return len(f.leader().WitnessObjections()) == 1 })
 		if ws.signatures() > signed {
 			t.Errorf("%d checkpoints of a forked log were signed, want 0", ws.signatures()-signed)
 		}
@@ -295,7 +295,7 @@ func (f *fleet) waitForVote(name string) {
 			return false
 		}
 		_, index := n.data.CommittedMembers()
-		return index > publish.FoundingIndex && len(n.voters()) == 3 && !n.data.IsNonvoter(name)
+		return index > publish.BootstrapIndex && len(n.voters()) == 3 && !n.data.IsNonvoter(name)
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 
 // If a node fails while a write is in flight, the error must still say that the outcome is unknown, because the write may have
 // been stored. Only later writes are rejected with the node's fault as their cause.
-func TestNodeFailureDuringWriteReportsUnknownOutcome(t *testing.T) {
+func TestWriteOutcomeIsUnknownIfNodeFails(t *testing.T) {
 	for name, tc := range map[string]struct {
 		strike  func(*testing.T, *node)
 		refusal cause.Cause // expected cause for a write submitted after the fault
@@ -48,7 +48,7 @@ func TestNodeFailureDuringWriteReportsUnknownOutcome(t *testing.T) {
 	}
 }
 
-func TestMalformedLeaderReplyReportsUnknownWriteOutcome(t *testing.T) {
+func TestWriteOutcomeIsUnknownIfReplyIsMalformed(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		if err := n.writes.forwardFailed(peerrpc.DecodeReply([]byte{0xff}, new(submitReply))); cause.Of(err) != cause.OutcomeUnknown {

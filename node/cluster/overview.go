@@ -47,7 +47,7 @@ func (c *Cluster) leaderOverview(ctx context.Context) wire.Overview {
 	}
 
 	var overview wire.Overview
-	if err := c.others.Call(ctx, leader, peerrpc.MethodOverview, peerrpc.None{}, &overview); err != nil {
+	if err := c.others.Call(ctx, leader, peerrpc.MethodOverview, peerrpc.EmptyMessage{}, &overview); err != nil {
 		return c.localOverview()
 	}
 	c.addOutages(&overview)
@@ -73,7 +73,9 @@ func (c *Cluster) localOverview() wire.Overview {
 
 	// Ignore reports left over from earlier terms in which this node was the leader.
 	reports := c.reports.All()
-	maps.DeleteFunc(reports, func(_ string, r report.Received) bool { return !c.raft.IsLeader() || r.LeaderTerm != overview.Term })
+	maps.DeleteFunc(reports, func(_ string, r report.ReceivedReport) bool {
+		return !c.raft.IsLeader() || r.LeaderTerm != overview.Term
+	})
 
 	for _, member := range c.raft.Members().Servers {
 		node := c.describeMember(member, overview.Leader)
@@ -122,7 +124,7 @@ func (c *Cluster) describeMember(member raft.Server, leader string) wire.NodeSta
 }
 
 // addReport fills in the part of a member's status that comes from its report.
-func addReport(node *wire.NodeStatus, r report.Received, overview wire.Overview) {
+func addReport(node *wire.NodeStatus, r report.ReceivedReport, overview wire.Overview) {
 	age := time.Since(r.At)
 	node.Heard = new(age.Milliseconds()) // how long ago the member last reported
 	node.Version = r.Version

@@ -53,9 +53,9 @@ func (c *Cluster) networkCause() string {
 	return c.describeOutages(startup.VoterNames(c.raft.Members()), 0)
 }
 
-// PeerWarning names the members that have been unreachable for Config.ReportWait, and gives the reasons. The text contains no
+// UnreachablePeersWarning names the members that have been unreachable for Config.ReportWait, and gives the reasons. The text contains no
 // host names or paths. It is "" if all members are reachable, or if the fault is local.
-func (c *Cluster) PeerWarning() string {
+func (c *Cluster) UnreachablePeersWarning() string {
 	if c.cfg.NetFault() != nil {
 		return ""
 	}
@@ -67,9 +67,9 @@ func (c *Cluster) PeerWarning() string {
 	return c.describeOutages(names, c.cfg.ReportWait)
 }
 
-// LostVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. While this
+// UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. While this
 // node is too stale for bounded reads, it lists unreachable voters without that delay, as networkCause does.
-func (c *Cluster) LostVoters() (total int, lost []string) {
+func (c *Cluster) UnreachableVoters() (total int, lost []string) {
 	minimum := c.cfg.ReportWait
 	if c.freshness.checkBounded() != nil {
 		minimum = 0
@@ -90,9 +90,9 @@ func (c *Cluster) Leaderless() bool {
 	return c.raft.LeaderName() == "" && c.freshness.checkBounded() != nil
 }
 
-// SplitWarning returns a split-brain warning while a recovered cluster and nodes that the recovery dropped are both running and
+// SplitBrainWarning returns a split-brain warning while a recovered cluster and nodes that the recovery dropped are both running and
 // can reach each other. Otherwise it returns "". Both sides report the warning. The text contains no host names or paths.
-func (c *Cluster) SplitWarning() string { return c.others.SplitWarning() }
+func (c *Cluster) SplitBrainWarning() string { return c.others.SplitBrainWarning() }
 
 // LeftBehind reports whether this node is on the old side of a split brain: a recovered node has told it that the recovery
 // dropped it. Normally only a leader queries other nodes about this.

@@ -17,7 +17,7 @@ import (
 )
 
 // A node that cannot reach its peers tells clients the cause. Only the operator sees the peers' host names.
-func TestIsolatedNodeReportsCauseWithoutLeakingHostNames(t *testing.T) {
+func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const host = "private.example"
 		var cutOff atomic.Bool
@@ -65,7 +65,7 @@ func TestIsolatedNodeReportsCauseWithoutLeakingHostNames(t *testing.T) {
 		local.Set(nil)
 		cutOff.Store(false)
 		testkit.Eventually(t, "n3 is ready, without warnings", func() bool {
-			return n3.Ready() == nil && n3.PeerWarning() == "" && n3.FaultWarnings() == nil
+			return n3.Ready() == nil && n3.UnreachablePeersWarning() == "" && n3.FaultWarnings() == nil
 		})
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-func TestWriteIsDelayedForBatchingOnlyUnderLargeBacklog(t *testing.T) {
+func TestBatchingDelaysWritesOnlyUnderLoad(t *testing.T) {
 	tests := []struct {
 		name      string
 		expected  int

@@ -81,7 +81,7 @@ func (c *Cluster) probe(name string) error {
 	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.ReportWait/2)
 	defer cancel()
 
-	err := peerrpc.Call(ctx, c.others.Links, name, peerrpc.MethodConfirmLeadership, peerrpc.None{}, nil)
+	err := peerrpc.Call(ctx, c.others.Links, name, peerrpc.MethodConfirmLeadership, peerrpc.EmptyMessage{}, nil)
 	if unreached, ok := errors.AsType[*peerrpc.UnreachableError](err); ok {
 		return unreached.Cause
 	}

@@ -64,7 +64,7 @@ func TestLeaderChangesAndUnreachableMembersAreLogged(t *testing.T) {
 
 // A node that missed its own removal entry still believes that it is a voter, and all its pings are rejected. It must log that it
 // was removed, not that the members are unreachable.
-func TestRemovedNodeLogsNoNetworkFault(t *testing.T) {
+func TestRemovalIsNotLoggedAsNetworkFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitAllUp()
@@ -82,7 +82,7 @@ func TestRemovedNodeLogsNoNetworkFault(t *testing.T) {
 
 // The members' settings still list a removed founder, so they accept its connections and reject only its Raft messages. They log
 // this at INFO, and warn only if the messages continue.
-func TestRemovedFounderCausesWarningOnlyIfItKeepsSendingRPCs(t *testing.T) {
+func TestMembersWarnIfRemovedFounderKeepsCalling(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitAllUp()

@@ -37,7 +37,7 @@ func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 
 // Linearizable reads share a round in which the leader confirms its leadership. A read must not join a round that has begun,
 // because that confirmation may be older than the read.
-func TestReadCannotJoinLeaderConfirmationInProgress(t *testing.T) {
+func TestReadDoesNotReuseRunningLeadershipCheck(t *testing.T) {
 	t.Parallel()
 	r := newReadRounds()
 	first, second := r.join(), r.join()
@@ -113,7 +113,7 @@ func TestCloseUnblocksWaitIndex(t *testing.T) {
 
 // The test makes the node's record of its leadership one term older than Raft's term. Linearizable reads and writes must
 // then fail. Reads with bounded staleness still work, because the node is the only voter.
-func TestStaleLeaderTermRejectsWritesAndLinearizableReads(t *testing.T) {
+func TestLeaderWithStaleTermRejectsWritesAndLinearizableReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error
@@ -140,7 +140,7 @@ func TestStaleLeaderTermRejectsWritesAndLinearizableReads(t *testing.T) {
 
 // The cluster must settle, and so serve bounded reads, with the longest allowed lease. With a longer lease, no node would ever
 // serve them.
-func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
+func TestBoundedReadsWorkWithLongestLease(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.ElectionTimeout = MaxLeaseTimeout

@@ -135,7 +135,7 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	}
 
 	var reply readIndexReply
-	err := r.others.Call(ctx, leader, peerrpc.MethodReadIndex, peerrpc.None{}, &reply)
+	err := r.others.Call(ctx, leader, peerrpc.MethodReadIndex, peerrpc.EmptyMessage{}, &reply)
 	if err == nil {
 		return reply.Index, nil
 	}
@@ -151,7 +151,7 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 }
 
 // handleReadIndex serves a follower's askLeader. The request shares a round with the leader's own readers.
-func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.None) (readIndexReply, error) {
+func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.EmptyMessage) (readIndexReply, error) {
 	if r.leadership.Leading() == nil {
 		return readIndexReply{}, r.leadership.Explain(peerrpc.ErrNoLeader)
 	}

@@ -40,7 +40,7 @@ func (n *node) requestAdmission(t testing.TB, name string, d time.Duration) erro
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
-	return n.callAs(ctx, name, peerrpc.MethodAdmit, peerrpc.None{})
+	return n.callAs(ctx, name, peerrpc.MethodAdmit, peerrpc.EmptyMessage{})
 }
 
 // votes reports whether the named node is a voter in n's Raft configuration.
@@ -225,16 +225,16 @@ func TestRPCsFromRemovedNodeAreRejected(t *testing.T) {
 			request any
 		}{
 			{peerrpc.MethodFollowerReport, report.Report{Term: leader.raft.CurrentTerm(), LastIndex: leader.AppliedIndex(), Clock: leader.clocks.Now()}},
-			{peerrpc.MethodReadIndex, peerrpc.None{}},
+			{peerrpc.MethodReadIndex, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
-			{peerrpc.MethodOverview, peerrpc.None{}},
+			{peerrpc.MethodOverview, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodCheck, maintenance.CheckRequest{}},
 			{peerrpc.MethodStateHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
-			{peerrpc.MethodConfirmLeadership, peerrpc.None{}},
+			{peerrpc.MethodConfirmLeadership, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodOfferSnapshot, offerRequest{}},
-			{peerrpc.MethodAdmit, peerrpc.None{}},
+			{peerrpc.MethodAdmit, peerrpc.EmptyMessage{}},
 		} {
 			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil ||
 				!strings.Contains(err.Error(), "is not a member") {
@@ -242,7 +242,7 @@ func TestRPCsFromRemovedNodeAreRejected(t *testing.T) {
 			}
 		}
 
-		if err := leader.callAs(timeoutContext(t), gone, peerrpc.MethodHello, peerrpc.None{}); err != nil {
+		if err := leader.callAs(timeoutContext(t), gone, peerrpc.MethodHello, peerrpc.EmptyMessage{}); err != nil {
 			t.Errorf("hello by a removed node: got %v, want nil", err)
 		}
 
@@ -272,7 +272,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeRemove, Name: others[1]}},
 			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
-			{peerrpc.MethodAdmit, peerrpc.None{}},
+			{peerrpc.MethodAdmit, peerrpc.EmptyMessage{}},
 		} {
 			_ = leader.changer.Changing.Acquire(context.Background(), 1) // another change is in flight
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
@@ -311,7 +311,7 @@ func (a waitingContext) Done() <-chan struct{} {
 
 // Admit fails if the leader is deposed and re-elected while Admit waits for its lock. If Admit returned the earlier term, the
 // admitted node could follow the stale leaders of the terms in between.
-func TestNodeAdmissionFailsIfLeaderTermChangesMeanwhile(t *testing.T) {
+func TestAdmissionFailsIfTermChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")

@@ -12,7 +12,7 @@ import (
 
 // A deposed leader's staleness keeps growing while a write to its Raft log hangs. Raft's main loop is blocked and cannot step
 // down, so trusting Raft's role would report old data as fresh.
-func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
+func TestStalenessGrowsWhileDeposedLeaderHangs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.waitSettled()

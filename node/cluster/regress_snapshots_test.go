@@ -201,7 +201,7 @@ const partialSnapshotBytes = 257 << 10
 // A node stops waiting for a snapshot whose sender has stalled, so that a new leader can be elected. Raft receives a
 // snapshot in its main loop, and cannot vote meanwhile. This also holds for a receiver that is a candidate when the
 // snapshot arrives.
-func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
+func TestLeaderIsReplacedIfItsSnapshotStalls(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name      string
@@ -238,7 +238,7 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 
 // Raft rejects a snapshot from an earlier term, but still drains the stream in its main loop. If the sender stalls, the receiver
 // must nevertheless keep applying new writes.
-func TestStalledSnapshotOfDeposedLeaderDoesNotBlockReceiver(t *testing.T) {
+func TestDeposedLeaderCannotBlockSnapshotReceiver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, stall := startWithStalledSender(t, partialSnapshotBytes)
 		names := f.followers(f.waitAllUp())

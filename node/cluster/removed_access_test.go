@@ -90,7 +90,7 @@ func TestHelloRepliesFromRemovedFounderAreIgnored(t *testing.T) {
 }
 
 // n4 misses the removal of n3, and still lists n3 as a voter. Its hello reply must not make n1 trust n3 again.
-func TestStaleVoterListDoesNotRestoreTrustInRemovedNode(t *testing.T) {
+func TestRemovedNodeStaysUntrustedDespiteStaleVoterList(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, nil)
 		n1 := f.makeLeader("n1")
@@ -105,7 +105,7 @@ func TestStaleVoterListDoesNotRestoreTrustInRemovedNode(t *testing.T) {
 	})
 }
 
-func TestPartitionedNodeAcceptsLeaderWhoseRejoinItMissed(t *testing.T) {
+func TestNodeAcceptsLeaderThatRejoinedDuringPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, nil)
 		n1 := f.makeLeader("n1")
@@ -151,7 +151,7 @@ func TestRestartedReplicaFindsNewLeaderFromItsSettings(t *testing.T) {
 	})
 }
 
-func TestLeaderLogsRequesterOfMembershipChange(t *testing.T) {
+func TestMembershipChangeIsLoggedWithItsRequester(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var log operatorMessages
 		f := startCluster(t, 3, func(_ string, c *Config) { c.onEvent = log.add })

@@ -61,7 +61,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	}
 
 	f.data.HighWaterMarks.Merge(reply.HighWaterMarks)
-	f.others.AdoptSplitWarning(reply.SplitWarning)
+	f.others.SetLeaderSplitBrainWarning(reply.SplitWarning)
 	f.retention.RecordPeerIndex(leader, reply.KeepFrom)
 	if reply.Term < f.raft.CurrentTerm() {
 		return
@@ -79,7 +79,7 @@ func (f *follower) ownReport() report.Report {
 	last, lastTerm := f.data.LastEntry()
 
 	// Read the applied index before assessing health, because some checks depend on the state. When the leader promotes a
-	// nonvoter, it assumes that the checks ran at or after the reported index (membership.Eligibility).
+	// nonvoter, it assumes that the checks ran at or after the reported index (membership.VoterEligibility).
 	applied := f.machine.Applied()
 	assessment := f.health.Assess()
 	faults := assessment.AllFaults()
@@ -99,13 +99,13 @@ func (f *follower) ownReport() report.Report {
 		ClockWarning:      f.clocks.WarningText(),
 		Health:            faults.Grade(),
 		Faults:            faults,
-		Recovered:         assessment.Recovered(),
+		Recovered:         assessment.HasOnlyClearedFaults(),
 		SlowAbilities:     f.health.SlowAbilities(),
 		UnloggedEntries:   f.data.State.PendingBackfill(),
 		Settings:          f.leaderSettings(),
 		KeepFrom:          f.retention.LocalRetainIndex(),
 
-		RefusesSnapshot: f.health.Storage.SnapshotRefusal() != nil,
+		RefusesSnapshot: f.health.Storage.LastSnapshotSpaceError() != nil,
 		Stale:           f.freshness.checkBounded() != nil,
 		OnlyBehind:      assessment.OnlyBehind,
 	}
@@ -146,7 +146,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	f.retention.RecordPeerIndex(from, r.KeepFrom)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
-	f.reports.Put(from, report.Received{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
+	f.reports.Put(from, report.ReceivedReport{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
 		ClockAhead: clockAhead, Skew: now.Skew()})
 
 	term := f.leadership.Leading()

@@ -248,7 +248,7 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 
 // The Raft log can grow far beyond its size limit while a snapshot is sent. After truncation its file is then mostly free pages,
 // and must be rewritten to reclaim the space.
-func TestRaftLogFileWithMostlyFreePagesIsCompacted(t *testing.T) {
+func TestMostlyEmptyRaftLogIsCompacted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		p, op := newPassport()
@@ -279,7 +279,7 @@ func TestRaftLogFileWithMostlyFreePagesIsCompacted(t *testing.T) {
 
 // A node refuses to start if its Raft log does not continue where its state ends. In each case, the arguments of store are the
 // first index, the last index and the term.
-func TestStartupRejectsRaftLogThatDoesNotMatchState(t *testing.T) {
+func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name    string

@@ -53,7 +53,7 @@ func (s *server) restore(ctx context.Context, r io.Reader) error {
 
 // A restore that omits a write shifts all later log positions. The old and new timelines therefore share only the entries before
 // the omitted write, and a cursor past that point would refer to a different entry.
-func TestRestoredTimelineDivergesAtFirstOmittedWrite(t *testing.T) {
+func TestTimelinesDivergeWhereRestoreOmitsWrite(t *testing.T) {
 	t.Parallel()
 	runInBubble(t, "restore", func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -61,10 +61,10 @@ func TestRestoredTimelineDivergesAtFirstOmittedWrite(t *testing.T) {
 		data := f.backup()
 		f.halt()
 
-		var shared fsm.Prefix
+		var shared fsm.HistoryPrefix
 		var ended uint64
 		leaveOut := func(draft *fsm.Draft, h archive.Header) error {
-			shared = fsm.Prefix{Position: h.Position - 3, Index: h.Index - 3}
+			shared = fsm.HistoryPrefix{Position: h.Position - 3, Index: h.Index - 3}
 			draft.SharedPrefix = &shared
 			ended = draft.Timelines().Current().Number
 			return nil
@@ -90,7 +90,7 @@ func TestRestoredTimelineDivergesAtFirstOmittedWrite(t *testing.T) {
 }
 
 // An online backup can be restored to a cluster of one node or of three.
-func TestBackupRestoresToOneOrThreeNodes(t *testing.T) {
+func TestBackupCanBeRestoredToOneOrThreeNodes(t *testing.T) {
 	t.Parallel()
 	for _, count := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(count), func(t *testing.T) {

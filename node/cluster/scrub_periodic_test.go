@@ -104,7 +104,7 @@ func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 
 // An erasure scrub truncates the Raft log, but a follower that is down for less than one scrub period can still catch up without
 // a snapshot.
-func TestErasureScrubKeepsRaftLogForBrieflyStoppedFollower(t *testing.T) {
+func TestScrubKeepsEntriesForLaggingFollower(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, withScrubbing)
 		f.makeLeader("n1")
@@ -121,7 +121,7 @@ func TestErasureScrubKeepsRaftLogForBrieflyStoppedFollower(t *testing.T) {
 		if first := f.leader().logFirst(); first <= 1 {
 			t.Errorf("the log begins at %d: no scrub has run", first)
 		}
-		if _, _, installed := f.server("n3").node().data.StateDir.InstalledAt(); installed {
+		if _, _, installed := f.server("n3").node().data.StateDir.InstalledIndexAndTerm(); installed {
 			t.Error("n3 needed a snapshot")
 		}
 	})
@@ -129,7 +129,7 @@ func TestErasureScrubKeepsRaftLogForBrieflyStoppedFollower(t *testing.T) {
 
 // An open backup pins a snapshot that contains erased data. The erasure scrub's error must name that backup, and the snapshot
 // must be removed before the EraseWithin deadline.
-func TestBackupHoldingErasedDataIsReportedAndExpires(t *testing.T) {
+func TestOpenBackupCannotRetainErasedDataForever(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, withScrubbing)
 		p := f.closedPassport()
@@ -191,7 +191,7 @@ func TestErasureScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 
 // Erasure scrubs keep the Raft log entries that follow a backup's index while the backup is open, and for a short time after it
 // is closed.
-func TestErasureScrubKeepsRaftEntriesNewerThanOpenBackup(t *testing.T) {
+func TestScrubKeepsEntriesNewerThanOpenBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, withScrubbing)
 		n := f.leader()

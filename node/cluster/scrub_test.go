@@ -137,7 +137,7 @@ func TestErasureScrubPreservesRaftStableStore(t *testing.T) {
 func (n *node) valuesInFile(t *testing.T) map[string]string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), raftlog.FileName)
-	err := n.data.Log.Exclusively(func() error {
+	err := n.data.Log.RunExclusively(func() error {
 		text, err := os.ReadFile(n.data.Log.Path())
 		return errors.Join(err, os.WriteFile(path, text, 0o600))
 	})

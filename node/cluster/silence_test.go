@@ -38,7 +38,7 @@ func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 }
 
 // CompareStates waits for a node that scans slowly, but gives up on a node that has not responded for 20 s.
-func TestStateCheckWaitsForSlowNodeButNotUnresponsiveNode(t *testing.T) {
+func TestStateCheckWaitsOnlyForResponsiveNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Hour
@@ -92,7 +92,7 @@ func TestJoinFailsWhenNewNodeStopsResponding(t *testing.T) {
 
 // The joining node has the wrong checkpoint key, and the caller's deadline expires before Join would fail for that reason. The
 // error must still mention the key.
-func TestJoinTimeoutErrorMentionsWrongCheckpointKey(t *testing.T) {
+func TestTimedOutJoinMentionsWrongCheckpointKey(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 1, 1, false, nil)
 		leader := f.waitAllUp()

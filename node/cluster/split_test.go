@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-func TestSplitBrainIsReportedOnBothSidesUntilOneStops(t *testing.T) {
+func TestSplitBrainIsReportedOnBothSides(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, _ := recoveredTooSoon(t)
 		for _, name := range []string{"n1", "n2", "n3"} {
 			testkit.Eventually(t, name+" reports the split, and stays ready", func() bool {
 				n := f.server(name).node()
-				return n != nil && n.Ready() == nil && strings.Contains(n.SplitWarning(), "n1 was recovered without")
+				return n != nil && n.Ready() == nil && strings.Contains(n.SplitBrainWarning(), "n1 was recovered without")
 			})
 		}
 
@@ -30,7 +30,7 @@ func TestSplitBrainIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 		f.server("n2").halt()
 		f.server("n3").halt()
 		n1 := f.server("n1").node()
-		testkit.Eventually(t, "the warning ends", func() bool { return n1.SplitWarning() == "" })
+		testkit.Eventually(t, "the warning ends", func() bool { return n1.SplitBrainWarning() == "" })
 
 		for sender, test := range map[string]struct {
 			hello startup.HelloRequest
@@ -41,7 +41,7 @@ func TestSplitBrainIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 			"a node with an unknown term": {startup.HelloRequest{HasRun: true}, false},
 			"a node that was left behind": {startup.HelloRequest{HasRun: true, Term: 2}, true},
 		} {
-			if got := n1.others.DetectSplit("n2", test.hello); got != test.split {
+			if got := n1.others.DetectSplitBrain("n2", test.hello); got != test.split {
 				t.Errorf("a hello from %s shows a split: got %t, want %t", sender, got, test.split)
 			}
 		}
@@ -49,7 +49,7 @@ func TestSplitBrainIsReportedOnBothSidesUntilOneStops(t *testing.T) {
 	})
 }
 
-func TestHelloReplyToFormerMemberLeaksNoClusterDetails(t *testing.T) {
+func TestClusterDetailsAreHiddenFromFormerMember(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		f.createPassports("n1", 1)
@@ -88,7 +88,7 @@ func TestSplitBrainClaimFromRemovedNodeIsIgnored(t *testing.T) {
 		if !answer.Hello.LeftBehind || answer.Err == nil {
 			t.Errorf("got %+v, want the claim, and an error for the missing status", answer)
 		}
-		if got := n1.SplitWarning(); got != "" {
+		if got := n1.SplitBrainWarning(); got != "" {
 			t.Errorf("got the warning %q, want none", got)
 		}
 	})

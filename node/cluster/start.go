@@ -81,7 +81,7 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 // only the startup.
 //
 // stateDir says where st is stored. When a snapshot from another node was installed there, Done is closed and Err is
-// fsm.ErrReplaced: close the Cluster and the Store, and open both again.
+// fsm.ErrStateReplaced: close the Cluster and the Store, and open both again.
 func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, log *slog.Logger) (*Cluster, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -133,9 +133,9 @@ func newReporter(log *slog.Logger, onEvent func(what string)) event.Reporter {
 }
 
 // startNode starts Raft and the background loops.
-func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch *clock.Watch, log *slog.Logger) (*Cluster, error) {
+func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode, watch *clock.Watch, log *slog.Logger) (*Cluster, error) {
 	c := newCluster(cfg, life, ready, watch)
-	_, _, diverged, err := c.data.Divergence()
+	_, _, diverged, err := c.data.DivergencePoint()
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +163,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 	}
 	c.raft.Set(instance)
 	c.startBackupCheck(logEnd, ready.MayParticipate)
-	c.others.SetPhase(c.raft.Members, c.dispatch) // from here on, dispatch serves RPCs from other nodes
+	c.others.SetHandlers(c.raft.Members, c.dispatch) // from here on, dispatch serves RPCs from other nodes
 
 	c.startLocalLoops(filter)
 	if !c.others.Alone() {
@@ -184,7 +184,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.Ready, watch
 	return c, nil
 }
 
-func openTransport(name string, others *startup.Peers, accepts func(from string) bool) (*transport.Base, error) {
+func openTransport(name string, others *startup.Peers, accepts func(from string) bool) (*transport.Unfiltered, error) {
 	if others.Alone() {
 		return transport.NewLoopback(name), nil
 	}
@@ -247,7 +247,7 @@ func (c *Cluster) disconnectOnFailure() {
 		return
 	}
 
-	if errors.Is(c.life.Err(), fsm.ErrReplaced) {
+	if errors.Is(c.life.Err(), fsm.ErrStateReplaced) {
 		return // Raft must still reply to the snapshot's sender
 	}
 	_ = c.transport.Close()

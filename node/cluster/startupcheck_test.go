@@ -16,7 +16,7 @@ import (
 
 // At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but must still count toward a
 // majority with n1. Otherwise no leader could be elected.
-func TestFounderWithEmptyRaftLogCountsTowardStartupQuorum(t *testing.T) {
+func TestStartupQuorumIncludesFounderWithoutData(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		for _, other := range []string{"n1", "n2"} {
@@ -40,7 +40,7 @@ func TestFounderWithEmptyRaftLogCountsTowardStartupQuorum(t *testing.T) {
 
 // A node that was down while most voters were replaced must query the current voters at startup. If it waited for a majority of
 // the former voters, it would never start.
-func TestStartupCheckQueriesCurrentVotersNotRemovedOnes(t *testing.T) {
+func TestStartupCheckUsesCurrentVoters(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()

@@ -106,7 +106,7 @@ func (c *Cluster) Status() Status {
 		LogStalled:    c.data.Log.StallDuration(),
 		FreeDiskBytes: c.writes.space.Free(),
 
-		ErasurePending: c.scrubber.PendingAge(),
+		ErasurePending: c.scrubber.OldestErasureAge(),
 
 		Batches:  proposer.batches.Load(),
 		Commands: proposer.commands.Load(),
@@ -115,7 +115,7 @@ func (c *Cluster) Status() Status {
 		HealthFaults:           c.health.Assess().AllFaults(),
 		LeaderChanges:          c.follower.leaderChanges.Load(),
 		UnhealthyStepDowns:     c.stepDown.Count(),
-		UnwitnessedCheckpoints: c.publisher.Cosigner.UnwitnessedCount(),
+		UnwitnessedCheckpoints: c.publisher.Cosigner.UnwitnessedCheckpointCount(),
 		Forwarded:              c.writes.forwarded.Load(),
 		ForwardErrors:          c.writes.forwardErrors.Load(),
 		Pauses:                 c.follower.pauses.Load(),
@@ -179,7 +179,7 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{c.self.RemovedError()}
 	}
 	if err := c.life.Err(); err != nil {
-		return []error{errtext.Private(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLog(err)), err.Error())}
+		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLogHint(err)), err.Error())}
 	}
 
 	// The variable "named" holds the ability that err already covers. The loop below skips that ability's fault, which would only
@@ -210,7 +210,7 @@ func (c *Cluster) NotReadyReasons() []error {
 
 func (c *Cluster) checkServesReads() error {
 	if err := c.data.State.CorruptionError(); err != nil {
-		return errtext.Private(cause.FileDamaged.Errorf("a file of the state is damaged: restore a backup"), err.Error())
+		return errtext.AddPrivateDetails(cause.FileDamaged.Errorf("a file of the state is damaged: restore a backup"), err.Error())
 	}
 	if err := c.backupCheck.err(); err != nil {
 		return err

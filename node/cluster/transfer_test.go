@@ -58,7 +58,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 
 // Erasure scrubs truncate the Raft log. While a node is receiving a snapshot, they must keep the entries that follow the
 // snapshot, even after a leader change. Otherwise the node would need a second snapshot.
-func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
+func TestJoiningNodeNeedsOnlyOneSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startPausedTransfer(t, withScrubbing)
 		f.keepErasing(3 * scrubPeriod)
@@ -97,7 +97,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 }
 
 // A snapshot transfer that never ends may delay an erasure scrub only until the EraseWithin deadline.
-func TestStalledSnapshotTransferDoesNotDelayErasurePastDeadline(t *testing.T) {
+func TestErasureMeetsDeadlineDespiteStalledSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const deadline = 3 * scrubPeriod
 		f := startPausedTransfer(t, func(_ string, c *Config) {

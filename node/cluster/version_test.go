@@ -44,7 +44,7 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 
 // A node whose release does not support the cluster version cannot join, because it would stop at the first entry that it had to
 // apply.
-func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
+func TestOutdatedReleaseCannotJoin(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.Net = otherRelease{c.Net, startup.HelloReply{MaxClusterVersion: 0, Version: "of old"}}
@@ -64,7 +64,7 @@ func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 
 // A member without data does not start if its release is too old for the cluster version. Once admitted, it could not
 // apply the log.
-func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
+func TestOutdatedReleaseDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n4" {

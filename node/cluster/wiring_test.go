@@ -28,7 +28,7 @@ func rewire(c *Config, changes ...func(*wiring)) {
 }
 
 // withoutLogGuard removes the safety checks that wrap the Raft log.
-func withoutLogGuard(w *wiring) { w.log = w.log.(*raftlog.Guarded).Log }
+func withoutLogGuard(w *wiring) { w.log = w.log.(*raftlog.GuardedLog).Log }
 
 // withoutSnapshotFlush makes Raft's snapshots skip the flush of the state.
 func withoutSnapshotFlush(w *wiring) { w.machine = lazyMachine{w.machine.(raft.BatchingFSM)} }

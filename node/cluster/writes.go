@@ -63,7 +63,7 @@ type validateFunc func(now registry.Millis) (p state.Proposal, known *state.Resu
 func (w *writes) signedSubmission(object registry.Signed) submission {
 	op, isOperation := object.(*registry.Operation)
 	return submission{
-		kind:          state.CommandFor(object),
+		kind:          state.CommandTypeOf(object),
 		bytes:         object.Bytes,
 		priority:      priorityOf(object),
 		alwaysInvalid: isOperation && op.Hopeless() != nil, // a create whose signature does not match its own keys

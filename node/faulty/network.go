@@ -39,9 +39,9 @@ func (l selfConfirmedLinks) Call(ctx context.Context, name, method string, reque
 	return l.Links.Call(ctx, name, method, request)
 }
 
-// Probe implements peerrpc.Prober.
+// Probe implements peerrpc.AddressCaller.
 func (l selfConfirmedLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
-	return l.Links.(peerrpc.Prober).Probe(ctx, name, address, method, request)
+	return l.Links.(peerrpc.AddressCaller).Probe(ctx, name, address, method, request)
 }
 
 // Interrupt implements peerrpc.Interrupter.

@@ -70,7 +70,7 @@ func skipLogSync(c *cluster.Config) {
 // skipStateFlush lets Raft truncate its log without flushing the state to disk first.
 func skipStateFlush(c *cluster.Config) {
 	c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, trans raft.Transport) (*raft.Raft, error) {
-		return cluster.StartRaft(conf, lazyMachine{machine.(raft.BatchingFSM)}, log.(*raftlog.Guarded).Log, stable, snaps, trans)
+		return cluster.StartRaft(conf, lazyMachine{machine.(raft.BatchingFSM)}, log.(*raftlog.GuardedLog).Log, stable, snaps, trans)
 	}
 }
 

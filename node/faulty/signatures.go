@@ -22,13 +22,13 @@ func corruptSignatures(path string) func(*cluster.Config) {
 		c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore,
 			trans raft.Transport) (*raft.Raft, error) {
 			// Omit the usual entry cache, so that followers receive the corrupted entries from the Raft log.
-			return raft.NewRaft(conf, machine, corruptingLog{log.(*raftlog.Guarded), path}, stable, snaps, trans)
+			return raft.NewRaft(conf, machine, corruptingLog{log.(*raftlog.GuardedLog), path}, stable, snaps, trans)
 		}
 	}
 }
 
 type corruptingLog struct {
-	*raftlog.Guarded
+	*raftlog.GuardedLog
 	path string
 }
 
@@ -55,5 +55,5 @@ func (l corruptingLog) StoreLogs(entries []*raft.Log) error {
 		}
 		entries[i] = &logged
 	}
-	return l.Guarded.StoreLogs(entries)
+	return l.GuardedLog.StoreLogs(entries)
 }

@@ -15,14 +15,14 @@ type Draft struct {
 
 	// SharedPrefix is the part of the history that matches the original registry's. The caller sets it when it applies entries
 	// that differ from the original. It is nil if nothing differs.
-	SharedPrefix *Prefix
+	SharedPrefix *HistoryPrefix
 
 	dir     string
 	options state.Options
 }
 
-// Prefix is the beginning of a registry's history: the log entries before Position, and the Raft entries up to Index.
-type Prefix struct{ Position, Index uint64 }
+// HistoryPrefix is the beginning of a registry's history: the log entries before Position, and the Raft entries up to Index.
+type HistoryPrefix struct{ Position, Index uint64 }
 
 // OpenDraft opens the state in dir. o.FS must be set.
 func OpenDraft(dir string, o state.Options) (*Draft, error) {

@@ -155,14 +155,14 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 		return fmt.Errorf("cannot install another node's state: %w", err)
 	}
 
-	m.failed = ErrReplaced
+	m.failed = ErrStateReplaced
 	m.node.Replaced()
 	return nil
 }
 
-// ErrReplaced is the error of a Cluster that has stopped because a snapshot was installed. The caller closes the Cluster
+// ErrStateReplaced is the error of a Cluster that has stopped because a snapshot was installed. The caller closes the Cluster
 // and its Store, and reopens both at once.
-var ErrReplaced = errors.New("this node's state was replaced by another node's state")
+var ErrStateReplaced = errors.New("this node's state was replaced by another node's state")
 
 // unwrap returns the reader that Snapshots.Open returned. Raft wraps it to count the bytes read.
 func unwrap(r io.ReadCloser) io.ReadCloser {

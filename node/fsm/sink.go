@@ -70,12 +70,12 @@ func (s *sink) startReceiving() error {
 
 	s.name = d.newName(s.index, s.term)
 	s.partial = d.trackIncoming(s.name + partial)
-	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: ReceiveReserve}, nil)
+	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: SnapshotDiskReserve}, nil)
 	return nil
 }
 
-// ReceiveReserve is how many bytes of disk space must stay free when a snapshot is received.
-const ReceiveReserve = 64 << 20
+// SnapshotDiskReserve is how many bytes of disk space must stay free when a snapshot is received.
+const SnapshotDiskReserve = 64 << 20
 
 // Cancel implements raft.SnapshotSink.
 func (s *sink) Cancel() error {

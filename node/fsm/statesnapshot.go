@@ -30,7 +30,7 @@ func (s *sentSnapshot) Close() error {
 	}
 	s.closed = true
 
-	s.snaps.KeepLogFor(keepLogAfterSend)
+	s.snaps.KeepRaftLogFor(keepLogAfterSend)
 	s.snaps.sending.Add(-1)
 	return s.StateSnapshot.Close()
 }
@@ -115,9 +115,9 @@ func describe(h *archive.Header, st *state.Store) {
 	}
 }
 
-// VerifyCopy detects corruption on disk. It takes a snapshot of st, reads all of its rows, and checks them against the state's
+// VerifyStateOnDisk detects corruption on disk. It takes a snapshot of st, reads all of its rows, and checks them against the state's
 // stored content hash. It does not block writes to st. If d is nil, there is no directory for a snapshot, so it reads st itself.
-func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
+func (d *Dir) VerifyStateOnDisk(ctx context.Context, st *state.Store) error {
 	if d == nil {
 		return st.VerifyContent(ctx)
 	}

@@ -31,8 +31,8 @@ func TestFailedSnapshotRemovalIsRetried(t *testing.T) {
 	}
 	defer st.Close()
 
-	// VerifyCopy takes a temporary snapshot, which it then fails to remove.
-	if err := d.VerifyCopy(t.Context(), st); err != nil {
+	// VerifyStateOnDisk takes a temporary snapshot, which it then fails to remove.
+	if err := d.VerifyStateOnDisk(t.Context(), st); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := d.ExpireSnapshots(0, time.Hour); !errors.Is(err, syscall.EPERM) || len(d.Snapshots()) != 1 {

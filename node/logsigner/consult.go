@@ -19,8 +19,8 @@ import (
 // witnesses whether they have cosigned a checkpoint that its own log does not contain. If so, the registry has lost entries, and
 // signing would fork the log. A witness's report of such a checkpoint is called an objection.
 
-// Consultation is the input of Witnesses.Consult.
-type Consultation struct {
+// LogConfirmationRequest is the input of Witnesses.ConfirmLogIsCurrent.
+type LogConfirmationRequest struct {
 	Next          proof.Checkpoint // the checkpoint that the leader wants to sign
 	MaxSignedSize int64            // the largest size that an earlier leader can have signed
 	Published     string           // the last signed checkpoint of the same origin; empty if there is none
@@ -39,7 +39,7 @@ type Consultation struct {
 // ErrWitnessAhead means that a witness holds a checkpoint, signed with the log's key, which this node's log does not contain.
 var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks")
 
-// Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That detects a
+// ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That detects a
 // registry whose disks were all rolled back, before it signs a fork.
 //
 // If the trust file has two quorums, Consult always requires the first: if either were enough, two signers could each satisfy a
@@ -49,7 +49,7 @@ var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrWitnessAhead, in this and later
 // calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are added to
 // Objections, which the caller must check before it signs.
-func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
+func (ws *Witnesses) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationRequest) error {
 	type answer struct {
 		name string
 		err  error
@@ -59,7 +59,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	answers := make(chan answer, len(all))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	pending := Round{trust: ws.trust, began: time.Now(), working: map[string]time.Duration{}}
+	pending := CosigningRound{trust: ws.trust, began: time.Now(), working: map[string]time.Duration{}}
 	for _, w := range all {
 		pending.working[w.Name] = time.Duration(ws.states[w.Name].secondQuorumTimeout.Load())
 		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
@@ -104,9 +104,9 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	return nil
 }
 
-// InheritFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
+// CopyStateFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
 // presented, and the Retry-After pauses. before is the client that ws replaces, and can be nil.
-func (ws *Witnesses) InheritFrom(before *Witnesses) {
+func (ws *Witnesses) CopyStateFrom(before *Witnesses) {
 	if before == nil {
 		return
 	}
@@ -119,9 +119,9 @@ func (ws *Witnesses) InheritFrom(before *Witnesses) {
 	}
 }
 
-// Resume initializes the witnesses' state from the last published checkpoint, which another leader may have collected. It treats
+// InitFromCheckpoint initializes the witnesses' state from the last published checkpoint, which another leader may have collected. It treats
 // that checkpoint's cosigners as working, and the other witnesses as down. Call it before the first request.
-func (ws *Witnesses) Resume(published proof.Checkpoint) {
+func (ws *Witnesses) InitFromCheckpoint(published proof.Checkpoint) {
 	for name, cosigned := range Cosigners(ws.trust, published) {
 		ws.states[name].secondQuorumTimeout.Store(0)
 		if cosigned {
@@ -135,7 +135,7 @@ func (ws *Witnesses) Resume(published proof.Checkpoint) {
 const objectionGrace = time.Second
 
 // lacks reports whether the checkpoint c is missing from the log. If there is an error, the result is meaningless.
-func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
+func (q LogConfirmationRequest) lacks(c proof.Checkpoint) (bool, error) {
 	if c.Size > q.Next.Size {
 		return true, nil
 	}
@@ -151,7 +151,7 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 
 // consult queries one witness for its size. In parallel it reads the witness's monitoring endpoint, which serves the last
 // cosigned checkpoint. That endpoint is optional and may lag, so it can only raise an objection, and never confirms the log.
-func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
+func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
 	latest := make(chan error, 1)
 	ws.work.Go(func() { latest <- ws.checkLatest(ctx, w, q) })
 
@@ -166,7 +166,7 @@ func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultatio
 
 // checkLatest returns an error if the monitoring endpoint of a witness shows a checkpoint that the log does not contain,
 // or if the log cannot be read for the comparison.
-func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q Consultation) error {
+func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
 	c, ok := ws.fetchLatest(ctx, w, q.Next.Origin)
 	if !ok {
 		return nil
@@ -217,7 +217,7 @@ func (ws *Witnesses) fetchLatest(ctx context.Context, w proof.Witness, origin st
 
 // askSize finds out which size a witness has cosigned, and checks it against the log. It submits an earlier checkpoint with an
 // old size of 0, to which a witness must respond with its actual size (status 409 in C2SP tlog-witness).
-func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultation) (err error) {
+func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q LogConfirmationRequest) (err error) {
 	for _, signed := range []string{q.Published, q.Empty} {
 		if signed == "" {
 			continue
@@ -247,7 +247,7 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 }
 
 // neverSigned reports whether no leader of this log can have signed a checkpoint of this size.
-func (q Consultation) neverSigned(size int64) bool {
+func (q LogConfirmationRequest) neverSigned(size int64) bool {
 	if size > q.MaxSignedSize {
 		return true
 	}
@@ -270,10 +270,10 @@ func (ws *Witnesses) Objections() []Objection {
 	return slices.Clone(ws.objections)
 }
 
-// ExpireOverrules marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores a witness
+// ExpireOverruledObjections marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores a witness
 // while its objection is overruled. Once the objection has ended, a new one stops signing again. kept is the node's objection
 // store, and any error comes from Objections.Add.
-func (ws *Witnesses) ExpireOverrules(kept *Objections, origin string) error {
+func (ws *Witnesses) ExpireOverruledObjections(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 

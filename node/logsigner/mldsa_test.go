@@ -51,7 +51,7 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	// As a new leader would, first check the published checkpoint with the witness. Then request a cosignature for v, the next
 	// checkpoint.
 	published, v := r.Seal(), r.Seal()
-	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, MaxSignedSize: v.Size, Published: published.Note}); err != nil {
+	if err := ws.ConfirmLogIsCurrent(t.Context(), LogConfirmationRequest{Next: v.Checkpoint, MaxSignedSize: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)
 	}
 

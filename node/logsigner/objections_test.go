@@ -78,7 +78,7 @@ func TestObjectionMergeKeepsLaterState(t *testing.T) {
 }
 
 // The guard file records the last checkpoint that was signed. Its optional second line has a format version.
-func TestSignerChecksGuardFileFormatVersion(t *testing.T) {
+func TestSignerValidatesVersionOfGuardFile(t *testing.T) {
 	t.Parallel()
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)

@@ -16,8 +16,8 @@ import (
 // broken connection.
 const reportedAttempts = 2
 
-// Round collects the cosignatures for one checkpoint.
-type Round struct {
+// CosigningRound collects the cosignatures for one checkpoint.
+type CosigningRound struct {
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust
 	began      time.Time
@@ -31,7 +31,7 @@ type Round struct {
 //
 // Wait waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete it,
 // so that an outage there does not delay clients that need only the first.
-func (r *Round) Wait(ctx context.Context) (cosigned string, signers map[string]bool) {
+func (r *CosigningRound) Wait(ctx context.Context) (cosigned string, signers map[string]bool) {
 	cosigned = r.checkpoint.Note
 	signers = map[string]bool{}
 	failures := map[string]int{}
@@ -72,7 +72,7 @@ func (r *Round) Wait(ctx context.Context) (cosigned string, signers map[string]b
 
 // waitForSecondQuorum returns how much longer to wait for the second quorum, which is until the next working witness times out.
 // It returns 0 if signers already satisfy all quorums, or if the working witnesses cannot complete them.
-func (r *Round) waitForSecondQuorum(signers map[string]bool) time.Duration {
+func (r *CosigningRound) waitForSecondQuorum(signers map[string]bool) time.Duration {
 	expected := maps.Clone(signers)
 	wait := QuorumWait
 	for name, patience := range r.working {

@@ -166,12 +166,12 @@ type cosignature struct {
 // RequestCosignatures sends a signed checkpoint to all witnesses, and returns the Round that collects their responses. Failed
 // requests are retried until RequestCosignatures is called again. The new call does not cancel requests in flight, so a slow
 // witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumWait.
-func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *Round {
+func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *CosigningRound {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumWait)
 	ws.endRound = end
 
-	r := &Round{
+	r := &CosigningRound{
 		checkpoint: c,
 		trust:      ws.trust,
 		awaited:    map[string]bool{},
@@ -192,7 +192,7 @@ func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint
 // cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. ctx cancels a request in
 // flight, while round only stops the retries. Each of the first reportedAttempts failures sends r an empty cosignature, so that r
 // stops waiting for this witness.
-func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *Round) {
+func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *CosigningRound) {
 	a := ws.states[w.Name]
 	select {
 	case a.lock <- struct{}{}:
@@ -323,8 +323,8 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 	}
 }
 
-// QuorumWorks reports whether the witnesses whose last request succeeded are enough for all quorums.
-func (ws *Witnesses) QuorumWorks() bool {
+// HasWorkingQuorum reports whether the witnesses whose last request succeeded are enough for all quorums.
+func (ws *Witnesses) HasWorkingQuorum() bool {
 	working := map[string]bool{}
 	for name, a := range ws.states {
 		working[name] = a.secondQuorumTimeout.Load() > 0

@@ -67,9 +67,9 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	r := rogue.New()
 	published := r.Seal()
 	lost := r.Fork()
-	lost.Grow(3)
-	r.Grow(20)
-	q := Consultation{Next: r.Seal().Checkpoint, MaxSignedSize: 8, Published: published.Note, Keys: []string{r.VerifierKey()},
+	lost.AppendFillerLeaves(3)
+	r.AppendFillerLeaves(20)
+	q := LogConfirmationRequest{Next: r.Seal().Checkpoint, MaxSignedSize: 8, Published: published.Note, Keys: []string{r.VerifierKey()},
 		Log: fakeLog{7: published.Root}, EndsInSeal: func(size int64) bool { return size != 6 }}
 
 	for name, c := range map[string]struct {
@@ -91,7 +91,7 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 			w.WriteHeader(map[string]int{"GET": c.getStatus, "POST": c.postStatus}[r.Method])
 			fmt.Fprint(w, c.body)
 		})
-		if err := ws.Consult(t.Context(), q); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+		if err := ws.ConfirmLogIsCurrent(t.Context(), q); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
@@ -99,11 +99,11 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 
 // A refusal to cosign is an objection only if it shows that the witness has seen a different history. Status 409 reports a
 // conflict with the witness's checkpoint. Status 422 rejects the proof or, from an auditor, the log's content.
-func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
+func TestRefusalToCosignIsNotAlwaysAnObjection(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.Seal()
-	r.Grow(20)
+	r.AppendFillerLeaves(20)
 	next := r.Seal()
 
 	for name, c := range map[string]struct {
@@ -186,7 +186,7 @@ type roundTripper func(*http.Request) *http.Response
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
 // Once the quorum is reached, a checkpoint waits for an extra witness only if that witness last responded within a second.
-func TestCheckpointWaitsUpToOneSecondForWitnessBeyondQuorum(t *testing.T) {
+func TestCheckpointWaitsBrieflyForExtraWitness(t *testing.T) {
 	t.Parallel()
 	var delay atomic.Int64
 	far := func() *http.Response {
@@ -258,7 +258,7 @@ func TestLocalReadErrorIsNotMistakenForWitnessConflict(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.Seal()
-	r.Grow(20)
+	r.AppendFillerLeaves(20)
 	next := r.Seal()
 	ws, _, server := oneWitness(t, r)
 	server.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -270,11 +270,11 @@ func TestLocalReadErrorIsNotMistakenForWitnessConflict(t *testing.T) {
 	})
 
 	w := ws.trust.Witnesses("")[0]
-	q := Consultation{Next: next.Checkpoint, MaxSignedSize: old.Size, Published: old.Note, Keys: []string{r.VerifierKey()}, Log: unreadableLog{}}
+	q := LogConfirmationRequest{Next: next.Checkpoint, MaxSignedSize: old.Size, Published: old.Note, Keys: []string{r.VerifierKey()}, Log: unreadableLog{}}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
 		t.Errorf("checkLatest on an unreadable log: got %v and %v, want an error and no objection", err, ws.Objections())
 	}
-	if err := ws.Consult(t.Context(), q); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if err := ws.ConfirmLogIsCurrent(t.Context(), q); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("Consult on an unreadable log: got %v, want the read error", err)
 	}
 	if ws.contradicts(t.Context(), w, next.Checkpoint, unreadableLog{}, old.Size, registry.Unverifiable) {
@@ -282,7 +282,7 @@ func TestLocalReadErrorIsNotMistakenForWitnessConflict(t *testing.T) {
 	}
 
 	q.Log = fakeLog{old.Size: old.Root}
-	if err := ws.Consult(t.Context(), q); err != nil || len(ws.Objections()) > 0 {
+	if err := ws.ConfirmLogIsCurrent(t.Context(), q); err != nil || len(ws.Objections()) > 0 {
 		t.Errorf("Consult after the disk recovered: got %v and %v, want nil and no objection", err, ws.Objections())
 	}
 

@@ -197,17 +197,17 @@ func encodeRefusal(reason error) []byte {
 
 // prepare sets the deadline for the handshake and the first bytes. It also sets UserTimeout on the socket.
 func prepare(l *link, deadline time.Time) error {
-	if err := SetUserTimeout(l, UserTimeout); err != nil {
+	if err := SetTCPUserTimeout(l, UserTimeout); err != nil {
 		return err
 	}
 	return l.SetDeadline(deadline)
 }
 
-// SetUserTimeout overrides the TCP_USER_TIMEOUT of one Mesh connection. It ignores connections that do not come from a Mesh.
-func SetUserTimeout(conn net.Conn, timeout time.Duration) error {
+// SetTCPUserTimeout overrides the TCP_USER_TIMEOUT of one Mesh connection. It ignores connections that do not come from a Mesh.
+func SetTCPUserTimeout(conn net.Conn, timeout time.Duration) error {
 	switch conn := conn.(type) {
 	case *tls.Conn:
-		return SetUserTimeout(conn.NetConn(), timeout)
+		return SetTCPUserTimeout(conn.NetConn(), timeout)
 	case *link:
 		if tcp, ok := conn.Conn.(*net.TCPConn); ok {
 			return setUserTimeout(tcp, timeout)

@@ -137,10 +137,10 @@ func readAnswer(conn io.Reader) error {
 // decodeRefusal parses a reason from encodeRefusal, with or without a leading cause code.
 func decodeRefusal(reason string) error {
 	code, text, _ := strings.Cut(reason, ": ")
-	if cause.Remote(code) == nil {
+	if cause.FromRemoteCode(code) == nil {
 		text = reason
 	}
-	return cause.AttachRemote(code, fmt.Errorf("it refused: %q", text))
+	return cause.AttachRemoteCode(code, fmt.Errorf("it refused: %q", text))
 }
 
 // RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in http://n2/path. The

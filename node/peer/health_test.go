@@ -52,7 +52,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 }
 
 // n1 listens on a loopback address. That is a fault only if it has a peer on another machine, and no peer has connected.
-func TestLoopbackListenerIsFaultOnlyWithRemotePeers(t *testing.T) {
+func TestLoopbackListenerIsReportedIfPeersAreRemote(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)

@@ -36,7 +36,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 		host += " routine" // a separate rate limit, so that it cannot suppress a warning
 	}
 
-	if suppressed, ok := m.refusals.AllowLine(host, time.Now()); ok {
+	if suppressed, ok := m.refusals.AllowLogLine(host, time.Now()); ok {
 		m.log.Log(context.Background(), level, "connection refused",
 			"remote", remote.String(), "peer", name, "reason", reason, "not_logged_before", suppressed)
 	}

@@ -212,7 +212,7 @@ func send(addr, text string) (net.Conn, error) {
 }
 
 // Dial errors name the node, its address, and what was expected of it.
-func TestDialErrorsNameNodeAddressAndCause(t *testing.T) {
+func TestDialErrorIncludesAddressAndCause(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
@@ -316,7 +316,7 @@ func TestWildcardCertificateIsRefused(t *testing.T) {
 }
 
 // MaxConns limits each kind of connection separately, so calls cannot lock Raft out. A closed connection frees its slot.
-func TestMaxConnsLimitsRaftAndRPCSeparately(t *testing.T) {
+func TestRaftAndRPCHaveSeparateConnectionLimits(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
@@ -429,7 +429,7 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 
 // Calls from a non-member, such as a new or removed node, are logged at INFO at first. They become warnings if they continue, or
 // if the node opens a Raft connection.
-func TestNonMemberCallsBecomeWarningsAfterGracePeriod(t *testing.T) {
+func TestNodeWarnsIfNonMemberKeepsCalling(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer
 		m := &Mesh{log: slog.New(slog.NewTextHandler(&log, nil)), refusals: newRefusalLimit()}
@@ -451,7 +451,7 @@ func TestNonMemberCallsBecomeWarningsAfterGracePeriod(t *testing.T) {
 
 // A removed node may start elections until its operator stops it, so its Raft connections are logged at INFO at first. Later
 // connections are warnings, because its key may have been stolen.
-func TestRemovedNodeConnectionsAreLoggedAtInfoThenWarn(t *testing.T) {
+func TestNodeWarnsIfRemovedPeerKeepsConnecting(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)

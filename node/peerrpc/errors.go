@@ -17,7 +17,7 @@ const RetryAfter = time.Second
 // Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
 func Unavailable(format string, args ...any) error {
 	return &registry.Error{
-		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.FromArgs(args...),
+		Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter, Cause: cause.FromFormatArgs(args...),
 	}
 }
 
@@ -50,9 +50,9 @@ func (e *DialError) Error() string {
 }
 func (e *DialError) Unwrap() error { return e.Err }
 
-// PlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine. IsPlannedStop
+// WrapPlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine. IsPlannedStop
 // recognises the error even after it has crossed an RPC.
-func PlannedStop(err error) error { return planned{err} }
+func WrapPlannedStop(err error) error { return planned{err} }
 
 type planned struct{ error }
 

@@ -13,17 +13,17 @@ import (
 // sent encodes and decodes err, as an RPC does.
 func sent(t *testing.T, err error) error {
 	t.Helper()
-	reply, err := EncodeReply(None{}, err)
+	reply, err := EncodeReply(EmptyMessage{}, err)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return DecodeReply(reply, nil)
 }
 
-func TestErrorKindCauseAndDetailsSurviveRPC(t *testing.T) {
-	got := sent(t, PlannedStop(errtext.Private(cause.PermissionDenied.Attach(Unavailable("any words")), "at 10.0.0.2")))
-	if got.Error() != "any words" || !slices.Equal(errtext.Details(got), []string{"at 10.0.0.2"}) {
-		t.Errorf("got %q with the details %q, want the address only in the details", got, errtext.Details(got))
+func TestRPCPreservesErrorFields(t *testing.T) {
+	got := sent(t, WrapPlannedStop(errtext.AddPrivateDetails(cause.PermissionDenied.Attach(Unavailable("any words")), "at 10.0.0.2")))
+	if got.Error() != "any words" || !slices.Equal(errtext.PrivateDetails(got), []string{"at 10.0.0.2"}) {
+		t.Errorf("got %q with the details %q, want the address only in the details", got, errtext.PrivateDetails(got))
 	}
 	if cause.Of(got) != cause.PermissionDenied || !IsPlannedStop(got) || !errors.Is(got, registry.Unavailable) {
 		t.Errorf("got the cause %q, planned %t and kind %s, want those that were sent", cause.Of(got), IsPlannedStop(got), registry.KindOf(got))

@@ -76,8 +76,8 @@ const MaxSnapshotPause = 90 * time.Second
 // Interrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
 type Interrupter interface{ Interrupt() }
 
-// RaftGuard is implemented by Links that can filter Raft connections by the peer's authenticated name.
-type RaftGuard interface {
+// RaftConnFilter is implemented by Links that can filter Raft connections by the peer's authenticated name.
+type RaftConnFilter interface {
 	// GuardRaft installs the filter, and must be called before Transport. Whenever bytes arrive on an incoming connection,
 	// accepts is called with the peer's authenticated name. If it returns false, the bytes are dropped and the connection is
 	// closed.
@@ -87,8 +87,8 @@ type RaftGuard interface {
 // ErrNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
 var ErrNotSent = errors.New("not sent")
 
-// Prober is implemented by Links that can call a node at an explicit address, instead of its known address.
-type Prober interface {
+// AddressCaller is implemented by Links that can call a node at an explicit address, instead of its known address.
+type AddressCaller interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }
 

@@ -42,7 +42,7 @@ func OpenCountry(env Env, dir string) (*CountryDir, error) {
 // PublishZone publishes the root zone from the first proposal, signed with the first server's online key. It does nothing if the
 // zone is already published.
 func (c *CountryDir) PublishZone() error {
-	text, err := input.JSONFile(filepath.Join(c.dir, ProposalFile), board.MaxProposalSize)
+	text, err := input.ReadJSONFile(filepath.Join(c.dir, ProposalFile), board.MaxProposalSize)
 	if err != nil {
 		return errtag.Usagef("%w: expected a directory that dcann country init made", err)
 	}
@@ -56,7 +56,7 @@ func (c *CountryDir) PublishZone() error {
 	}
 
 	zone := federation.Dir(filepath.Join(c.dir, publishedDir))
-	if _, err = board.OpenPublished(zone, nil); errors.Is(err, board.ErrNoZone) {
+	if _, err = board.OpenPublishedZone(zone, nil); errors.Is(err, board.ErrNoZone) {
 		err = board.Publish(zone, p, online, c.env.Now())
 	}
 	return err
@@ -71,9 +71,9 @@ type Archives struct {
 	contents [][]byte // in the order of Paths
 }
 
-// Pack copies the published zone's root file to each node's directory, and returns the archives without writing them. It calls
+// BuildArchives copies the published zone's root file to each node's directory, and returns the archives without writing them. It calls
 // check to validate each node's settings file, after that node has received the root file.
-func (c *CountryDir) Pack(check func(configFile string) error) (*Archives, error) {
+func (c *CountryDir) BuildArchives(check func(configFile string) error) (*Archives, error) {
 	all := &Archives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
 	root, err := os.ReadFile(all.RootFile)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-func TestAddedNodeInheritsSharedButNotPerNodeSettings(t *testing.T) {
+func TestAddedNodeInheritsOnlySharedSettings(t *testing.T) {
 	dir := t.TempDir()
 	values := map[string]string{"min-free": "1GiB", "log-level": "debug", "ca": "ca.pem", "witnesses": "/etc/trust.txt"}
 	values["zone"] = "zone,https://zone.example"

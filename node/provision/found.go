@@ -17,7 +17,7 @@ type ClusterOptions struct {
 	NodeOptions
 
 	Dir  string // absolute path
-	Plan []Node // from ParsePlan
+	Plan []Node // from ParseNodes
 
 	// PolicyFile is the path of the signed first policy. If it is empty, ChangePolicy edits the default policy for Country, and a
 	// new accreditation key signs the result.
@@ -73,15 +73,15 @@ func planCluster(env Env, dir string, plan []Node, logHost string) *Cluster {
 	return d
 }
 
-// ErrAutomaticFounding is returned if manual-founding is false in a non-test country, where empty nodes must not bootstrap a
+// ErrAutomaticBootstrap is returned if manual-founding is false in a non-test country, where empty nodes must not bootstrap a
 // registry by themselves.
-var ErrAutomaticFounding = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
+var ErrAutomaticBootstrap = errtag.Usagef("manual-founding cannot be false in a real country: run dcann cluster found once")
 
 // addProductionDefaults adds the settings that a non-test country needs, unless --set already provides them.
 func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 	settings := d.extras.settings
 	if settings["manual-founding"] == "false" {
-		return ErrAutomaticFounding
+		return ErrAutomaticBootstrap
 	}
 
 	if _, set := settings["backup-recipients"]; set {
@@ -147,7 +147,7 @@ func firstCheckpointKey(env Env, name string) ([]byte, error) {
 
 // readPolicy loads the first policy from a file, and sets the country from it.
 func (d *Cluster) readPolicy(path string) (err error) {
-	if d.policy, err = input.Statement(path); err != nil {
+	if d.policy, err = input.ReadStatement(path); err != nil {
 		return errtag.Usage(err)
 	}
 	p, err := registry.ParsePolicy(d.policy, nil)

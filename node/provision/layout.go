@@ -36,8 +36,8 @@ type Node struct {
 // nodeName matches valid node names. A name is used as a directory name, and as a DNS name in the node's certificate.
 var nodeName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
-// ParsePlan parses voters and read replicas, each given as NAME=ADDRESS,HTTP, and checks that no names or addresses collide.
-func ParsePlan(nodes, replicas []string) ([]Node, error) {
+// ParseNodes parses voters and read replicas, each given as NAME=ADDRESS,HTTP, and checks that no names or addresses collide.
+func ParseNodes(nodes, replicas []string) ([]Node, error) {
 	var plan []Node
 	for i, text := range append(nodes[:len(nodes):len(nodes)], replicas...) {
 		n, err := parseNode(text, i >= len(nodes))

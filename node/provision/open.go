@@ -94,7 +94,7 @@ func (d *Cluster) checkMembersAgree() error {
 		if m.config.Policy == "" {
 			continue // the node is already bootstrapped, and needs no first policy
 		}
-		text, err := input.Statement(m.config.Policy)
+		text, err := input.ReadStatement(m.config.Policy)
 		text = append(text, '\n')
 		switch {
 		case err != nil:

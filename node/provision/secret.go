@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// SecretFiles returns the files of all nodes in a cluster directory, for one Kubernetes Secret. They are keyed by their file
+// KubernetesSecretFiles returns the files of all nodes in a cluster directory, for one Kubernetes Secret. They are keyed by their file
 // names in a pod. dir must be absolute.
-func SecretFiles(env Env, dir string) (map[string][]byte, error) {
+func KubernetesSecretFiles(env Env, dir string) (map[string][]byte, error) {
 	paths, err := nodeFilesIn(dir)
 	if err != nil {
 		return nil, err

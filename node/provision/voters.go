@@ -119,8 +119,8 @@ func ReplaceSettings(path string, text []byte) error {
 		return err
 	}
 
-	_, err = draft.Commit(func(written string) (outfile.Verdict, error) {
-		return outfile.Verdict{Existing: outfile.Replace}, fileowner.Copy(written, old) // abort if the owner cannot be preserved
+	_, err = draft.Commit(func(written string) (outfile.CheckResult, error) {
+		return outfile.CheckResult{Existing: outfile.Replace}, fileowner.Copy(written, old) // abort if the owner cannot be preserved
 	})
 	return err
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // The update-config command must not overwrite a node's voter list if that list may be newer than the leader's view.
-func TestUpdateConfigKeepsVoterListNewerThanLeadersView(t *testing.T) {
+func TestUpdateConfigDoesNotOverwriteNewerVoterList(t *testing.T) {
 	// listed is the voter list in the node's file, and member is what the leader reports.
 	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}
 	for name, tt := range map[string]struct {

@@ -23,10 +23,10 @@ type Node interface {
 	HeldByState() (index uint64, running bool)
 }
 
-// Guarded is the raft.LogStore that Raft uses. It wraps Log, refuses deletions that would lose data, and stops the node
+// GuardedLog is the raft.LogStore that Raft uses. It wraps Log, refuses deletions that would lose data, and stops the node
 // on errors that would make Raft panic or get stuck. Only Raft may use it. Raft calls StoreLogs and deletes suffixes from
 // a single goroutine.
-type Guarded struct {
+type GuardedLog struct {
 	*Log
 	node Node
 
@@ -35,11 +35,11 @@ type Guarded struct {
 }
 
 // Guard wraps l in the raft.LogStore that Raft must use.
-func (l *Log) Guard(node Node) *Guarded { return &Guarded{Log: l, node: node} }
+func (l *Log) Guard(node Node) *GuardedLog { return &GuardedLog{Log: l, node: node} }
 
 // GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and does not return: Raft would
 // panic on the error, so the calling goroutine exits instead. stable.Set does the same.
-func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
+func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 	err := g.Log.GetLog(index, into)
 	if err == nil {
 		return nil
@@ -53,7 +53,7 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 	if outsideLog || coveredGap {
 		return raft.ErrLogNotFound
 	}
-	if !boltlog.IsDamage(err) || !running { // while Raft is starting, an error simply fails the start
+	if !boltlog.IsDamageError(err) || !running { // while Raft is starting, an error simply fails the start
 		return err
 	}
 
@@ -63,7 +63,7 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 }
 
 // StoreLog implements raft.LogStore.
-func (g *Guarded) StoreLog(entry *raft.Log) error { return g.StoreLogs([]*raft.Log{entry}) }
+func (g *GuardedLog) StoreLog(entry *raft.Log) error { return g.StoreLogs([]*raft.Log{entry}) }
 
 // StoreLogs implements raft.LogStore. After an error the leader steps down, and the outcome of its entries is unknown.
 // The node recovers from a full disk by itself. Any other disk error stops the node, because the file can no longer be
@@ -72,7 +72,7 @@ func (g *Guarded) StoreLog(entry *raft.Log) error { return g.StoreLogs([]*raft.L
 // A full disk also stops the node while it replaces conflicting entries with the leader's. Raft v1.7.3 first deletes
 // the old entries and then writes the new ones. If that write fails, Raft keeps its old last index. It then looks for the
 // deleted entries on every message, and rejects every message until the node restarts.
-func (g *Guarded) StoreLogs(entries []*raft.Log) error {
+func (g *GuardedLog) StoreLogs(entries []*raft.Log) error {
 	err := g.store(entries)
 	g.lastStoreFailed = err != nil
 	switch {
@@ -90,7 +90,7 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 // store appends entries. After a failed write, it first deletes whatever that write left behind. Raft assumes that none
 // of the failed entries is in the log, and reuses their indexes. A leftover entry would follow the new ones with an older
 // term.
-func (g *Guarded) store(entries []*raft.Log) error {
+func (g *GuardedLog) store(entries []*raft.Log) error {
 	if g.lastStoreFailed {
 		last, err := g.LastIndex()
 		if err != nil {
@@ -115,7 +115,7 @@ func (g *Guarded) store(entries []*raft.Log) error {
 // because Raft is configured to keep at least one entry after a snapshot (TrailingLogs). If the suffix holds committed
 // entries, the leader comes from a different history. The node cannot undo what it has applied, so it stops instead of
 // deleting them.
-func (g *Guarded) DeleteRange(from, to uint64) error {
+func (g *GuardedLog) DeleteRange(from, to uint64) error {
 	last, err := g.LastIndex()
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 
 // checkNotCommitted stops the node and returns an error if the entry at index from, which a leader wants to overwrite,
 // is committed. The node has then applied it, or is about to.
-func (g *Guarded) checkNotCommitted(from uint64) error {
+func (g *GuardedLog) checkNotCommitted(from uint64) error {
 	applied := g.node.Committed()
 	if from > applied {
 		return nil

@@ -121,9 +121,9 @@ func (l *Log) GetLog(index uint64, into *raft.Log) error {
 	return l.file.GetLog(index, into)
 }
 
-// Scan reads every entry to detect corruption. bad is the index of the last corrupt entry, or 0 if there is none. Entries that
+// ScanForCorruption reads every entry to detect corruption. bad is the index of the last corrupt entry, or 0 if there is none. Entries that
 // are deleted during the scan are skipped.
-func (l *Log) Scan(ctx context.Context) (bad uint64, err error) {
+func (l *Log) ScanForCorruption(ctx context.Context) (bad uint64, err error) {
 	first, last, err := l.Bounds()
 	if err != nil {
 		return 0, err
@@ -132,7 +132,7 @@ func (l *Log) Scan(ctx context.Context) (bad uint64, err error) {
 	for i := first; i <= last; i++ {
 		switch err := l.GetLog(i, new(raft.Log)); {
 		case err == nil, errors.Is(err, raft.ErrLogNotFound):
-		case boltlog.IsDamage(err):
+		case boltlog.IsDamageError(err):
 			bad = i
 		default:
 			return bad, err
@@ -247,8 +247,8 @@ func (l *Log) Close() error {
 	return l.file.Close()
 }
 
-// Exclusively runs do while all other reads and writes of the log are blocked. StallDuration includes that time.
-func (l *Log) Exclusively(do func() error) error {
+// RunExclusively runs do while all other reads and writes of the log are blocked. StallDuration includes that time.
+func (l *Log) RunExclusively(do func() error) error {
 	defer l.startTiming(&l.exclusiveSince)()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -291,8 +291,8 @@ func (l *Log) FreeBytes() int64 {
 	return 0
 }
 
-// TrailingEntries returns how many of the newest entries fit into limit bytes. The result is at least 1.
-func (l *Log) TrailingEntries(limit int64) uint64 { return l.size.trailing(limit) }
+// CountNewestEntriesWithin returns how many of the newest entries fit into limit bytes. The result is at least 1.
+func (l *Log) CountNewestEntriesWithin(limit int64) uint64 { return l.size.trailing(limit) }
 
 // WriteLatencies returns the latencies of appends, including fsync.
 func (l *Log) WriteLatencies() Histogram { return readHistogram(l.times) }

@@ -35,7 +35,7 @@ func openLog(t *testing.T, path string) *Log {
 }
 
 // newLog returns a log with the entries 1 to last, for a node whose state is on disk up to the index durable.
-func newLog(t *testing.T, last, durable uint64) *Guarded {
+func newLog(t *testing.T, last, durable uint64) *GuardedLog {
 	t.Helper()
 	g := openLog(t, filepath.Join(t.TempDir(), FileName)).Guard(fakeNode{durable: durable})
 	if last > 0 {
@@ -375,7 +375,7 @@ func TestCorruptEntryStopsNodeBeforeRaftReadsIt(t *testing.T) {
 		_ = s.GetLog(3, new(raft.Log))
 		returned = true
 	}()
-	if !<-ended || !boltlog.IsDamage(fatalErr) {
+	if !<-ended || !boltlog.IsDamageError(fatalErr) {
 		t.Errorf("GetLog of a damaged entry reported %v, want damage and the end of its goroutine", fatalErr)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 6}); err == nil {

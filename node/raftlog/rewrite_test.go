@@ -54,22 +54,22 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
-		change func(t *testing.T, s *Guarded) error
+		change func(t *testing.T, s *GuardedLog) error
 	}{
-		{"nothing", func(*testing.T, *Guarded) error { return nil }},
-		{"appended", func(t *testing.T, s *Guarded) error {
+		{"nothing", func(*testing.T, *GuardedLog) error { return nil }},
+		{"appended", func(t *testing.T, s *GuardedLog) error {
 			store(t, s, 301, 350, 2)
 			return nil
 		}},
-		{"prefix deleted", func(t *testing.T, s *Guarded) error { return s.DeleteRange(1, 200) }},
-		{"all deleted", func(t *testing.T, s *Guarded) error { return s.DeleteRange(1, 300) }},
-		{"tail deleted", func(t *testing.T, s *Guarded) error { return s.DeleteRange(250, 300) }},
-		{"tail overwritten", func(t *testing.T, s *Guarded) error {
+		{"prefix deleted", func(t *testing.T, s *GuardedLog) error { return s.DeleteRange(1, 200) }},
+		{"all deleted", func(t *testing.T, s *GuardedLog) error { return s.DeleteRange(1, 300) }},
+		{"tail deleted", func(t *testing.T, s *GuardedLog) error { return s.DeleteRange(250, 300) }},
+		{"tail overwritten", func(t *testing.T, s *GuardedLog) error {
 			err := s.DeleteRange(250, 300)
 			store(t, s, 250, 320, 2)
 			return err
 		}},
-		{"tail overwritten twice", func(t *testing.T, s *Guarded) error {
+		{"tail overwritten twice", func(t *testing.T, s *GuardedLog) error {
 			err := s.DeleteRange(290, 300)
 			store(t, s, 290, 320, 2)
 			if err == nil {
@@ -78,12 +78,12 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			store(t, s, 280, 290, 3)
 			return err
 		}},
-		{"a failed write is cut off", func(t *testing.T, s *Guarded) error {
+		{"a failed write is cut off", func(t *testing.T, s *GuardedLog) error {
 			s.lastStoreFailed = true
 			store(t, s, 280, 305, 2)
 			return nil
 		}},
-		{"term changed", func(t *testing.T, s *Guarded) error { return s.Set(KeyCurrentTerm, bigEndian(9)) }},
+		{"term changed", func(t *testing.T, s *GuardedLog) error { return s.Set(KeyCurrentTerm, bigEndian(9)) }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -112,7 +112,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := s.Exclusively(func() error { return s.replace(db, path) }); err != nil {
+			if err := s.RunExclusively(func() error { return s.replace(db, path) }); err != nil {
 				t.Fatal(err)
 			}
 			if got, err := s.GetUint64(KeyCurrentTerm); got != term {
@@ -182,7 +182,7 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 }
 
 // The log can be read while it is copied.
-func TestRewriteCopiesUnderReadLock(t *testing.T) {
+func TestLogIsReadableDuringRewrite(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 300, 300)
 	db, err := boltlog.Open(s.path+vfsutil.TemporarySuffix, boltlog.Options(1<<20))
@@ -200,10 +200,10 @@ func TestRewriteCopiesUnderReadLock(t *testing.T) {
 // StallDuration includes the time that a write waits for the log's lock.
 func TestStallDurationIncludesWaitForLock(t *testing.T) {
 	t.Parallel()
-	for name, write := range map[string]func(*Guarded) error{
-		"an append":        func(s *Guarded) error { return s.StoreLog(&raft.Log{Index: 4, Term: 1}) },
-		"a vote":           func(s *Guarded) error { return s.Set([]byte("LastVoteTerm"), bigEndian(7)) },
-		"a rewrite's turn": func(s *Guarded) error { return s.Exclusively(func() error { return nil }) },
+	for name, write := range map[string]func(*GuardedLog) error{
+		"an append":        func(s *GuardedLog) error { return s.StoreLog(&raft.Log{Index: 4, Term: 1}) },
+		"a vote":           func(s *GuardedLog) error { return s.Set([]byte("LastVoteTerm"), bigEndian(7)) },
+		"a rewrite's turn": func(s *GuardedLog) error { return s.RunExclusively(func() error { return nil }) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -9,7 +9,7 @@ import (
 
 // sizeEstimate tracks the bytes in the log, with a precision of sampleEvery bytes. retained is their sum, and trailing(limit)
 // is how many of the newest entries fit into limit.
-func TestSizeEstimateCountsTrailingEntriesWithinLimit(t *testing.T) {
+func TestSizeEstimateFindsHowManyEntriesFit(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
 	s.start(0, 0, 0) // an empty log

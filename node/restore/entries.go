@@ -27,7 +27,7 @@ const (
 // verifiedFile is a change file with a correct checksum.
 type verifiedFile struct {
 	path   string
-	header archive.ChangesHeader
+	header archive.ChangeFileHeader
 	before registry.Millis // the latest entry time before this file; as --until, it stops a restore before the file is opened
 }
 

@@ -13,7 +13,7 @@ import (
 
 // verify checks that a file is intact and matches its name.
 func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, error) {
-	h, err := archive.ReadChanges(in, nil)
+	h, err := archive.ReadChangeFile(in, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, er
 
 // read queues a file's entries that are not applied yet, up to Restore.Until.
 func (r *replayer) read(in io.Reader, file *verifiedFile) error {
-	_, err := archive.ReadChanges(in, func(e state.Entry) (err error) {
+	_, err := archive.ReadChangeFile(in, func(e state.Entry) (err error) {
 		if e.Index <= r.index || r.stopped {
 			return nil
 		}

@@ -111,7 +111,7 @@ func headerOf(store *state.Store) archive.Header {
 // Restore.Unpack reads.
 func (h *history) write(t *testing.T, dir, file string) string {
 	has := func(suffix string) bool { return strings.Contains(file, ":"+suffix) }
-	header := archive.ChangesHeader{Country: "xz", Node: "n1", Timeline: h.timeline, Term: 1}
+	header := archive.ChangeFileHeader{Country: "xz", Node: "n1", Timeline: h.timeline, Term: 1}
 	_, err := fmt.Sscanf(file, "%d-%d", &header.After, &header.Index)
 	check(t, err)
 	header.StateHash = h.hashes[header.Index]
@@ -150,9 +150,9 @@ func (h *history) write(t *testing.T, dir, file string) string {
 	return path
 }
 
-func (h *history) encode(t *testing.T, header archive.ChangesHeader) []byte {
+func (h *history) encode(t *testing.T, header archive.ChangeFileHeader) []byte {
 	var content bytes.Buffer
-	check(t, archive.WriteChanges(&content, header, func(yield func(state.Entry, error) bool) {
+	check(t, archive.WriteChangeFile(&content, header, func(yield func(state.Entry, error) bool) {
 		for _, entry := range h.entries[header.After:header.Index] {
 			if !yield(entry, nil) {
 				return
@@ -200,7 +200,7 @@ func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 		check(t, err)
 		t.Cleanup(func() { check(t, store.Close()) })
 		f.store = store
-		_, err = archive.ReadChanges(in, func(entry state.Entry) error {
+		_, err = archive.ReadChangeFile(in, func(entry state.Entry) error {
 			_, err := store.ApplyBatch([]state.Entry{entry})
 			return err
 		})

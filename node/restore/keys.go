@@ -20,8 +20,8 @@ import (
 // must not trust its contents.
 type KeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
-// LogKeys returns a KeySource that filters the given note verifier keys, and keeps those for a log of the restored country.
-func LogKeys(keys []string) KeySource {
+// KeySourceFromLogKeys returns a KeySource that filters the given note verifier keys, and keeps those for a log of the restored country.
+func KeySourceFromLogKeys(keys []string) KeySource {
 	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
 		for _, key := range keys {
 			origin, _, _ := strings.Cut(key, "+")
@@ -33,10 +33,10 @@ func LogKeys(keys []string) KeySource {
 	}
 }
 
-// PolicyKeys returns a KeySource for the checkpoint keys in the registry's first policy, and in each restored policy that is
+// KeySourceFromPolicy returns a KeySource for the checkpoint keys in the registry's first policy, and in each restored policy that is
 // linked to it by a chain of valid signatures. The chain ends at a new operator's policy, which only the root zone can
 // authenticate.
-func PolicyKeys(first *registry.Policy) KeySource {
+func KeySourceFromPolicy(first *registry.Policy) KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys := slices.Clone(first.Checkpoint)
 		for policy := first; policy.Version < restored.Policy().Version; {
@@ -51,7 +51,7 @@ func PolicyKeys(first *registry.Policy) KeySource {
 			policy = &next.Policy
 			keys = append(keys, policy.Checkpoint...)
 		}
-		return LogKeys(keys)(ctx, restored)
+		return KeySourceFromLogKeys(keys)(ctx, restored)
 	}
 }
 

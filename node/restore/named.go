@@ -15,7 +15,7 @@ import (
 // restoreNamed restores the backup file that the operator has named. It applies the change files from --changes if that is set,
 // and otherwise those beside the backup.
 func (r *Restore) restoreNamed(ctx context.Context) (Result, error) {
-	given, err := r.ListCandidates(ctx, r.Changes...)
+	given, err := r.ListRestoreCandidates(ctx, r.Changes...)
 	if err != nil {
 		return Result{}, err
 	}
@@ -89,7 +89,7 @@ func (r *Restore) listBeside(ctx context.Context) backups.Catalog {
 		return backups.Catalog{}
 	}
 
-	around, err := r.ListCandidates(ctx, backups.ParentLocation(r.File))
+	around, err := r.ListRestoreCandidates(ctx, backups.ParentLocation(r.File))
 	if err != nil && !r.NoChanges {
 		r.Say("WARNING: any change files beside the backup are left out, because they cannot be listed: %v", err)
 	}

@@ -118,7 +118,7 @@ func (o *omitter) diverge(index uint64) error {
 
 	// The last checkpoint's seal may be in the same entry, before the omission.
 	position := max(o.store.NextPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
-	o.store.SharedPrefix = &fsm.Prefix{Position: position, Index: index - 1}
+	o.store.SharedPrefix = &fsm.HistoryPrefix{Position: position, Index: index - 1}
 	return nil
 }
 

@@ -42,7 +42,7 @@ func TestRestoreOmitsUnprovedWriteButKeepsLaterWrites(t *testing.T) {
 }
 
 // A busy leader puts a seal and client writes into the same Raft entry. Only the unproved commands after the seal are omitted.
-func TestRestoreOmitsOnlyCommandsAfterSealInSameEntry(t *testing.T) {
+func TestRestoreSplitsRaftEntryAtSeal(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	for range 3 {
 		c.add(c.zone(), seal(), c.zone())
@@ -242,7 +242,7 @@ func (h *outageHistory) expectOtherVotersReach(t *testing.T, hash string) {
 	noZone := func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		return nil, errors.New("the zone is down")
 	}
-	zone := LogKeys(h.rootZone.LogKeys())
+	zone := KeySourceFromLogKeys(h.rootZone.LogKeys())
 	for name, f := range map[string]*restoreFixture{"with the zone": h.voter(zone), "without it": h.voter(noZone, keySource(h.logKey))} {
 		if done, err := f.Run(t.Context()); err != nil || done.State.StateHash != hash {
 			t.Errorf("the voter %s: got the hash %s, %v; want %s", name, done.State.StateHash, err, hash)

@@ -36,8 +36,8 @@ func TestRestoreRejectsUnknownCheckpointKey(t *testing.T) {
 		trust          Trust
 		passes, proved bool
 	}{
-		"another country's log":         {Trust{Keys: []KeySource{LogKeys([]string{otherCountry})}, HasKey: true}, false, false},
-		"the key under another epoch":   {Trust{Keys: []KeySource{LogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
+		"another country's log":         {Trust{Keys: []KeySource{KeySourceFromLogKeys([]string{otherCountry})}, HasKey: true}, false, false},
+		"the key under another epoch":   {Trust{Keys: []KeySource{KeySourceFromLogKeys([]string{laterTimeline})}, HasKey: true}, true, true},
 		"no key":                        {Trust{}, false, false},
 		"--unverified":                  {Trust{Unverified: true}, true, false},
 		"a test restore without a key":  {Trust{IsTestRestore: true}, true, false},
@@ -87,7 +87,7 @@ func TestPolicyKeysAreTrustedOnlyThroughSignatureChain(t *testing.T) {
 		c.publish()
 
 		f := c.restoreWith(testkit.Key())
-		f.Trust.Keys = []KeySource{PolicyKeys(first)}
+		f.Trust.Keys = []KeySource{KeySourceFromPolicy(first)}
 		if _, err := f.Run(t.Context()); (err == nil) != trusted || c.store.Policy().Version != 3 {
 			t.Errorf("signed by %s: got %v at policy %d, want trusted: %t", name, err, c.store.Policy().Version, trusted)
 		}
@@ -148,14 +148,14 @@ func TestRestoreRejectsForgedEntryAfterLastTrustedSeal(t *testing.T) {
 
 // An honest registry below cluster version 8 may have stored a bad signature. A trusted checkpoint proves that the files were not
 // tampered with.
-func TestBadSignatureCoveredByTrustedCheckpointIsRestored(t *testing.T) {
+func TestRestoreAcceptsBadSignatureUnderTrustedCheckpoint(t *testing.T) {
 	c := newChronicle(t, 7)
 	c.add(withBadSignature(c.operation(nil)))
 	c.publish()
 	c.expectState(t, c.restoreWith(c.logKey), c.end())
 }
 
-func TestSuggestedUntilValueSkipsBadChangeFile(t *testing.T) {
+func TestSuggestedUntilFlagAvoidsBadFile(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	good := c.add(c.operation(nil))
 	c.now -= 5000

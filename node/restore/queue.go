@@ -14,7 +14,7 @@ type backupQueue struct {
 	env       backups.Env
 	plan      backups.Plan
 	waiting   []backups.Backup // best first; never empty
-	postponed map[string]bool  // keyed by path; see backups.IsPostponed
+	postponed map[string]bool  // keyed by path; see backups.IsSkippedForSubstitute
 	firstErr  error
 }
 
@@ -62,7 +62,7 @@ func (q *backupQueue) replaceHead(failure error) error {
 	}
 
 	switch {
-	case backups.IsPostponed(failure):
+	case backups.IsSkippedForSubstitute(failure):
 		q.postponed[failed.Path()] = true
 		substitutes = append(substitutes, failed)
 	case errors.Is(failure, registry.Unavailable) && len(substitutes) > 0 && !q.postponed[failed.Path()]:

@@ -130,7 +130,7 @@ func (r *replayer) replay(ctx context.Context) error {
 // partitionByTimeline returns the files of the backup's timeline, and the files of unknown timelines that are no older than the
 // backup. It drops all others, which are left over from before an earlier restore.
 func partitionByTimeline(all []backups.ChangeFile, timelines state.Timelines, created time.Time) (own, foreign []backups.ChangeFile) {
-	known := Lineage(timelines)
+	known := TimelineIDs(timelines)
 	for _, f := range all {
 		i := slices.Index(known, f.Timeline)
 		switch {
@@ -156,7 +156,7 @@ type replayer struct {
 	stopped  bool            // the replay reached an entry after Restore.Until
 	unusable []unusableFile
 
-	postponed map[string]bool // the paths of files that were already postponed: see backups.IsPostponed
+	postponed map[string]bool // the paths of files that were already postponed: see backups.IsSkippedForSubstitute
 	suspects  map[string]bool // nodes with a failed file, keyed by backup series
 }
 

@@ -106,7 +106,7 @@ func TestNamedBackupIsRestoredWithAdjacentChangeFiles(t *testing.T) {
 	}
 }
 
-func TestChangesFlagOverridesChangeFilesBesideBackup(t *testing.T) {
+func TestChangesFlagOverridesDefaultDirectory(t *testing.T) {
 	h := newHistory(t)
 	f := h.newRestore(t, "0-3 3-6")
 	f.nameBackup()
@@ -153,7 +153,7 @@ func TestRestoreWithKeyWarnsOncePerUnencryptedFile(t *testing.T) {
 	}
 }
 
-func TestRestoreWithKeyWarnsOnceForAllUnusedUnencryptedFiles(t *testing.T) {
+func TestUnusedUnencryptedFilesShareOneWarning(t *testing.T) {
 	h := newHistory(t)
 	f := h.newRestore(t, "0-1 1-2 2-3 0-3:encrypted 3-4:encrypted")
 
@@ -163,10 +163,10 @@ func TestRestoreWithKeyWarnsOnceForAllUnusedUnencryptedFiles(t *testing.T) {
 	}
 }
 
-func TestTimelineConflictDetectsForkedAndUnrelatedTimelines(t *testing.T) {
+func TestForkedOrUnrelatedTimelinesAreDetected(t *testing.T) {
 	restored := timeOf(10)
 	timelines := state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}, Number: uint64(restored.UnixMilli())}}
-	lineage := Lineage(timelines)
+	lineage := TimelineIDs(timelines)
 
 	for name, test := range map[string]struct {
 		timeline backups.Timeline

@@ -18,7 +18,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 	files = slices.Clone(files)
 	first := r.index
 	for {
-		steps := backups.ReplaySteps(r.index, files, r.cost)
+		steps := backups.PlanReplay(r.index, files, r.cost)
 		failed, err := r.applySteps(ctx, first, steps)
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -33,7 +33,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 		r.suspects[f.Series] = true
 
 		switch {
-		case backups.IsPostponed(err):
+		case backups.IsSkippedForSubstitute(err):
 			r.postponed[f.Path()] = true
 		case errors.Is(err, registry.Unavailable) && len(r.substitutes(failed)) > 0:
 			return nil // no substitute was readable during the retry period either

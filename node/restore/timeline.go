@@ -13,7 +13,7 @@ import (
 
 // This file relates the timeline IDs in file names to a state's own timeline and its ancestors.
 
-// TimelineID converts a timeline's hex name (archive.ChangesHeader.Timeline) to the ID that appears in its file names.
+// TimelineID converts a timeline's hex name (archive.ChangeFileHeader.Timeline) to the ID that appears in its file names.
 func TimelineID(timeline string) string {
 	name, _ := hex.DecodeString(timeline) // invalid hex gives an ID that matches no registry
 	return lastbackup.NewTimeline(string(name)).ID
@@ -25,8 +25,8 @@ func CurrentTimelineID(timelines state.Timelines) string {
 	return TimelineID(hex.EncodeToString(name[:]))
 }
 
-// Lineage returns the IDs of a state's timelines, oldest first. The last is the current timeline.
-func Lineage(timelines state.Timelines) (ids []string) {
+// TimelineIDs returns the IDs of a state's timelines, oldest first. The last is the current timeline.
+func TimelineIDs(timelines state.Timelines) (ids []string) {
 	for _, t := range timelines {
 		ids = append(ids, TimelineID(hex.EncodeToString(t.Name[:])))
 	}
@@ -39,7 +39,7 @@ func TimelineConflict(timelines state.Timelines, stored []backups.Timeline) stri
 	if len(timelines) == 0 { // cluster version 1 has no timelines
 		return ""
 	}
-	lineage := Lineage(timelines)
+	lineage := TimelineIDs(timelines)
 	own := CurrentTimelineID(timelines)
 
 	for _, t := range slices.Backward(stored) { // newest first, as the most likely conflict

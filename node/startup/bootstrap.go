@@ -106,7 +106,7 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 
 // reportWait passes the reason for waiting to Config.OnWait, unless the reason is unchanged.
 func (b *startup) reportWait(waitingFor error) {
-	if text := errtext.Full(waitingFor); text != b.reportedWait {
+	if text := errtext.TextWithDetails(waitingFor); text != b.reportedWait {
 		b.reportedWait = text
 		b.cfg.OnWait(waitingFor)
 	}
@@ -209,7 +209,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 				reply.Peer.Name, reply.Hello.Version, reply.Hello.ClusterVersion, b.cfg.Version, state.MaxClusterVersion)
 		case reply.Hello.HasRun:
 			runningPeer = reply.Peer.Name
-			refusals = append(refusals, fmt.Sprintf("%s: %s", reply.Peer.Name, errtext.Full(reply.refused)))
+			refusals = append(refusals, fmt.Sprintf("%s: %s", reply.Peer.Name, errtext.TextWithDetails(reply.refused)))
 			if errors.Is(reply.refused, registry.Forbidden) {
 				forbidden = reply.refused
 			}
@@ -231,15 +231,15 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 		if missing.Len() > 0 {
 			return fmt.Errorf("%w: there is no answer from %w", waitingFor, missing.Err()), false, nil
 		}
-		return errtext.Private(waitingFor, refusals...), false, nil
+		return errtext.AddPrivateDetails(waitingFor, refusals...), false, nil
 	case mismatch != "":
-		return errtext.Private(errors.New("the same setting 'node' on all founding members"), mismatch), false, nil
+		return errtext.AddPrivateDetails(errors.New("the same setting 'node' on all founding members"), mismatch), false, nil
 	case missing.Len() > 0 && !b.isFounder():
 		return fmt.Errorf("dcann cluster join on a member, or the other nodes: %w", missing.Err()), false, nil
 	case missing.Len() > 0:
 		return fmt.Errorf("the other nodes: %w", missing.Err()), false, nil
 	case !b.isFounder():
-		return errtext.Private(errors.New("a cluster to be started by its founding members"), fmt.Sprint(b.cfg.Nodes)), false, nil
+		return errtext.AddPrivateDetails(errors.New("a cluster to be started by its founding members"), fmt.Sprint(b.cfg.Nodes)), false, nil
 	}
 	return nil, true, nil
 }

@@ -24,7 +24,7 @@ func (d *Data) checkLogMatchesState() error {
 // alignLogWithSnapshot adjusts the Raft log to a state that was just installed from a snapshot or a backup. It must
 // run before anything else uses the log or the state.
 func (d *Data) alignLogWithSnapshot() error {
-	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledAt()
+	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledIndexAndTerm()
 	index, term := d.State.Applied()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
 		return nil // the state was not installed, or the node has applied entries since

@@ -70,8 +70,8 @@ func (d *Data) empty() (bool, error) {
 	return index == 0 && last == 0, err
 }
 
-// HasRun reports whether this node holds any entry after the bootstrap entry, which means that its cluster has run.
-func (d *Data) HasRun() (bool, error) {
+// HasEntriesAfterBootstrap reports whether this node holds any entry after the bootstrap entry, which means that its cluster has run.
+func (d *Data) HasEntriesAfterBootstrap() (bool, error) {
 	index, _ := d.State.Applied()
 	last, err := d.Log.LastIndex()
 	return max(index, last) > bootstrapIndex, err
@@ -119,10 +119,10 @@ func (d *Data) IsNonvoter(name string) bool {
 	return i >= 0 && servers[i].Suffrage != raft.Voter
 }
 
-// RemovedByOwnState reports whether the configuration in the node's own state excludes the node. Use the result only while
+// IsRemovedInLocalConfig reports whether the configuration in the node's own state excludes the node. Use the result only while
 // the node has no leader. A new member that catches up from a leader replays configurations from before it joined, and
 // would seem removed.
-func (d *Data) RemovedByOwnState() bool {
+func (d *Data) IsRemovedInLocalConfig() bool {
 	members := d.Members()
 	return len(members.Servers) > 0 && !IsMember(members, d.node)
 }

@@ -55,7 +55,7 @@ type HelloReply struct {
 
 // BuildHelloReply builds the reply to a hello from the node named from.
 func (o *Peers) BuildHelloReply(from string) (HelloReply, error) {
-	hasRun, err := o.data.HasRun()
+	hasRun, err := o.data.HasEntriesAfterBootstrap()
 	if err != nil {
 		return HelloReply{}, err
 	}

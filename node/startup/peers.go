@@ -40,9 +40,9 @@ type phase struct {
 	answer  peerrpc.Handler
 }
 
-// SetPhase replaces the functions that change when Raft starts. From then on, answer serves incoming calls, and members supplies
+// SetHandlers replaces the functions that change when Raft starts. From then on, answer serves incoming calls, and members supplies
 // the newest Raft configuration.
-func (o *Peers) SetPhase(members func() raft.Configuration, answer peerrpc.Handler) {
+func (o *Peers) SetHandlers(members func() raft.Configuration, answer peerrpc.Handler) {
 	o.phase.Store(&phase{members, answer})
 }
 

@@ -170,7 +170,7 @@ func (o *Peers) fetchView(ctx context.Context, answer PollResult) MembershipView
 		var overview struct { // the part of wire.Overview that is needed here
 			Leader string `json:"leader"`
 		}
-		err := o.Call(ctx, answer.Peer.Name, peerrpc.MethodOverview, peerrpc.None{}, &overview)
+		err := o.Call(ctx, answer.Peer.Name, peerrpc.MethodOverview, peerrpc.EmptyMessage{}, &overview)
 		view.leader = overview.Leader
 		view.NotMember = errors.Is(err, peerrpc.ErrCallerNotMember)
 		view.IsMember = err == nil

@@ -25,7 +25,7 @@ type RecoverOptions struct {
 
 	// Check, if not nil, is called after all other checks and before anything is changed, also with Force. If it returns an
 	// error, the recovery ends with that error.
-	Check func(Survivor) error
+	Check func(SurvivorInfo) error
 }
 
 // Recover makes this stopped node the only member of its cluster, by appending a new configuration to its Raft log.
@@ -82,7 +82,7 @@ func (d *Data) checkRecoverable() error {
 	if err != nil {
 		return err
 	}
-	if d.RemovedByOwnState() && !IsMember(newest, d.node) {
+	if d.IsRemovedInLocalConfig() && !IsMember(newest, d.node) {
 		return fmt.Errorf("node %s was removed from its registry, so its old data cannot be used: "+
 			"empty it (dcann cluster reset --config FILE) and join it again", d.node)
 	}

@@ -146,9 +146,9 @@ func distantTerm(last uint64) uint64 {
 	return last + elections + uint64(binary.BigEndian.Uint32(b[:]))%elections
 }
 
-// Divergence returns the position in the registry's log, and the Raft index, from which the current history may differ from what
+// DivergencePoint returns the position in the registry's log, and the Raft index, from which the current history may differ from what
 // clients saw before a restore or a recovery. diverged is false if neither has happened since the current timeline began.
-func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
+func (d *Data) DivergencePoint() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Current().StartIndex
 	position = d.State.NextPosition()
 	index, _ = d.State.Applied()

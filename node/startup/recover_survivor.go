@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Survivor describes the data of a node that is about to be recovered.
-type Survivor struct {
+// SurvivorInfo describes the data of a node that is about to be recovered.
+type SurvivorInfo struct {
 	// Index and Term identify the last entry in the node's Raft log or state. A recovery keeps all entries up to and including
 	// that one.
 	Index, Term uint64
@@ -25,13 +25,13 @@ type Survivor struct {
 	SignedLog bool // the registry has published a checkpoint, so its clients expect proofs
 }
 
-func (d *Data) survivor() (Survivor, error) {
+func (d *Data) survivor() (SurvivorInfo, error) {
 	members, err := d.newestConfiguration()
 	if err != nil {
-		return Survivor{}, err
+		return SurvivorInfo{}, err
 	}
 
-	s := Survivor{Timelines: d.State.Timelines(), Voter: slices.Contains(VoterNames(members), d.node)}
+	s := SurvivorInfo{Timelines: d.State.Timelines(), Voter: slices.Contains(VoterNames(members), d.node)}
 	s.Index, s.Term = d.LastEntry()
 	if policy := d.State.Policy(); policy != nil {
 		s.Country = policy.Country

@@ -54,7 +54,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
-	var shared *fsm.Prefix
+	var shared *fsm.HistoryPrefix
 	if prepare := o.Prepare; prepare != nil {
 		o.Prepare = func(draft *fsm.Draft, h archive.Header) error {
 			err := prepare(draft, h)
@@ -135,7 +135,7 @@ func clearInterrupted(cfg Config, dir string) error {
 }
 
 // createRestoredLog creates an empty Raft log that records the restore. shared is fsm.Draft.SharedPrefix.
-func createRestoredLog(cfg Config, h archive.Header, shared *fsm.Prefix) error {
+func createRestoredLog(cfg Config, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func createRestoredLog(cfg Config, h archive.Header, shared *fsm.Prefix) error {
 
 // initRestoredLog writes the restore record, the node's identity and the term into a new log. The term is far above
 // any that the backed-up cluster can reach, so entries of the two clusters never share both index and term.
-func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared *fsm.Prefix) error {
+func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := writeRestoreRecord(db, h, shared); err != nil {
 		return err
 	}
@@ -178,6 +178,6 @@ func confirmClock(cfg Config) error {
 	if err != nil {
 		return err
 	}
-	w.Confirm()
+	w.ConfirmClock()
 	return w.Save()
 }

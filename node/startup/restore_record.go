@@ -68,7 +68,7 @@ func (d *Data) startRestoredAlone() error {
 }
 
 // writeRestoreRecord writes a restoreRecord for the backup h into a new Raft log.
-func writeRestoreRecord(log raft.StableStore, h archive.Header, shared *fsm.Prefix) error {
+func writeRestoreRecord(log raft.StableStore, h archive.Header, shared *fsm.HistoryPrefix) error {
 	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, RestoreID: make([]byte, restoreIDBytes)}
 	if shared != nil {
 		r.Position = shared.Position

@@ -46,8 +46,8 @@ type startup struct {
 	reportedWait   string // the last reason passed to cfg.OnWait
 }
 
-// Ready is the result of Prepare: a node that may start Raft.
-type Ready struct {
+// PreparedNode is the result of Prepare: a node that may start Raft.
+type PreparedNode struct {
 	Data  *Data
 	Peers *Peers
 
@@ -59,7 +59,7 @@ type Ready struct {
 // Prepare gets a node ready for Raft. If data is empty, the node bootstraps a new cluster or is admitted to an
 // existing one. Prepare waits as long as that takes, and reports to cfg.OnWait what it is waiting for. ctx cancels
 // the wait. lifetime must end when the node closes.
-func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, error) {
+func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (PreparedNode, error) {
 	process := uint64(time.Now().UnixNano())
 	return newStartup(lifetime, cfg, data, process).run(ctx)
 }
@@ -70,13 +70,13 @@ func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64
 	others := &Peers{cfg: cfg, data: data, ctx: lifetime, ProcessID: process}
 	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.RolledBack}
 	// Until Raft starts, the membership comes from the stored data, and b.answer serves the peers' calls.
-	b.others.SetPhase(data.Members, b.answer)
+	b.others.SetHandlers(data.Members, b.answer)
 	return b
 }
 
 // run bootstraps or joins a cluster if this node has no data yet, and checks that log, state and settings are
 // consistent. On an error it closes the connections to the peers.
-func (b *startup) run(ctx context.Context) (_ Ready, err error) {
+func (b *startup) run(ctx context.Context) (_ PreparedNode, err error) {
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.others.Close())
@@ -84,27 +84,27 @@ func (b *startup) run(ctx context.Context) (_ Ready, err error) {
 	}()
 
 	if err := b.data.alignLogWithSnapshot(); err != nil {
-		return Ready{}, err
+		return PreparedNode{}, err
 	}
 	if err := b.checkReplicaHasNoVote(); err != nil {
-		return Ready{}, err
+		return PreparedNode{}, err
 	}
 
 	takesPart, err := b.bootstrapOrJoin(ctx)
 	if err != nil {
-		return Ready{}, fmt.Errorf("cannot begin a new Raft log: %w", err)
+		return PreparedNode{}, fmt.Errorf("cannot begin a new Raft log: %w", err)
 	}
 
 	if err := b.data.setIdentityIfMissing(); err != nil {
-		return Ready{}, err
+		return PreparedNode{}, err
 	}
 	if err := b.data.checkLogMatchesState(); err != nil {
-		return Ready{}, err
+		return PreparedNode{}, err
 	}
 	if err := b.checkAlone(); err != nil {
-		return Ready{}, err
+		return PreparedNode{}, err
 	}
-	return Ready{Data: b.data, Peers: b.others, MayParticipate: takesPart}, ctx.Err()
+	return PreparedNode{Data: b.data, Peers: b.others, MayParticipate: takesPart}, ctx.Err()
 }
 
 // answer serves the calls of other nodes. Before Raft starts, only the hello call is available, in which two nodes
@@ -118,9 +118,9 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 		return peerrpc.Respond(ctx, request, hello)
 	}
 	if b.rolledBack {
-		return peerrpc.EncodeReply(peerrpc.None{}, peerrpc.Unavailable("node %s has an older copy of its data", b.cfg.Name))
+		return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailable("node %s has an older copy of its data", b.cfg.Name))
 	}
-	return peerrpc.EncodeReply(peerrpc.None{}, peerrpc.Unavailable("node %s is still starting", b.cfg.Name))
+	return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailable("node %s is still starting", b.cfg.Name))
 }
 
 // hello serves the hello call. q.HasRun means that the caller is a member of a running cluster that expects this node. This

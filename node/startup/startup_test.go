@@ -12,7 +12,7 @@ import (
 
 // While a founding member is unreachable, a member of an existing cluster may send it a hello, and it may then lose its data. So
 // the wait before the bootstrap must start over.
-func TestBootstrapWaitRestartsIfFoundingMemberIsUnreachable(t *testing.T) {
+func TestUnreachableFounderResetsBootstrapTimer(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	var timer quietTimer

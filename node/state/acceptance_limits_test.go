@@ -101,7 +101,7 @@ func TestCommittedAcceptancesIgnoreLimits(t *testing.T) {
 	for range strandStatements + 1 {
 		n.advance(time.Second)
 		statement := n.xa.signAcceptance(s.vault, s.alice.id, s.digest, true)
-		pins := []Pin{{ID: s.vault.id, Head: s.vault.head}}
+		pins := []HeadPrecondition{{ID: s.vault.id, Head: s.vault.head}}
 		must(t, n.xa.propose(Command{Type: AcceptanceCommand, Bytes: statement.Bytes(), Pins: pins})[0].Err)
 	}
 }

@@ -187,7 +187,7 @@ var errWriteConflict = registry.Errorf(registry.Unavailable, "the request was no
 
 // pinsChanged reports whether a command's preconditions fail. Each pin names a record and its head (its newest
 // operation) as the leader saw them when it checked the command.
-func (a *applier) pinsChanged(pins []Pin) (bool, error) {
+func (a *applier) pinsChanged(pins []HeadPrecondition) (bool, error) {
 	for _, p := range pins {
 		rec, err := loadRecord(a.w, p.ID)
 		if err != nil || rec == nil || rec.lineage.Head != p.Head {

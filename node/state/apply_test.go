@@ -186,7 +186,7 @@ func errorOf(_ Result, err error) error { return err }
 
 // If a provider changes its URL or is suspended, the strands that it stores reflect the change, and their cached views become
 // stale.
-func TestProviderURLChangeAndSuspensionInvalidateViews(t *testing.T) {
+func TestProviderChangeInvalidatesCachedViews(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -221,7 +221,7 @@ func TestProviderURLChangeAndSuspensionInvalidateViews(t *testing.T) {
 
 // An organisation's status follows the operator's status statements and the organisation's own name changes. Each change gets a
 // log entry.
-func TestOrganisationStatusFollowsStatementsAndRenames(t *testing.T) {
+func TestStatementsAndRenamingUpdateOrganisationStatus(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	first := fx.store.NextPosition()
@@ -300,7 +300,7 @@ func TestOrganisationStatusFollowsStatementsAndRenames(t *testing.T) {
 
 // The store saves Raft's membership configuration without changing the state hash. The cluster version can neither be lowered nor
 // exceed MaxClusterVersion.
-func TestRaftConfigurationIsUnhashedAndClusterVersionIsBounded(t *testing.T) {
+func TestApplyRaftConfigurationAndClusterVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	_, before := fx.store.StateHash()

@@ -91,7 +91,7 @@ func TestOldAcceptanceIsIgnoredAfterPassportMovesBack(t *testing.T) {
 
 // A provider's statement must not be older than its previous one. A passport's old country must not be able to abuse that rule to
 // block a withdrawal.
-func TestFutureDatedAcceptanceDoesNotBlockWithdrawalAfterMove(t *testing.T) {
+func TestPostdatedAcceptanceCannotPreventWithdrawal(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xc.createProvider("Dritter")
 	d := n.xa.newStrand("purchases", vault.id)

@@ -22,10 +22,10 @@ const (
 // batchVersion is the first byte of an encoded batch.
 const batchVersion = 1
 
-// Pin is a precondition of a command: it names a record that the leader's check relied on, and the record's head (its newest
+// HeadPrecondition is a precondition of a command: it names a record that the leader's check relied on, and the record's head (its newest
 // operation) at that time. If the head has changed when the command is applied, the command is rejected with Result.PinChanged,
 // and the leader must check it again.
-type Pin struct {
+type HeadPrecondition struct {
 	_    struct{} `cbor:",toarray"`
 	ID   registry.ID
 	Head registry.OpID
@@ -36,7 +36,7 @@ type Command struct {
 	_     struct{} `cbor:",toarray"`
 	Type  CommandType
 	Bytes []byte
-	Pins  []Pin
+	Pins  []HeadPrecondition
 
 	object   registry.Signed // parsed from Bytes; nil unless this node has checked the command
 	received *receivedObject // set by ApplyBatch for a signed object that another node has proposed

@@ -82,7 +82,7 @@ type prover struct {
 // meanwhile, it starts again.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
-		next := l.NotifyPublished()
+		next := l.NextPublishSignal()
 		pub := l.Published()
 		if pub == nil || pub.subjects == nil {
 			return nil, ErrUnpublished

@@ -423,7 +423,7 @@ func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 }
 
 // A passport can be proved whatever records its strands name as providers. Private strands are omitted from its bundle.
-func TestBundleOmitsPrivateStrandsAndToleratesOddProviders(t *testing.T) {
+func TestBundleProvesPassportWithAnyProvider(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	alice := fx.createPassport()

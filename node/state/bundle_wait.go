@@ -5,11 +5,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// RequiredSize returns the size that the published log must reach before Bundle reflects every write that this node has applied.
+// RequiredPublishedSize returns the size that the published log must reach before Bundle reflects every write that this node has applied.
 // It considers only the entries that the bundle depends on: the policy, the record, and the acceptances and local providers of
 // the strands shown. It considers a private strand only if q discloses it, because otherwise the wait for publication would
 // reveal the strand's changes.
-func (l Log) RequiredSize(id registry.ID, q proof.Query) (uint64, error) {
+func (l Log) RequiredPublishedSize(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
 	r := committed{snap.Snapshot}

@@ -56,7 +56,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	}
 
 	cur := s.visible.Load()
-	spec := specOf(CommandFor(o))
+	spec := specOf(CommandTypeOf(o))
 	switch {
 	case spec == nil:
 		return Proposal{}, nil, registry.Errorf(registry.Invalid,
@@ -105,7 +105,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	// The signature was verified with a key from the issuer's record. Pin the record's newest operation, so that the
 	// command is rejected if the record changes before the command is applied.
 	if in.issuer != nil {
-		c.Pins = []Pin{{ID: in.issuer.id, Head: in.issuer.lineage.Head}}
+		c.Pins = []HeadPrecondition{{ID: in.issuer.id, Head: in.issuer.lineage.Head}}
 	}
 	return Proposal{c}, nil, nil
 }

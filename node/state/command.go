@@ -44,8 +44,8 @@ func specOf(t CommandType) *commandSpec {
 	return &commands[i]
 }
 
-// CommandForTyp returns the type of command that carries signed objects with this JWS typ header, or 0 if there is none.
-func CommandForTyp(typ string) CommandType {
+// CommandTypeForJWSTyp returns the type of command that carries signed objects with this JWS typ header, or 0 if there is none.
+func CommandTypeForJWSTyp(typ string) CommandType {
 	i := slices.IndexFunc(commands, func(r commandSpec) bool { return r.typ == typ && typ != "" })
 	if i < 0 {
 		return 0
@@ -53,15 +53,15 @@ func CommandForTyp(typ string) CommandType {
 	return commands[i].command
 }
 
-// CommandFor returns the type of command that carries o. Parse needs it to parse o.Bytes().
-func CommandFor(o registry.Signed) CommandType {
+// CommandTypeOf returns the type of command that carries o. Parse needs it to parse o.Bytes().
+func CommandTypeOf(o registry.Signed) CommandType {
 	switch o := o.(type) {
 	case *bundledStatement:
 		return o.command
 	case *Approval:
 		return ApprovalRequest
 	}
-	return CommandForTyp(o.Message().Header().Typ)
+	return CommandTypeForJWSTyp(o.Message().Header().Typ)
 }
 
 // applyClusterVersion raises the cluster version, and runs the migration of each version that it passes.

@@ -14,7 +14,7 @@ func (s *Store) Compact(ctx context.Context) error {
 		return err
 	}
 	if err := s.db.Compact(ctx, []byte{0}, []byte{0xff}, true); err != nil {
-		return fmt.Errorf("cannot compact the state: %w", pebbledisk.PlainError(err))
+		return fmt.Errorf("cannot compact the state: %w", pebbledisk.WrapFileError(err))
 	}
 	return nil
 }

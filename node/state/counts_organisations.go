@@ -97,7 +97,7 @@ func (c *organisationCounter) list(db pebble.Reader) error {
 		all = append(all, ref(it.Key()[len(prefix):]))
 	}
 	if err := it.Close(); err != nil {
-		return pebbledisk.PlainError(err)
+		return pebbledisk.WrapFileError(err)
 	}
 
 	c.queue = all
@@ -160,7 +160,7 @@ func waitingSince(r reader, org *record) (registry.Millis, error) {
 		return 0, nil
 	case status.Effective == registry.OrgPending:
 		return status.Since, nil
-	case decline.Reapplied(status.Effective, status.Reason, org.lineage.Seq):
+	case decline.HasReapplied(status.Effective, status.Reason, org.lineage.Seq):
 		return org.lineage.Updated, nil
 	case status.Effective != registry.OrgActive, status.Seq == org.lineage.RecordSeq:
 		return 0, nil

@@ -169,5 +169,5 @@ func scanPassports(it *pebble.Iterator, limit int) (found passportTally, err err
 	if !found.complete {
 		copy(found.next[:], it.Key()[1:])
 	}
-	return found, pebbledisk.PlainError(errors.Join(err, it.Close()))
+	return found, pebbledisk.WrapFileError(errors.Join(err, it.Close()))
 }

@@ -144,7 +144,7 @@ func TestApplyBlocksUntilDiskHasSpace(t *testing.T) {
 }
 
 // A write error other than a full disk is reported. Writes are retried with pauses, and closing does not hang.
-func TestDiskWriteErrorIsReportedAndRetriedWithPauses(t *testing.T) {
+func TestFailedDiskWriteIsReportedAndRetried(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		broken := errors.New("input/output error")

@@ -88,7 +88,7 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 
 // The board can hand a registry to a new operator, by naming a successor key for its log in the root zone. That key may sign one
 // policy without the old operator's consent.
-func TestSuccessorNamedInRootZoneCanTakeOverOnlyOnce(t *testing.T) {
+func TestSuccessorOperatorCanTakeOverOnlyOnce(t *testing.T) {
 	n := newNetwork(t)
 	fx := n.xa
 	successor := testkit.Key()

@@ -150,7 +150,7 @@ func TestHashAtDuringApply(t *testing.T) {
 
 // Result.Index is the Raft index at which the result holds: the index of the command's entry or, if Check finds a duplicate, the
 // store's applied index.
-func TestResultReportsRaftIndex(t *testing.T) {
+func TestResultIncludesRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := newPerson(t)
@@ -220,7 +220,7 @@ func (fx *fixture) policyText() []byte {
 }
 
 // The result for a duplicate status statement has the store's current index.
-func TestDuplicateStatusReportsCurrentRaftIndex(t *testing.T) {
+func TestDuplicateStatementReturnsCurrentRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createOrganisation("Vault")

@@ -91,7 +91,7 @@ func (p *player) step(st historyStep) (Result, error) {
 		if st.Error == "" && errors.Is(err, registry.Forbidden) && p.isRevoked(op.ID) {
 			// Leaders of releases before 0.15.0 let a revoked organisation rename itself. This release must reach the same state
 			// as they do.
-			return p.submit(st.Time, Proposal{Command{Type: CommandFor(op), Bytes: op.Bytes()}}, nil, nil)
+			return p.submit(st.Time, Proposal{Command{Type: CommandTypeOf(op), Bytes: op.Bytes()}}, nil, nil)
 		}
 		return p.submit(st.Time, c, known, err)
 	case st.Status != "":
@@ -274,7 +274,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 }
 
 // A release that knows only cluster version 6 cannot read these records, and would stop if one were committed.
-func TestUseBoundsAndLocalhostURLsNeedClusterVersion7(t *testing.T) {
+func TestBoundedUsesAndLocalhostRequireClusterVersion7(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {
 		h := readHistory(t, filepath.Join("..", "..", "registry", "testdata", "histories", name))

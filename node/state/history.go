@@ -113,7 +113,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 		err = decodeRow(it.Value(), row)
 		kept = append(kept, row)
 	}
-	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.WrapFileError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read disclosures of %s: %w", rec.id, err)
 	}
 	return kept, nil

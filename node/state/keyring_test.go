@@ -207,7 +207,7 @@ func acceptDuringHundredKeyRotations(t *testing.T) {
 
 // A provider retires its key. Four minutes later, another country logs an acceptance whose attached proof predates the
 // retirement. The acceptance is valid after a normal rotation, but not if the key was declared stolen.
-func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
+func TestForeignAcceptanceAfterKeyIsRetired(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{0: true, time.Second: false} {
 		t.Run(fmt.Sprint(ago), func(t *testing.T) {
 			n := newNetwork(t)
@@ -244,7 +244,7 @@ func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 }
 
 // Undone operations count towards the quota below cluster version 7 (versionWithGrants), as they do on nodes of earlier releases.
-func TestUndoneOperationsUseQuotaBelowClusterVersion7(t *testing.T) {
+func TestQuotaIncludesUndoneOperationsBeforeVersion7(t *testing.T) {
 	t.Parallel()
 	for _, clusterVersion := range []uint32{versionWithGrants - 1, versionWithGrants} {
 		s := openMem(t, vfs.NewMem())

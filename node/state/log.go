@@ -256,7 +256,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 		leaf, err = decodeLeaf(binary.BigEndian.Uint64(it.Key()[1:]), it.Value())
 		leaves = append(leaves, leaf)
 	}
-	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.WrapFileError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
 

@@ -58,7 +58,7 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 
 // Below VersionWithLog, BackfillTrees builds the Merkle log and map in the background. After the upgrade, the trees must be the
 // same whether a node backfilled them fully, partly or not at all, or crashed meanwhile.
-func TestTreesMatchAfterFullPartialOrNoBackfill(t *testing.T) {
+func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	t.Parallel()
 	open := func(fs vfs.FS) *Store {
 		s := openMem(t, fs)
@@ -148,7 +148,7 @@ func startBackfill(t *testing.T, s *Store) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		for {
-			grown := s.NotifyAppend(false)
+			grown := s.NextAppendSignal(false)
 			if err := backfillAll(s); err != nil {
 				t.Errorf("BackfillTrees: %v", err)
 			}
@@ -263,7 +263,7 @@ func TestSealCommandAppendsMapRootToLog(t *testing.T) {
 	}
 }
 
-// Any log entry closes the channel from NotifyAppend(true). The channel from NotifyAppend(false) ignores seals.
+// Any log entry closes the channel from NextAppendSignal(true). The channel from NextAppendSignal(false) ignores seals.
 func TestNotifyAppendIgnoresSealsUnlessRequested(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -281,12 +281,12 @@ func TestNotifyAppendIgnoresSealsUnlessRequested(t *testing.T) {
 		}
 	}
 
-	entries, all := fx.store.NotifyAppend(false), fx.store.NotifyAppend(true)
+	entries, all := fx.store.NextAppendSignal(false), fx.store.NextAppendSignal(true)
 	fx.seal()
 	wantWoken("a seal", entries, false)
 	wantWoken("a seal", all, true)
 
-	all = fx.store.NotifyAppend(true)
+	all = fx.store.NextAppendSignal(true)
 	fx.createPassport()
 	wantWoken("a passport", entries, true)
 	wantWoken("a passport", all, true)
@@ -459,7 +459,7 @@ func TestMapCheckStopsOnCancel(t *testing.T) {
 
 // The first policy in the log is the one in force when the cluster version is raised, whatever the policy's version. If the
 // registry has no policy at that time, the log starts with its first policy.
-func TestLogStartsWithPolicyInForceAtUpgrade(t *testing.T) {
+func TestUpgradeStartsLogWithCurrentPolicy(t *testing.T) {
 	t.Parallel()
 	for _, before := range []uint64{0, 1, 3} { // the number of policies before the upgrade
 		s := openMem(t, vfs.NewMem())
@@ -529,7 +529,7 @@ func TestBackfillTreesToleratesConcurrentSeal(t *testing.T) {
 
 // Two restores of one backup must get different timeline numbers, even if registry time is ahead of the clock and therefore not
 // advancing.
-func TestTimelineNumbersDifferWhileRegistryTimeIsAhead(t *testing.T) {
+func TestTimelineNumbersAreUniqueEvenIfClockIsBehind(t *testing.T) {
 	t.Parallel()
 	var epochs [2]uint64
 	for i := range epochs {

@@ -57,7 +57,7 @@ func (s *Store) LogEntries(from uint64, limit int) ([]LogEntry, error) {
 		row.entry.TimelineNumber = cur.timelines.Current().Number
 		entries = append(entries, row.entry)
 	}
-	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.WrapFileError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the log's entries: %w", err)
 	}
 	return entries, nil
@@ -74,7 +74,7 @@ func checkLogEnd(r pebble.Reader, next uint64) error {
 	if it.Last() {
 		end = binary.BigEndian.Uint64(it.Key()[1:]) + 1
 	}
-	if err := pebbledisk.PlainError(it.Close()); err != nil {
+	if err := pebbledisk.WrapFileError(it.Close()); err != nil {
 		return fmt.Errorf("cannot read the log's last entry: %w", err)
 	}
 
@@ -179,9 +179,9 @@ func renew(c *chan struct{}) {
 	*c = make(chan struct{})
 }
 
-// NotifyAppend returns a channel that is closed when an entry is appended to the log. A new seal closes it only if seals is true,
+// NextAppendSignal returns a channel that is closed when an entry is appended to the log. A new seal closes it only if seals is true,
 // because most readers need not wake up for seals. To miss no entry, get the channel first, then read the log, then wait.
-func (s *Store) NotifyAppend(seals bool) <-chan struct{} {
+func (s *Store) NextAppendSignal(seals bool) <-chan struct{} {
 	s.notifier.mu.Lock()
 	defer s.notifier.mu.Unlock()
 	if seals {

@@ -16,7 +16,7 @@ import (
 func TestLogEntriesHaveValidCommitmentsAndLeaves(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	grown := fx.store.NotifyAppend(false) // closed by the next entry that is not a seal
+	grown := fx.store.NextAppendSignal(false) // closed by the next entry that is not a seal
 	o := fx.createProvider("Vault")
 
 	select {

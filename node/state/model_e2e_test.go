@@ -11,7 +11,7 @@ import (
 // This file has the exhaustive versions of tests that check only a sample under a plain "go test".
 
 // This runs the two property tests with 60 random histories each.
-func TestModelAndCrashLargeSample(t *testing.T) {
+func TestStatePropertiesWithLargeSample(t *testing.T) {
 	testkit.SetRapidChecks(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
 	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)

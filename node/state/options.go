@@ -139,6 +139,6 @@ func (pebbleLogger) Errorf(string, ...any) {}
 
 // Fatalf never returns, because Pebble relies on that. It blocks the goroutine until the process ends.
 func (q pebbleLogger) Fatalf(format string, args ...any) {
-	q.fatal(pebbledisk.PlainError(fmt.Errorf(format, args...)))
+	q.fatal(pebbledisk.WrapFileError(fmt.Errorf(format, args...)))
 	select {}
 }

@@ -97,7 +97,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next s
 	if ok { // the loop stopped before the end of the index
 		next = jws.EncodeBase64(last)
 	}
-	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.WrapFileError(it.Close())); err != nil {
 		return nil, "", fmt.Errorf("read organisations: %w", err)
 	}
 	return views, next, nil

@@ -17,7 +17,7 @@ func TestEachPolicyMustBeAuthorisedByPreviousOne(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	next := *fx.store.Policy()
-	key := testkit.KeyOf(jws.ES256)
+	key := testkit.NewKeyWithAlgorithm(jws.ES256)
 	next.Version = 2
 	next.Accreditation = []jws.Multikey{key.Public().Multikey()}
 	next.PerHour = 1

@@ -225,9 +225,9 @@ func (l Log) LatestCheckpoint() (*Publication, error) {
 	return nil, nil
 }
 
-// NotifyPublished returns a channel that is closed when the next checkpoint is published. To miss none, get the channel before
+// NextPublishSignal returns a channel that is closed when the next checkpoint is published. To miss none, get the channel before
 // calling Published.
-func (l Log) NotifyPublished() <-chan struct{} {
+func (l Log) NextPublishSignal() <-chan struct{} {
 	l.s.notifier.mu.Lock()
 	defer l.s.notifier.mu.Unlock()
 	return l.s.notifier.published

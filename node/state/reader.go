@@ -27,7 +27,7 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.WrapFileError(err))
 	}
 	err = f(value)
 	return true, errors.Join(err, closer.Close())
@@ -47,19 +47,19 @@ func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err er
 	if p.it == nil {
 		p.it, err = p.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
 		if err != nil {
-			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.WrapFileError(err))
 		}
 	}
 
 	if !p.it.SeekPrefixGE(key) {
 		if err := p.it.Error(); err != nil {
-			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+			return false, fmt.Errorf("cannot read the state: %w", pebbledisk.WrapFileError(err))
 		}
 		return false, nil
 	}
 	value, err := p.it.ValueAndErr()
 	if err != nil {
-		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.PlainError(err))
+		return false, fmt.Errorf("cannot read the state: %w", pebbledisk.WrapFileError(err))
 	}
 	return true, f(value)
 }

@@ -163,7 +163,7 @@ func (l *lastRoute) Handle(_ string, handle func(http.ResponseWriter, *http.Requ
 
 // pageViewer returns a function that opens a record's page.
 func pageViewer(b *testing.B, n *network, r *resolver.Resolver) func(registry.ID) {
-	config := explorer.Config{Resolver: r, Trust: n, Clients: new(limit.Clients), Zone: func() *federation.Zone { return nil },
+	config := explorer.Config{Resolver: r, Trust: n, Clients: new(limit.ClientIdentifier), Zone: func() *federation.Zone { return nil },
 		Countries: func() []registry.Country { return []registry.Country{n.xa.country} }}
 	var serve lastRoute
 	views := 0

@@ -22,7 +22,7 @@ import (
 
 // A resolver follows the logs of three countries through a random history. After each step, all its results, including their
 // proofs, must equal those of a resolver that fetches every time. The SEED environment variable selects the history.
-func TestResolverThatFollowsLogsMatchesFreshLookups(t *testing.T) {
+func TestFollowingLogsDoesNotChangeResolverResults(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		h := newFollowedHistory(t, (*followedHistory).compareAnswers)

@@ -18,7 +18,7 @@ import (
 // One long-lived resolver caches record histories. After each step of a random history, its results must equal those of a newly
 // created resolver. The new resolvers share one cache, because only the counts stored there let them detect a restore or a fork.
 // The SEED environment variable selects the history.
-func TestResolverWithCachedHistoriesMatchesNewResolver(t *testing.T) {
+func TestCachingHistoriesDoesNotChangeResolverResults(t *testing.T) {
 	h := &rememberedHistory{network: newNetwork(t), random: rand.New(rand.NewPCG(testkit.FaultSeed(), 0)),
 		counts: resolver.NewMemory(100), outcomes: map[resolver.Kind]int{}}
 	h.remembering = resolver.New(h, resolver.Options{Now: h.clock})

@@ -310,7 +310,7 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 // A passport moves from xc to xb, back to xc, and on to xa. It then leaves for xb again. Until it arrives, xb still has the
 // forwarding pointer to xc from the first stay. The resolver must not follow that pointer, whether xb has kept or purged the
 // passport's rows.
-func TestResolverIgnoresForwardingPointerOfEarlierMove(t *testing.T) {
+func TestResolverIgnoresOutdatedForwardingPointer(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
@@ -402,7 +402,7 @@ func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 
 // The resolver last saw two passports in xb, which then leaves the federation. The resolver still finds the passport that has
 // moved back to xa.
-func TestReturnedPassportResolvesAfterInterimCountryLeaves(t *testing.T) {
+func TestPassportResolvesAfterReturningFromRemovedCountry(t *testing.T) {
 	n := newNetwork(t)
 	back := n.xa.createPassport()
 	stayed := n.xa.createPassport()

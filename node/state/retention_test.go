@@ -104,7 +104,7 @@ func TestRemovalByStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 
 // A weaker key's update can still be undone, which would restore a record that has the disclosure. A later removal by the
 // top-ranked key must therefore not drop the disclosure.
-func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
+func TestDisclosureIsKeptWhileUndoCouldRestoreIt(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)
@@ -270,7 +270,7 @@ func TestNewStrandCannotReuseIDOfExistingStrand(t *testing.T) {
 }
 
 // One Raft entry drops only a bounded number of disclosures, however many have expired. Later ticks drop the rest.
-func TestSweepDropsBoundedNumberOfDisclosuresPerEntry(t *testing.T) {
+func TestExpiredDisclosuresAreDroppedInSteps(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -315,7 +315,7 @@ func TestSweepDropsBoundedNumberOfDisclosuresPerEntry(t *testing.T) {
 
 // Once the strongest key has signed an operation after a weaker key's operation, the earlier operation can no longer be undone.
 // The disclosures retained for that undo are dropped.
-func TestUpdateByStrongestKeyDropsRetainedDisclosures(t *testing.T) {
+func TestDisclosuresAreDroppedOnceStrongestKeySigns(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)

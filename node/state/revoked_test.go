@@ -33,7 +33,7 @@ func TestRevokedOrganisationCannotRenameItself(t *testing.T) {
 
 // A leader of an earlier release may propose renaming a revoked organisation. Every node must apply the rename, or their states
 // would diverge.
-func TestRenameOfRevokedOrganisationIsAppliedOnceCommitted(t *testing.T) {
+func TestCommittedRenameIsAppliedDespiteRevocation(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createOrganisation("Vault")

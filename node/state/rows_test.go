@@ -57,7 +57,7 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 
 // The stored rows must cover every field of package registry's state types. If a type gains a field that its row lacks, the
 // field's value is lost between two operations.
-func TestRowsStoreEveryField(t *testing.T) {
+func TestEveryFieldIsStored(t *testing.T) {
 	t.Parallel()
 	n := 0
 
@@ -112,7 +112,7 @@ func FuzzDecodeBatch(f *testing.F) {
 		Seed: seedOf(1),
 		Commands: []Command{
 			{Type: OperationCommand, Bytes: []byte("a~")},
-			{Type: AcceptanceCommand, Bytes: []byte("b"), Pins: []Pin{{ID: "i", Head: "h"}}},
+			{Type: AcceptanceCommand, Bytes: []byte("b"), Pins: []HeadPrecondition{{ID: "i", Head: "h"}}},
 		},
 	}).Encode()
 	if err != nil {

@@ -119,7 +119,7 @@ func (s *Store) ScrubStep(ctx context.Context) error {
 		err = s.compactStep(ctx, pass)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot remove erased data from the database files: %w", pebbledisk.PlainError(err))
+		return fmt.Errorf("cannot remove erased data from the database files: %w", pebbledisk.WrapFileError(err))
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (s *Store) OldestErasure() (index uint64, at registry.Millis, err error) {
 	defer it.Close()
 
 	if !it.First() {
-		return 0, 0, pebbledisk.PlainError(it.Error())
+		return 0, 0, pebbledisk.WrapFileError(it.Error())
 	}
 	if value := it.Value(); len(value) == 8 {
 		at = registry.Millis(binary.BigEndian.Uint64(value))
@@ -53,7 +53,7 @@ func (s *Store) DequeueErasures(ctx context.Context, through uint64) error {
 		return nil
 	}
 	if err := s.wipeRange(ctx, scrubKey(0, nil), scrubKey(through+1, nil)); err != nil {
-		return fmt.Errorf("cannot update the list of erased data that is waiting to be wiped from disk: %w", pebbledisk.PlainError(err))
+		return fmt.Errorf("cannot update the list of erased data that is waiting to be wiped from disk: %w", pebbledisk.WrapFileError(err))
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func TestBadSignatureIsRejected(t *testing.T) {
 
 // Below cluster version 8, a command with a bad signature is reported but still applied, unless it is a policy. This matches
 // release 0.19.0 and stored Raft logs.
-func TestBadSignatureIsReportedButAppliedBelowClusterVersion8(t *testing.T) {
+func TestBadSignatureIsToleratedBeforeClusterVersion8(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)
 	var reported []BadSignature
@@ -139,7 +139,7 @@ func TestAcceptanceIsVerifiedWithPinnedKey(t *testing.T) {
 	provider.signKey = testkit.Key()
 	byNewKey := fx.signAcceptance(provider, holder.id, strand.Digest, true)
 	update := fx.signOp(&provider.person, registry.Update, firstKey, noUndo, provider.orgRecord())
-	pins := []Pin{{ID: provider.id, Head: update.Name}}
+	pins := []HeadPrecondition{{ID: provider.id, Head: update.Name}}
 
 	results, err := fx.store.ApplyBatch([]Entry{fx.foreignEntry(
 		Command{Type: OperationCommand, Bytes: update.Bytes()},

@@ -243,7 +243,7 @@ func firstDue(r pebble.Reader) (registry.Millis, error) {
 	defer it.Close()
 
 	if !it.First() {
-		return noneDue, pebbledisk.PlainError(it.Error())
+		return noneDue, pebbledisk.WrapFileError(it.Error())
 	}
 	t, _, _, _, ok := dueParts(bytes.Clone(it.Key()))
 	if !ok {

@@ -171,7 +171,7 @@ func TestVersion1StateHashIsUnchanged(t *testing.T) {
 
 // At cluster version 1, a registry could lose the count of a strand's acceptances. After the upgrade it must recover the count,
 // so that new acceptances do not overwrite the stored ones.
-func TestUpgradeRecoversAcceptanceCountLostAtClusterVersion1(t *testing.T) {
+func TestUpgradeRecoversLostAcceptanceCount(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
 	b.sendAgain()
@@ -193,7 +193,7 @@ func TestUpgradeRecoversAcceptanceCountLostAtClusterVersion1(t *testing.T) {
 }
 
 // Resubmitting an acceptance for an erased passport returns Gone at once, although the passport's rows are purged in steps.
-func TestAcceptanceForErasedPassportReturnsGoneBeforePurge(t *testing.T) {
+func TestAcceptanceFailsAsSoonAsPassportIsErased(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.store.writer.sweeps = 1

@@ -131,7 +131,7 @@ func loadTimelines(db *pebble.DB) (l Timelines, err error) {
 		l = append(l, Timeline{Number: binary.BigEndian.Uint64(it.Key()[len(prefix):]),
 			Name: row.Name, Position: row.Position, Index: row.Index, StartIndex: row.Began})
 	}
-	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.WrapFileError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries: %w", err)
 	}
 	return l, nil

@@ -135,7 +135,7 @@ func TestTimelineCommandNeedsClusterVersion2(t *testing.T) {
 }
 
 // Timelines.SharedPrefix returns how much of an earlier timeline's history is still part of the current timeline.
-func TestTimelinesReportHistorySharedWithCurrentOne(t *testing.T) {
+func TestSharedPrefixOfTimelines(t *testing.T) {
 	t.Parallel()
 	const all = math.MaxUint64
 	l := Timelines{

@@ -34,7 +34,7 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 			err = ctx.Err()
 		}
 	}
-	if err := errors.Join(err, pebbledisk.PlainError(it.Close())); err != nil {
+	if err := errors.Join(err, pebbledisk.WrapFileError(it.Close())); err != nil {
 		return fmt.Errorf("cannot scan the state: %w", err)
 	}
 	return nil

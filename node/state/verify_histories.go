@@ -111,7 +111,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 		}
 		records = append(records, rec)
 	}
-	return records, pebbledisk.PlainError(it.Error())
+	return records, pebbledisk.WrapFileError(it.Error())
 }
 
 // loadTrust builds c.trust from the published checkpoint's key, without a witness quorum, and verifies the policy's history. It

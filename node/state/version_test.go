@@ -228,7 +228,7 @@ func FuzzClientPayloadNeverStopsNode(f *testing.F) {
 			return
 		}
 		if command.Type == AcceptanceCommand {
-			command.Pins = []Pin{{ID: o.id, Head: o.head}}
+			command.Pins = []HeadPrecondition{{ID: o.id, Head: o.head}}
 		}
 
 		fx.index++

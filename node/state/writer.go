@@ -217,7 +217,7 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 			written = written[1:]
 		}
 	}
-	return keys, pebbledisk.PlainError(it.Error())
+	return keys, pebbledisk.WrapFileError(it.Error())
 }
 
 // commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the

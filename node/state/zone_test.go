@@ -22,7 +22,7 @@ func zoneVersion(root, targets int64, digit string) registry.ZoneVersion {
 
 // The root zone is the signed list of countries, with a version for each of its two parts, root and targets. The store
 // logs a zone only if it is newer than the last one. The cases run in order on one store.
-func TestOnlyNewerRootZoneVersionsAreLoggedAndProved(t *testing.T) {
+func TestRootZoneIsLoggedOnlyIfNewer(t *testing.T) {
 	t.Parallel()
 	fx := fixtureOn(t, openMem(t, vfs.NewMem()))
 	defer fx.store.Close()

@@ -164,7 +164,7 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 
 	wrongRoot := rogue.Must(large.Prefix(small.Size, large))
 	wrongRoot.Root[0]++
-	wrongTimeline := large.Sealed()
+	wrongTimeline := large.SealWithProof()
 	wrongTimeline.Seal.Epoch++
 
 	both := []string{small.Note, large.Note}
@@ -175,9 +175,9 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size, large))},
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size-1, large))},
 		{Claim: Fork, Checkpoints: []string{small.Note, stranger.Note}},
-		{Claim: Shrink, Seals: []proof.Sealed{large.Sealed(), small.Sealed()}},
-		{Claim: Restart, Seals: []proof.Sealed{small.Sealed(), wrongTimeline}},
-		{Claim: Clock, Seals: []proof.Sealed{small.Sealed()}},
+		{Claim: Shrink, Seals: []proof.Sealed{large.SealWithProof(), small.SealWithProof()}},
+		{Claim: Restart, Seals: []proof.Sealed{small.SealWithProof(), wrongTimeline}},
+		{Claim: Clock, Seals: []proof.Sealed{small.SealWithProof()}},
 	} {
 		files = append(files, e.Line())
 	}
@@ -219,8 +219,8 @@ func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	t.Parallel()
 	r, other := rogue.New(), rogue.New()
-	r.Grow(12)
-	other.Grow(12)
+	r.AppendFillerLeaves(12)
+	other.AppendFillerLeaves(12)
 	v := r.Seal()
 	leaves := other.Seal().Leaves
 

@@ -38,7 +38,7 @@ func (d *distantRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, `{"op":"stored"}`)
 }
 
-func TestAcceptanceSenderSharesBundleAcrossSubmissions(t *testing.T) {
+func TestAcceptanceSenderReusesBundle(t *testing.T) {
 	const statements = 20
 	for remembers, want := range map[bool]int64{true: 1, false: statements} {
 		synctest.Test(t, func(t *testing.T) {

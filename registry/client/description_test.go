@@ -14,7 +14,7 @@ import (
 )
 
 // Calls that wait for the same fetch of the description share its error. A later call fetches again.
-func TestConcurrentRegistryCallsShareOneFailedFetch(t *testing.T) {
+func TestConcurrentCallersAllReceiveFetchError(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var requests atomic.Int64

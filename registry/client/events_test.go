@@ -112,7 +112,7 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 }
 
 // Follow.Seals adds seals=true to the request, including the request that resumes a broken stream.
-func TestEventsRequestSealsAfterReconnect(t *testing.T) {
+func TestEventStreamStillIncludesSealsAfterReconnect(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		for _, seals := range []bool{false, true} {

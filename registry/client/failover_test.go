@@ -364,7 +364,7 @@ func TestEventsResumeOnNextNode(t *testing.T) {
 }
 
 // Every kind of read stores its response's Freshness if the caller uses WithFreshness.
-func TestReadsReportFreshnessFromResponseHeaders(t *testing.T) {
+func TestFreshnessIsTakenFromResponseHeaders(t *testing.T) {
 	t.Parallel()
 	var header atomic.Value
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {

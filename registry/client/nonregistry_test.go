@@ -144,7 +144,7 @@ func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 }
 
 // A URL with the wrong scheme is an error at once, since no retry can help.
-func TestWrongURLSchemeErrorSuggestsCorrectURL(t *testing.T) {
+func TestErrorForWrongSchemeSuggestsCorrectURL(t *testing.T) {
 	t.Parallel()
 	plain := httptest.NewServer(http.HandlerFunc(acceptOperation))
 	secure := httptest.NewUnstartedServer(http.HandlerFunc(acceptOperation))

@@ -78,7 +78,7 @@ func TestOrganisationPagingContinuesPastEmptyPagesAnd429s(t *testing.T) {
 	})
 }
 
-func TestOrganisationPagesReportIncompleteList(t *testing.T) {
+func TestIncompleteOrganisationListIsReported(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		node http.HandlerFunc

@@ -19,7 +19,7 @@ type writeTries struct {
 // begin counts a new attempt. The caller must make the request with the returned context, and pass its error to record.
 func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(error)) {
 	w.all.Add(1)
-	ctx, notSent := outbound.TraceSending(ctx)
+	ctx, notSent := outbound.TraceRequestSent(ctx)
 	return ctx, func(err error) {
 		if !notSent() && !provesNotStored(err) {
 			w.maybeStored.Add(1)
@@ -42,7 +42,7 @@ func provesNotStored(err error) bool {
 	case registry.Unverifiable:
 		return why == cause.OnlyHTTPS
 	case registry.Unavailable:
-		return why != "" && !why.IsStatus()
+		return why != "" && !why.IsHTTPStatus()
 	}
 	return true
 }

@@ -98,7 +98,7 @@ func TestWriteOutcomeStaysUnknownWhenNextNodeRejectsIt(t *testing.T) {
 	})
 }
 
-func TestOperationRejectedInRetriedBatchHasUnknownOutcome(t *testing.T) {
+func TestOutcomeIsUnknownIfBatchRetryIsRejected(t *testing.T) {
 	limited := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", wire.TypeNDJSON)
 		io.WriteString(w, `{"status":429,"problem":{"type":"`+wire.ProblemBase+`quota","status":429,"cause":"creation-limit"}}`+"\n")
@@ -130,7 +130,7 @@ func TestCancelledWriteHasUnknownOutcome(t *testing.T) {
 	})
 }
 
-func TestUnsentWriteReportsConnectionRefused(t *testing.T) {
+func TestUnsentWriteFailsWithConnectionRefused(t *testing.T) {
 	c, err := New("http://"+testkit.FreeAddress(t), Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -110,7 +110,7 @@ func TestResolveStopsRetryingWhenContextEnds(t *testing.T) {
 
 // Results behind a rate-limited line are buffered to keep their order, but only up to maxHeldBytes. The padded lines for "x" fill
 // the buffer, so "last" is dropped and requested again.
-func TestResolveBoundsResultsBufferedBehindRateLimitedID(t *testing.T) {
+func TestResolveUsesBoundedBufferWhileRateLimited(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		const padding = maxLine - 100
@@ -129,7 +129,7 @@ func TestResolveBoundsResultsBufferedBehindRateLimitedID(t *testing.T) {
 }
 
 // The passport "moved" is in the country xa, which is down. The server's rate limit allows one other lookup per request.
-func TestCountryOutageDoesNotStarveRateLimitRetries(t *testing.T) {
+func TestRateLimitedIDsAreRetriedDuringCountryOutage(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		c := clientOf(t, Options{Retry: 30 * time.Second}, func(w http.ResponseWriter, r *http.Request) {
@@ -252,7 +252,7 @@ func scriptedBatches(script func(id registry.ID, now time.Duration) string) http
 
 // The deadline is 20 s. For the identifier "down", the server responds with the case's "first" line for 3 s, and then with its
 // "later" line. All other identifiers are found.
-func TestResolveSpendsAtMostHalfItsDeadlineOnAnOutage(t *testing.T) {
+func TestOutageUsesAtMostHalfOfDeadline(t *testing.T) {
 	t.Parallel()
 	provider := registry.NewID("xa", registry.OpIDOf([32]byte{}))
 	withheldLine := `{"id":%q,"status":200,"record":{"strands":[{"provider":"` + string(provider) +
@@ -355,7 +355,7 @@ func unavailableIn(country string) string { return strings.Replace(unavailableLi
 
 // The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits a 2
 // s outage.
-func TestResolveRetriesOutageThatStartsAfterHalfTheDeadline(t *testing.T) {
+func TestResolveRetriesAfterLateOutage(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string

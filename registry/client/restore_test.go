@@ -46,7 +46,7 @@ func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestEventsReportDivergedLogAfterRestore(t *testing.T) {
+func TestEventStreamDetectsDivergenceAfterRestore(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, serveRestoredEvents)
 	var got []string
@@ -83,7 +83,7 @@ func TestEventsReportDivergedLogAfterRestore(t *testing.T) {
 
 // A reader starts from a cursor without a timeline number, and receives no event before the stream ends. It must still notice
 // that the registry was restored.
-func TestCursorWithoutTimelineNumberStillDetectsRestore(t *testing.T) {
+func TestRestoreIsDetectedWithoutTimelineInCursor(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var asked []string
@@ -117,7 +117,7 @@ func TestCursorWithoutTimelineNumberStillDetectsRestore(t *testing.T) {
 }
 
 // If a restore has lost the client's last write, the next read fails with a conflict. Later reads succeed.
-func TestReadFailsOnceAfterRestoreLostOwnWrite(t *testing.T) {
+func TestReadFailsOnceIfClientsWriteWasLost(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Value

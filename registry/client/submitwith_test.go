@@ -14,7 +14,7 @@ import (
 )
 
 // If a proxy or a login page responds in place of the registry, the error says so, and hides the URL's password.
-func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
+func TestSubmissionDetectsNonRegistryResponse(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		status    int

@@ -71,8 +71,8 @@ func (w Witness) request(ctx context.Context, method, path string, content []byt
 	refusal := &registry.Error{
 		Kind:      kind,
 		Detail:    fmt.Sprintf("%s answered with status %d: %.300q", shown, res.StatusCode, bytes.TrimSpace(text)),
-		Cause:     cause.FromArgs(cause.Remote(res.Header.Get(cause.Header)), cause.Status(res.StatusCode)),
-		RequestID: httpheader.RequestIDIn(res.Header),
+		Cause:     cause.FromFormatArgs(cause.FromRemoteCode(res.Header.Get(cause.Header)), cause.FromHTTPStatus(res.StatusCode)),
+		RequestID: httpheader.ParseRequestID(res.Header),
 	}
 	if kind == registry.Unavailable {
 		refusal.RetryAfter = wire.ReadProblem(res.StatusCode, res.Header, nil, now()).RetryAfter
@@ -87,7 +87,7 @@ func (w Witness) roundTrip(ctx context.Context, method, path string, content []b
 	if err != nil {
 		return nil, nil, err
 	}
-	outbound.Authorize(req)
+	outbound.SetBasicAuthFromURL(req)
 
 	res, err := w.Transport.RoundTrip(req)
 	if err != nil {

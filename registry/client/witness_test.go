@@ -12,7 +12,7 @@ import (
 
 // A witness need not serve its latest checkpoint. Latest then returns no checkpoint and no error. Only a status that
 // means a temporary failure is an error.
-func TestWitnessLatestToleratesMissingEndpoint(t *testing.T) {
+func TestWitnessNeedNotServeLatestCheckpoint(t *testing.T) {
 	t.Parallel()
 	cases := map[int]error{
 		200: nil,

@@ -41,9 +41,9 @@ func Explanation(status registry.OrgStatus, reason string) string {
 	return strings.TrimSpace(explanation)
 }
 
-// Reapplied reports whether an organisation has changed its record since it was declined. head is the seq of its newest
+// HasReapplied reports whether an organisation has changed its record since it was declined. head is the seq of its newest
 // operation.
-func Reapplied(status registry.OrgStatus, reason string, head uint64) bool {
+func HasReapplied(status registry.OrgStatus, reason string, head uint64) bool {
 	seq, declined := parse(status, reason)
 	return declined && head > seq
 }

@@ -83,7 +83,7 @@ func TestEmbeddedVocabularyIsConsistent(t *testing.T) {
 }
 
 // The term lists in FORMAT.md must match the vocabulary, including the asterisks on special categories.
-func TestFormatSpecListsSameTermsAsVocabulary(t *testing.T) {
+func TestDocumentedTermsMatchVocabulary(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../FORMAT.md")
 	if err != nil {

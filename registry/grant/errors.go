@@ -73,7 +73,7 @@ func (e *Error) As(target any) bool { return cause.As(e.Cause, target) }
 
 // Errorf returns an *Error with this reason.
 func Errorf(r Reason, format string, args ...any) *Error {
-	return &Error{Reason: r, Detail: fmt.Sprintf(format, args...), Cause: cause.FromArgs(args...)}
+	return &Error{Reason: r, Detail: fmt.Sprintf(format, args...), Cause: cause.FromFormatArgs(args...)}
 }
 
 // ReasonOf returns the reason of err, or "" if it has none.

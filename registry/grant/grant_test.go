@@ -39,7 +39,7 @@ func validFacts() *grant.Facts {
 
 // The test adds faults cumulatively, from the lowest-priority reason to the highest. Each new fault must take precedence over all
 // earlier ones.
-func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
+func TestCheckReturnsHighestPriorityReason(t *testing.T) {
 	g := exampleGrant()
 	f := validFacts()
 	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }
@@ -272,7 +272,7 @@ func TestDeniedRedirectEscapesState(t *testing.T) {
 
 // A grant matches a request if it has the same nonce, terms and company, and lasts no longer than requested. Each map key is a
 // substring of the expected error. The empty key is the valid case: a grant that ends a day earlier.
-func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
+func TestGrantMustMatchRequest(t *testing.T) {
 	cases := map[string]func(*grant.Content){
 		"":       func(c *grant.Content) { c.Exp -= 86400 },
 		"nonce":  func(c *grant.Content) { c.Nonce = "other" },

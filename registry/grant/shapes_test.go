@@ -13,7 +13,7 @@ import (
 
 // A grant can be limited to some shapes (types of record, such as purchase), and to the records since a month.
 
-func TestParseValidatesShapesAndSince(t *testing.T) {
+func TestParseValidatesShapesAndStartMonth(t *testing.T) {
 	var vectors struct {
 		Permissions []struct {
 			Members map[string]any
@@ -42,7 +42,7 @@ func TestParseValidatesShapesAndSince(t *testing.T) {
 
 // A grant's Since may be later than requested, but not earlier; an empty Since means no limit. The grant must have exactly the
 // requested shapes, in any order.
-func TestGrantMayStartLaterButMustKeepRequestedShapes(t *testing.T) {
+func TestGrantMayNarrowPeriodButNotShapes(t *testing.T) {
 	ask := exampleRequest().Ask
 	ask.Shapes = []string{"purchase", "name"}
 	cases := []struct {
@@ -71,7 +71,7 @@ func TestGrantMayStartLaterButMustKeepRequestedShapes(t *testing.T) {
 }
 
 // Shapes add a fourth sentence to the description for the holder, for both a company's grant and an open grant.
-func TestGrantDescriptionListsShapesAndFirstMonth(t *testing.T) {
+func TestGrantDescriptionIncludesShapesAndStartMonth(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
 	g := exampleGrant().Content
 	g.Shapes = []string{"purchase", "name", "email"}

@@ -288,7 +288,7 @@ func TestEd25519KeyMustBeCanonicalPrimeOrderPoint(t *testing.T) {
 
 // The test checks belowFieldPrime for values close to the prime. As the reference, an encoding is canonical if its point
 // re-encodes to the same bytes.
-func TestBelowFieldPrimeDetectsNonCanonicalY(t *testing.T) {
+func TestNonCanonicalYCoordinateIsDetected(t *testing.T) {
 	t.Parallel()
 	seen := map[bool]int{}
 	for low := range 256 {

@@ -25,7 +25,7 @@ func libraryName(tb testing.TB, code uint64, input []byte) string {
 
 // The name of some bytes is their SHA-256 multihash in lower-case base32, after the prefix "b". ParseName returns the
 // digest.
-func TestNameOfMatchesMultihashLibrary(t *testing.T) {
+func TestHashNameAgreesWithMultihashLibrary(t *testing.T) {
 	t.Parallel()
 	// The SHA-256 of "abc" (FIPS 180-2), encoded with Python's hashlib and base64 modules.
 	if got, want := NameOf([]byte("abc")), "bciqlu6awx6hqdt7kifaubxs5vyrchmadmgrzmf32ts2bb73b6iablli"; got != want {

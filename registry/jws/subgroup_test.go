@@ -42,9 +42,9 @@ func affine(tb testing.TB, p *edwards25519.Point) *edwards25519.Point {
 	return q
 }
 
-// TestInPrimeOrderSubgroupMatchesScalarMultiplication compares inPrimeOrderSubgroup, which uses a pairing, with the definition. It tries
+// TestSubgroupCheckAgreesWithScalarMultiplication compares inPrimeOrderSubgroup, which uses a pairing, with the definition. It tries
 // points p of every order, and -p.
-func TestInPrimeOrderSubgroupMatchesScalarMultiplication(t *testing.T) {
+func TestSubgroupCheckAgreesWithScalarMultiplication(t *testing.T) {
 	t.Parallel()
 	small := torsion(t)
 	for i, s := range small {

@@ -3,7 +3,7 @@ package merkle
 // BuildMap builds the map for the given log size in one scan of all rows. It calls save, if not nil, for every bucket, in
 // ascending order of bucket names. It needs little more memory than the Map itself. The error's kind is Damaged for a row that is
 // empty or has an incomplete version.
-func BuildMap(size int64, rows Rows, save SaveBucket) (Map, error) {
+func BuildMap(size int64, rows Rows, save SaveBucketFunc) (Map, error) {
 	b := builder{source: source{rows: rows, size: size}, save: save}
 	if err := b.startScan(); err != nil {
 		return Map{}, err

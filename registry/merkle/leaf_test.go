@@ -30,7 +30,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 }
 
 // An opening summarises the leaves of a subject. Each case lists their types, and the status that they result in.
-func TestOpeningStatusFollowsLeafTypes(t *testing.T) {
+func TestLeafTypesDetermineSubjectStatus(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
 		types []Type
@@ -72,8 +72,8 @@ func TestOpeningStatusFollowsLeafTypes(t *testing.T) {
 	}
 }
 
-// TestRowDropsVersionsThatNoRetainedMapNeeds checks that a row has exactly the versions that older maps need.
-func TestRowDropsVersionsThatNoRetainedMapNeeds(t *testing.T) {
+// TestUnneededRowVersionsAreDropped checks that a row has exactly the versions that older maps need.
+func TestUnneededRowVersionsAreDropped(t *testing.T) {
 	t.Parallel()
 	opening := func(n uint64) Opening { return Opening{Count: n, Status: Active} }
 

@@ -33,9 +33,9 @@ type Rows interface {
 	Next() (Key, Row, error)
 }
 
-// SaveBucket stores a bucket's hash under its name, which has 1 to 33 bytes. If h is zero, it deletes the entry instead. It must
+// SaveBucketFunc stores a bucket's hash under its name, which has 1 to 33 bytes. If h is zero, it deletes the entry instead. It must
 // not retain name.
-type SaveBucket func(name []byte, h Hash) error
+type SaveBucketFunc func(name []byte, h Hash) error
 
 // Change sets a subject's new opening. The zero Opening removes the subject from the map.
 type Change struct {
@@ -80,7 +80,7 @@ func (m Map) BucketRange(k Key) (first, last Key) {
 // startup, to roll the newest map back to the published one.
 //
 // The error's kind is Invalid if changes is not sorted, and Damaged if rows do not match m.
-func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucket) (Map, error) {
+func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucketFunc) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
 			return Map{}, errorf(Invalid, "internal error: change %d to the Merkle map is out of order: "+
@@ -98,7 +98,7 @@ func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucket) (M
 // builder builds subtrees from the subjects in their buckets.
 type builder struct {
 	source
-	save SaveBucket
+	save SaveBucketFunc
 }
 
 // update applies changes to t, the subtree with the prefix p, and returns the new subtree.

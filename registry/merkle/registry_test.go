@@ -9,7 +9,7 @@ import (
 
 // Packages merkle and registry both define the leaf type numbers and the subject keys, because neither imports the other. The
 // definitions must agree.
-func TestTypesAndKeysMatchPackageRegistry(t *testing.T) {
+func TestLeafTypesAndKeysAgreeWithRegistry(t *testing.T) {
 	t.Parallel()
 	cases := map[merkle.Type]registry.EntryType{
 		merkle.TypeCreate:     registry.EntryCreate,

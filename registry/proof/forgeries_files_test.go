@@ -181,7 +181,7 @@ func TestNoBundleVectorFileIsOrphaned(t *testing.T) {
 	}
 }
 
-func TestEachVerificationStepInFormatDocHasForgery(t *testing.T) {
+func TestEachDocumentedCheckHasForgedExample(t *testing.T) {
 	t.Parallel()
 	format, err := os.ReadFile("../FORMAT.md")
 	check(t, err)

@@ -125,7 +125,7 @@ func TestErasureIsProvedWithoutHistoryAndIsFinal(t *testing.T) {
 }
 
 // A client that knows a strand's disclosure can look the strand up by its map key alone.
-func TestVerifyStrandLookupByMapKey(t *testing.T) {
+func TestStrandCanBeProvedByMapKey(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	for text, want := range map[string]merkle.Status{s.strand.Text: merkle.Status(merkle.TypeAccepted), "another": 0} {
@@ -208,7 +208,7 @@ func TestJoinCombinesPages(t *testing.T) {
 
 // A provider's opening (its summary in the map) is enough to show that the provider has changed. The client can then resume from
 // the history that it knows, and rejects older bundles.
-func TestVerifyResumesProviderHistoryAfterMapOnlyProof(t *testing.T) {
+func TestProviderHistoryCanResumeAfterSummaryProof(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)

@@ -31,7 +31,7 @@ func signedExample(t testing.TB) (file []byte, shop grant.Signer, alice registry
 }
 
 // apps/FORMAT.md must show exactly the file that Sign produces, as an indented code block.
-func TestSignedExampleInFormatDocMatchesSign(t *testing.T) {
+func TestDocumentedSignedFileIsReproducible(t *testing.T) {
 	file, _, _ := signedExample(t)
 	indented := regexp.MustCompile(`(?m)^\{`).ReplaceAll(file, []byte("    {"))
 	if format, err := os.ReadFile("../../apps/FORMAT.md"); err != nil || !bytes.Contains(format, indented) {

@@ -107,9 +107,9 @@ func refusalIn(r *http.Request, answer *http.Response) error {
 		return foreign("the vault", answer)
 	}
 	refusal := p.err(answer.StatusCode)
-	refusal.Cause = cause.FromArgs(refusal.Cause, cause.Remote(answer.Header.Get(cause.Header)))
+	refusal.Cause = cause.FromFormatArgs(refusal.Cause, cause.FromRemoteCode(answer.Header.Get(cause.Header)))
 	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
-	refusal.RequestID = httpheader.RequestIDIn(answer.Header)
+	refusal.RequestID = httpheader.ParseRequestID(answer.Header)
 	return refusal
 }
 
@@ -117,14 +117,14 @@ func refusalIn(r *http.Request, answer *http.Response) error {
 func foreign(vault string, answer *http.Response) error {
 	e := grant.Errorf(Unreachable, "%s does not answer: another server, such as a proxy, sent %d %s", vault,
 		answer.StatusCode, http.StatusText(answer.StatusCode))
-	e.Cause = cause.Status(answer.StatusCode).Err()
+	e.Cause = cause.FromHTTPStatus(answer.StatusCode).Err()
 	if limit := ReasonOf(answer.StatusCode); limit == RateLimited || limit == TooLarge {
 		e = grant.Errorf(limit, "a proxy in front of %s refuses the request: %s", vault, http.StatusText(answer.StatusCode))
 	}
 
-	e.Cause = cause.FromArgs(e.Cause, cause.Remote(answer.Header.Get(cause.Header)))
+	e.Cause = cause.FromFormatArgs(e.Cause, cause.FromRemoteCode(answer.Header.Get(cause.Header)))
 	e.RetryAfter = RetryAfter(answer.Header)
-	e.RequestID = httpheader.RequestIDIn(answer.Header)
+	e.RequestID = httpheader.ParseRequestID(answer.Header)
 	return e
 }
 

@@ -169,7 +169,7 @@ func (g *Gate) PathOf(location string) (path string, ok bool) {
 
 // send makes one request, and succeeds only on a 2xx response from the gate itself. The caller must close the body.
 func (g *Gate) send(ctx context.Context, method, address string, header http.Header, body io.Reader) (*http.Response, error) {
-	ctx, notSent := outbound.TraceSending(ctx)
+	ctx, notSent := outbound.TraceRequestSent(ctx)
 	r, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
 		return nil, grant.Errorf(Invalid, "%v", err)

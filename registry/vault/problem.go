@@ -124,7 +124,7 @@ func ProblemOf(e *grant.Error) Problem {
 	p := Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor, Exp: e.Exp, Ended: e.Ended}
 	p.RetryAfter = int64((max(e.RetryAfter, 0) + time.Second - 1) / time.Second) // rounded up
 	if e.Reason != Internal {
-		p.Cause = string(causes[e.Reason].Or(cause.Of(e)))
+		p.Cause = string(causes[e.Reason].MoreSpecific(cause.Of(e)))
 	}
 	return p
 }
@@ -137,7 +137,7 @@ func (p Problem) err(status int) *grant.Error {
 		e.Reason = cmp.Or(ReasonOf(status), Unreachable)
 	}
 
-	e.Cause = cause.Remote(cmp.Or(p.Cause, string(causes[e.Reason])))
+	e.Cause = cause.FromRemoteCode(cmp.Or(p.Cause, string(causes[e.Reason])))
 
 	if e.Detail == "" {
 		e.Detail = "the vault answered: " + http.StatusText(status)

@@ -15,7 +15,7 @@ import (
 
 func newDecoys(t *testing.T, alg jws.Algorithm) decoys {
 	t.Helper()
-	key := testkit.KeyOf(alg)
+	key := testkit.NewKeyWithAlgorithm(alg)
 	d, err := decoysOf(key)
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +87,7 @@ func TestAddingStrandReplacesOnlyOwnDecoys(t *testing.T) {
 }
 
 // A list of the maximum length cannot grow, so insert fails if the key recognises none of the decoys.
-func TestAddingStrandFailsInFullListOfForeignDecoys(t *testing.T) {
+func TestAddingStrandFailsIfNoDecoyIsReplaceable(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
 	full := make([]registry.Digest, registry.MaxStrands)

@@ -41,7 +41,7 @@ func TestDirStoresKeysByNameWithoutOverwriting(t *testing.T) {
 		t.Errorf("new wallet: Keys() = %v, %v, want none", names, err)
 	}
 
-	key := testkit.KeyOf(jws.ES256)
+	key := testkit.NewKeyWithAlgorithm(jws.ES256)
 	for _, name := range []string{"phone", "Safe-2"} {
 		if _, err := dir.CreateKey(name, key); err != nil {
 			t.Fatal(err)

@@ -103,7 +103,7 @@ func (m *mover) leave(ctx context.Context, from registry.Country) error {
 
 		l := history.Lineage()
 		final := l.Updated.Add(history.Window())
-		left := final.Time().Sub(skew.Read(m.now(), m.Source).Server)
+		left := final.Time().Sub(skew.CompareClocks(m.now(), m.Source).Server)
 		switch {
 		case !l.Leaving() && (signed || waiting):
 			return errtag.TransferUndone.Wrap(registry.Errorf(registry.Conflict,

@@ -147,7 +147,7 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 		return t, err
 	}
 	t.trust, err = w.trustFor(ctx, c, t.Bundle, believed)
-	clocks := skew.Read(w.now(), c)
+	clocks := skew.CompareClocks(w.now(), c)
 	if err != nil {
 		return t, clocks.AnnotateError(err, "registry") // a wrong clock can also invalidate the root zone
 	}

@@ -36,11 +36,11 @@ func TestUndoableOperations(t *testing.T) {
 			return op.Name
 		}
 
-		add(Create("xz", rogue.PassportOf(safe, middle, daily)), safe)
+		add(Create("xz", rogue.PassportWithKeys(safe, middle, daily)), safe)
 		var ops []registry.OpID
 		for _, s := range signers {
 			d := Update(history)
-			d.Record = rogue.PassportOf(safe, middle, daily, thief)
+			d.Record = rogue.PassportWithKeys(safe, middle, daily, thief)
 			ops = append(ops, add(d, s))
 		}
 		return history, ops

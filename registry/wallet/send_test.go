@@ -13,7 +13,7 @@ import (
 )
 
 // When Send resubmits an object from the outbox, an earlier attempt may have succeeded, whatever error this attempt gets.
-func TestFailedResendFromOutboxReportsUnknownOutcome(t *testing.T) {
+func TestOutcomeIsUnknownIfResendFails(t *testing.T) {
 	outbox, err := OpenOutbox(t.Context(), filepath.Join(t.TempDir(), "outbox"), func() {})
 	if err != nil {
 		t.Fatal(err)

@@ -57,6 +57,6 @@ func (w *Wallet) explainRefusal(c *client.Client, err error) error {
 	}
 
 	explained := *refusal // keep the concrete type, which callers may assert
-	explained.Detail = skew.Read(w.now(), c).AnnotateError(err, "registry").Error()
+	explained.Detail = skew.CompareClocks(w.now(), c).AnnotateError(err, "registry").Error()
 	return &explained
 }

@@ -17,7 +17,7 @@ import (
 // StrandAdder adds strands to a passport. It can also replace decoys (dummy digests) that other keys have created (FORMAT.md,
 // Decoys).
 type StrandAdder struct {
-	Inventory *Inventory
+	Inventory *StrandInventory
 	Client    *client.Client
 	Key       jws.PrivateKey // signs the draft
 	Say       func(format string, args ...any)
@@ -112,7 +112,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 
 // likeliestDecoy picks a digest from the largest group that was added to the passport in one operation. A large group consists of
 // decoys, whereas a digest added alone may be a real strand that the registry has lost.
-func (inv *Inventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
+func (inv *StrandInventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
 	groupSize := map[registry.Digest]int{}
 	seen := map[registry.Digest]bool{}
 	for _, r := range Records(inv.History.Operations()) {

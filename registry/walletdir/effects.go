@@ -24,8 +24,10 @@ func (e *Effects) add(loss bool, format string, args ...any) {
 	*e = append(*e, Effect{fmt.Sprintf(format, args...), loss})
 }
 
-// HasLoss reports whether any effect removes something.
-func (e Effects) HasLoss() bool { return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss }) }
+// HasRemoval reports whether any effect removes something.
+func (e Effects) HasRemoval() bool {
+	return slices.ContainsFunc(e, func(e Effect) bool { return e.Loss })
+}
 
 // HasUnknownStrand reports whether an effect concerns an unknown strand, which Inventory.Fetch might identify.
 func (e Effects) HasUnknownStrand() bool {
@@ -49,7 +51,7 @@ func (e Effects) Texts() (texts []string) {
 }
 
 // EffectsOf returns the effects of the operation with this sequence number.
-func (inv *Inventory) EffectsOf(seq uint64) Effects {
+func (inv *StrandInventory) EffectsOf(seq uint64) Effects {
 	before := new(registry.Record)
 	for earlier := seq; earlier > 0; earlier-- {
 		if record := inv.History.Operation(earlier - 1).Operation.Record; record != nil {
@@ -60,9 +62,9 @@ func (inv *Inventory) EffectsOf(seq uint64) Effects {
 	return inv.effects(before, inv.History.Operation(seq).Operation.Content, false)
 }
 
-// EffectsOfUndone is like EffectsOf, for an operation that is being undone. It omits the warning about an identity change's
+// EffectsOfUndoneOperation is like EffectsOf, for an operation that is being undone. It omits the warning about an identity change's
 // consequences, which the undo ends.
-func (inv *Inventory) EffectsOfUndone(seq uint64) Effects {
+func (inv *StrandInventory) EffectsOfUndoneOperation(seq uint64) Effects {
 	e := inv.EffectsOf(seq)
 	for i := range e {
 		if e[i].Text == identityChanged {
@@ -75,7 +77,7 @@ func (inv *Inventory) EffectsOfUndone(seq uint64) Effects {
 // PublicEffects describes an operation's effects for a reader who does not own the record. It names no strand, and writes
 // countries in upper case, as web pages do.
 func PublicEffects(history *registry.Replay, seq uint64) []string {
-	e := (&Inventory{History: history, upperCase: true}).EffectsOf(seq)
+	e := (&StrandInventory{History: history, upperCase: true}).EffectsOf(seq)
 	for i := range e {
 		switch e[i].Text {
 		case unnamedChange:
@@ -89,14 +91,14 @@ func PublicEffects(history *registry.Replay, seq uint64) []string {
 
 // PreviewEffects returns the effects that the operation next would have if it disclosed the given strands. For an organisation,
 // next.Iat must be set, because that time distinguishes a stolen key from a retired one.
-func (inv *Inventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) Effects {
+func (inv *StrandInventory) PreviewEffects(next registry.Content, strands ...registry.Disclosure) Effects {
 	inv.add(strands)
 	return inv.effects(inv.History.InForce(), next, inv.Complete())
 }
 
 // effects compares an operation with the previous record, before. If complete is true, all unrecognised digests in that record
 // are decoys.
-func (inv *Inventory) effects(before *registry.Record, op registry.Content, complete bool) (e Effects) {
+func (inv *StrandInventory) effects(before *registry.Record, op registry.Content, complete bool) (e Effects) {
 	l := inv.History.Lineage()
 	switch op.Act {
 	case registry.Create:
@@ -128,7 +130,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 	return append(e, inv.strandEffects(before.Strands, op, complete)...)
 }
 
-func (inv *Inventory) country(c registry.Country) string {
+func (inv *StrandInventory) country(c registry.Country) string {
 	if inv.upperCase {
 		return strings.ToUpper(string(c))
 	}
@@ -200,7 +202,7 @@ func (e *Effects) listed(previous, next *registry.Record, stolen []jws.Multikey)
 	}
 }
 
-func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Content, complete bool) (e Effects) {
+func (inv *StrandInventory) strandEffects(before []registry.Digest, op registry.Content, complete bool) (e Effects) {
 	left := without(before, op.Record.Strands)
 	came := without(op.Record.Strands, before)
 	removed := inv.among(left)

@@ -14,7 +14,7 @@ import (
 // thefts returns the keys that op lists as stolen. An organisation declares a theft by giving a key a retirement time that is
 // earlier than the operation's own time. Later operations repeat the retirement time, so thefts compares it with the time of the
 // first operation that listed it.
-func (inv *Inventory) thefts(op registry.Content) (stolen []jws.Multikey) {
+func (inv *StrandInventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil
 	}
@@ -61,7 +61,7 @@ func endpointText(at registry.Endpoint) string {
 }
 
 // identityEffect returns the effect to report if op changes the organisation's identity.
-func (inv *Inventory) identityEffect(op registry.Content) Effect {
+func (inv *StrandInventory) identityEffect(op registry.Content) Effect {
 	returnsTo := func(o registry.Accepted) bool {
 		return o.Operation.Seq < op.Seq && o.Operation.Record != nil && o.Operation.Record.SameIdentity(op.Record)
 	}

@@ -17,8 +17,8 @@ import (
 // This file tracks the strands of one record. Other files use the Inventory to describe an operation's effects, replace decoys
 // with strands, and prepare changes for offline signing.
 
-// Inventory holds the current and past strands of one record that this device knows. It needs no Owner.
-type Inventory struct {
+// StrandInventory holds the current and past strands of one record that this device knows. It needs no Owner.
+type StrandInventory struct {
 	History *registry.Replay
 
 	// Name returns a provider's display name. Default: its identifier.
@@ -31,10 +31,10 @@ type Inventory struct {
 	upperCase bool // write country codes in upper case in effects
 }
 
-// NewInventory returns an Inventory with the strands from a verified history and from the wallet directory, plus any that are
+// NewStrandInventory returns an Inventory with the strands from a verified history and from the wallet directory, plus any that are
 // passed as arguments. dir may be empty. On error, the result is still usable, but lacks the strands from dir.
-func NewInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*Inventory, error) {
-	inv := &Inventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
+func NewStrandInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Disclosure) (*StrandInventory, error) {
+	inv := &StrandInventory{History: history, dir: dir, strands: map[registry.Digest]registry.Disclosure{}}
 	for _, o := range history.Operations() {
 		inv.add(o.Operation.Disclosures)
 	}
@@ -44,7 +44,7 @@ func NewInventory(history *registry.Replay, dir wallet.Dir, more ...registry.Dis
 	return inv, err
 }
 
-func (inv *Inventory) add(strands []registry.Disclosure) {
+func (inv *StrandInventory) add(strands []registry.Disclosure) {
 	for _, d := range strands {
 		inv.strands[d.Digest] = d
 	}
@@ -52,7 +52,7 @@ func (inv *Inventory) add(strands []registry.Disclosure) {
 
 // Fetch fetches the private strands from the registry, unless it has already done so. key must be a current rotation key. New
 // strands are saved in the wallet directory if possible.
-func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signer) error {
+func (inv *StrandInventory) Fetch(ctx context.Context, c *client.Client, key jws.Signer) error {
 	if inv.stated != nil {
 		return nil
 	}
@@ -76,16 +76,16 @@ func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signe
 }
 
 // signed reports whether any operation has listed a digest.
-func (inv *Inventory) signed(digest registry.Digest) bool {
+func (inv *StrandInventory) signed(digest registry.Digest) bool {
 	return slices.ContainsFunc(Records(inv.History.Operations()),
 		func(r *registry.Record) bool { return slices.Contains(r.Strands, digest) })
 }
 
 // Fetched reports whether Fetch has succeeded.
-func (inv *Inventory) Fetched() bool { return inv.stated != nil }
+func (inv *StrandInventory) Fetched() bool { return inv.stated != nil }
 
 // Complete reports whether Fetch has succeeded, and has returned every current strand that this device knows.
-func (inv *Inventory) Complete() bool {
+func (inv *StrandInventory) Complete() bool {
 	return inv.stated != nil && !slices.ContainsFunc(inv.CurrentStrands(), func(d registry.Disclosure) bool {
 		_, stated := inv.stated[d.Digest]
 		return !stated
@@ -93,29 +93,29 @@ func (inv *Inventory) Complete() bool {
 }
 
 // All returns every known strand, sorted by name.
-func (inv *Inventory) All() []registry.Disclosure {
+func (inv *StrandInventory) All() []registry.Disclosure {
 	return slices.SortedFunc(maps.Values(inv.strands), func(a, b registry.Disclosure) int {
 		return cmp.Or(strings.Compare(a.Strand.ID, b.Strand.ID), cmp.Compare(a.Digest, b.Digest))
 	})
 }
 
 // CurrentStrands returns the known strands of the current record, sorted by name.
-func (inv *Inventory) CurrentStrands() []registry.Disclosure {
+func (inv *StrandInventory) CurrentStrands() []registry.Disclosure {
 	return inv.among(inv.History.InForce().Strands)
 }
 
-func (inv *Inventory) among(digests []registry.Digest) []registry.Disclosure {
+func (inv *StrandInventory) among(digests []registry.Digest) []registry.Disclosure {
 	return slices.DeleteFunc(inv.All(), func(d registry.Disclosure) bool { return !slices.Contains(digests, d.Digest) })
 }
 
 // FetchedStrand returns a strand's entry in the registry's response to Fetch.
-func (inv *Inventory) FetchedStrand(digest registry.Digest) (s wire.Strand, ok bool) {
+func (inv *StrandInventory) FetchedStrand(digest registry.Digest) (s wire.Strand, ok bool) {
 	s, ok = inv.stated[digest]
 	return s, ok
 }
 
 // ProviderName returns the display name of a strand's provider.
-func (inv *Inventory) ProviderName(s registry.Strand) string {
+func (inv *StrandInventory) ProviderName(s registry.Strand) string {
 	if inv.Name == nil {
 		return string(s.Provider)
 	}

@@ -34,7 +34,7 @@ type Notice struct {
 
 // NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an
 // erasure. advice returns the closing lines, which tell the holder what to do about these operations.
-func NoticeOfChanges(id registry.ID, news wallet.News, inv *Inventory, now time.Time,
+func NoticeOfChanges(id registry.ID, news wallet.News, inv *StrandInventory, now time.Time,
 	advice func(ops []string) []string) Notice {
 	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
 	if news.Erasure {
@@ -167,7 +167,7 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 
 // ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. until is zero if it
 // cannot be undone.
-func ExplainOperation(inv *Inventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
+func ExplainOperation(inv *StrandInventory, o registry.Accepted, now time.Time) (lines []string, until time.Time) {
 	for _, text := range inv.EffectsOf(o.Operation.Seq).Texts() {
 		lines = append(lines, "  "+text)
 	}

@@ -63,13 +63,13 @@ func (o Owner) CheckReady(dir wallet.Dir) error {
 	case o.Ready():
 		return nil
 	case o.Unfinished != "":
-		return o.InterruptedError(dir)
+		return o.UnfinishedSetupError(dir)
 	}
 	return errtag.NoPassport.Wrap(registry.Errorf(registry.Invalid, "the wallet directory %s has no passport", dir))
 }
 
-// InterruptedError returns the error for a wallet directory whose set-up is unfinished.
-func (o Owner) InterruptedError(dir wallet.Dir) error {
+// UnfinishedSetupError returns the error for a wallet directory whose set-up is unfinished.
+func (o Owner) UnfinishedSetupError(dir wallet.Dir) error {
 	return errtag.WalletSetupUnfinished.Wrap(registry.Errorf(registry.Invalid, "the set-up of the wallet directory %s was interrupted", dir), o.Unfinished)
 }
 

@@ -40,8 +40,8 @@ type lastSent struct {
 	Operation string `json:"operation"`
 }
 
-// NoteSent records an operation that a registry has accepted, so that ListPassports includes its passport even without a proof.
-func NoteSent(dir wallet.Dir, registryURL string, l wallet.Letter) error {
+// RecordSentOperation records an operation that a registry has accepted, so that ListPassports includes its passport even without a proof.
+func RecordSentOperation(dir wallet.Dir, registryURL string, l wallet.Letter) error {
 	if dir == "" || l.IsStatement() {
 		return nil
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// CheckRevivedSheet fails if a registry restore has revived a replaced recovery sheet, that is, if the restore lost the changes
+// CheckRecoverySheetNotRevived fails if a registry restore has revived a replaced recovery sheet, that is, if the restore lost the changes
 // that removed the passport's first key. It finds those changes in dir's saved proofs. history may be nil.
-func CheckRevivedSheet(history *registry.Replay, dir wallet.Dir) error {
-	if LostFirstKey(history, dir) == "" {
+func CheckRecoverySheetNotRevived(history *registry.Replay, dir wallet.Dir) error {
+	if FirstKeyLostInRestore(history, dir) == "" {
 		return nil
 	}
 	return errtag.SheetRevived.Wrap(registry.Errorf(registry.Conflict,
@@ -21,8 +21,8 @@ func CheckRevivedSheet(history *registry.Replay, dir wallet.Dir) error {
 		history.InForce().Rotation[0]))
 }
 
-// LostFirstKey returns the key that had replaced the revived first key, or "" if CheckRevivedSheet would succeed.
-func LostFirstKey(history *registry.Replay, dir wallet.Dir) jws.Multikey {
+// FirstKeyLostInRestore returns the key that had replaced the revived first key, or "" if CheckRecoverySheetNotRevived would succeed.
+func FirstKeyLostInRestore(history *registry.Replay, dir wallet.Dir) jws.Multikey {
 	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {
 		return ""
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// MaxUnsignedBytes is the maximum size of a prepared change's file, in bytes.
-const MaxUnsignedBytes = 2 * proof.MaxPagesBytes
+// MaxUnsignedChangeBytes is the maximum size of a prepared change's file, in bytes.
+const MaxUnsignedChangeBytes = 2 * proof.MaxPagesBytes
 
 // unsignedFile is a change prepared for signing on an offline machine. It includes all the data needed to validate the
 // change there.
@@ -36,8 +36,8 @@ type unsignedFile struct {
 	Names   map[registry.ID]string `json:"names"`   // provider names; unverified
 }
 
-// WriteUnsigned writes a draft to a new file, together with the record's history and the strands in inv.
-func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inventory, draft wallet.Letter) error {
+// WriteUnsignedChange writes a draft to a new file, together with the record's history and the strands in inv.
+func WriteUnsignedChange(ctx context.Context, path string, c *client.Client, inv *StrandInventory, draft wallet.Letter) error {
 	about, err := c.Registry(ctx)
 	if err != nil {
 		return err
@@ -62,12 +62,12 @@ func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inve
 // UnsignedChange is a change prepared for offline signing, with its verified history.
 type UnsignedChange struct {
 	Draft     *wallet.Draft
-	Inventory *Inventory
+	Inventory *StrandInventory
 	Policy    registry.Policy
 }
 
-// ParseUnsigned parses a file that WriteUnsigned wrote. name is the file's name, for error messages.
-func ParseUnsigned(name string, text []byte) (u UnsignedChange, err error) {
+// ParseUnsignedChange parses a file that WriteUnsignedChange wrote. name is the file's name, for error messages.
+func ParseUnsignedChange(name string, text []byte) (u UnsignedChange, err error) {
 	if err := formatversion.CheckJSON(name, text, Version); err != nil {
 		return u, err
 	}
@@ -99,7 +99,7 @@ func ParseUnsigned(name string, text []byte) (u UnsignedChange, err error) {
 	}
 
 	u = UnsignedChange{Draft: &wallet.Draft{Content: op.Content, Disclosures: op.Disclosures}, Policy: f.Policy}
-	u.Inventory, err = NewInventory(history, "", strands...)
+	u.Inventory, err = NewStrandInventory(history, "", strands...)
 	u.Inventory.Name = func(id registry.ID) string {
 		if f.Names[id] == "" || f.Names[id] == string(id) {
 			return string(id)

@@ -167,15 +167,15 @@ func (p Problem) Err() *registry.Error {
 	}
 
 	detail := cmp.Or(p.Detail, p.Title)
-	why := cause.Remote(p.Cause)
+	why := cause.FromRemoteCode(p.Cause)
 	if detail == "" {
 		detail = fmt.Sprintf("HTTP status %d", p.Status)
-		why = cause.FromArgs(why, cause.Status(p.Status))
+		why = cause.FromFormatArgs(why, cause.FromHTTPStatus(p.Status))
 	}
 
 	return &registry.Error{
 		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After,
-		MinIndex: p.MinIndex, Lost: p.Lost, Cause: why, RequestID: httpheader.RequestIDInURN(p.Instance),
+		MinIndex: p.MinIndex, Lost: p.Lost, Cause: why, RequestID: httpheader.ParseRequestURN(p.Instance),
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), maxRetry)) * time.Second,
 	}
 }
@@ -204,9 +204,9 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 	err := p.Err()
 	if unread != "" {
 		err.Detail = unread
-		err.Cause = cause.Status(status).Err()
+		err.Cause = cause.FromHTTPStatus(status).Err()
 	}
-	err.RequestID = cmp.Or(httpheader.RequestIDIn(header), err.RequestID)
+	err.RequestID = cmp.Or(httpheader.ParseRequestID(header), err.RequestID)
 	return err
 }
 

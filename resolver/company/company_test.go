@@ -25,7 +25,7 @@ import (
 
 // In the test setup, a shop has requested Alice's purchases. Her folder at the gate (the server in front of her data) initially
 // holds the file a.txt, which the helper read fetches.
-func TestAccessReadsAndAppendsUntilRevoked(t *testing.T) {
+func TestCompanyCanReadAndAppendUntilRevoked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
 	location := a.Locations()[0]
@@ -150,7 +150,7 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 	})
 
 	// Another provider has registered this gate's URL.
-	s.Advance(time.Second) // otherwise the two identical records would get the same identifier
+	s.AdvanceClock(time.Second) // otherwise the two identical records would get the same identifier
 	g.Aud = s.Provider(s.vault.URL).ID
 	s.wantReason(vault.WrongGate, errOf(s.accept(&g)))
 
@@ -160,7 +160,7 @@ func TestNoTokenRequestGoesToUnverifiedProvider(t *testing.T) {
 
 	// The provider's record cannot be verified.
 	g.Aud = s.vault.ID
-	s.SetFault(s.vault.ID, gatetest.RegistryLying)
+	s.SetFault(s.vault.ID, gatetest.RespondFalseNotFound)
 	s.wantReason(grant.Unverifiable, errOf(s.accept(&g)))
 
 	// The provider is suspended.
@@ -222,7 +222,7 @@ func TestForgedTokenResponseIsRejected(t *testing.T) {
 // The company checks a grant's validity itself, and does not rely on the gate to refuse it.
 func TestInvalidGrantIsRejectedEvenIfGateIssuesToken(t *testing.T) {
 	for reason, end := range map[grant.Reason]func(*scene){
-		grant.Expired: func(s *scene) { s.Advance(400 * 24 * time.Hour) },
+		grant.Expired: func(s *scene) { s.AdvanceClock(400 * 24 * time.Hour) },
 		// A new epoch of accreditation (2 instead of 1) means that the shop has a new owner.
 		grant.EpochChanged: func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) },
 	} {
@@ -317,7 +317,7 @@ func TestConcurrentReadersRenewRejectedTokenOnce(t *testing.T) {
 		s.vault.Gate.ServeHTTP(w, r)
 	}))
 
-	s.Advance(2 * time.Second) // tokens issued in the same second are identical
+	s.AdvanceClock(2 * time.Second) // tokens issued in the same second are identical
 	var readers sync.WaitGroup
 	for range 16 {
 		readers.Go(func() {

@@ -20,7 +20,7 @@ func (s *scene) changes(after string) company.News {
 	return rogue.Must(s.company.Changes(s.Context(), s.vault.ID, after))
 }
 
-func TestIdleGrantFeedPollCostsOneRequest(t *testing.T) {
+func TestPollingIdleFeedSendsOneRequest(t *testing.T) {
 	s := newScene(t)
 	c := s.approval()
 	c.Actions = []grant.Action{grant.Read, grant.Subscribe}

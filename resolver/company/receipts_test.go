@@ -74,10 +74,10 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	s.noError(read(a, a.Locations()[0]))
 
 	// The gate changes to a new key. The old one is retired, and then removed from the provider's record.
-	s.Advance(2 * time.Second)
+	s.AdvanceClock(2 * time.Second)
 	old := v.Keys[0]
 	v.Config.Key = v.AddKey("next", registry.UseSign, jws.Ed25519).Key
-	v.Serve(v.NewSiblingGate())
+	v.Serve(v.StartAnotherGate())
 	v.Keys[0].Retired = new(s.Now().Unix())
 	v.Update()
 	v.Keys = v.Keys[1:]

@@ -151,7 +151,7 @@ func TestRecordLinesWithInvalidUnicodeAreSkipped(t *testing.T) {
 	}
 }
 
-func TestReadingRecordsIsOneAccessAndSkipsBadInput(t *testing.T) {
+func TestReadingAllRecordsUsesOneAccess(t *testing.T) {
 	s := newScene(t)
 	a := s.grantAccess(s.shop, func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 30} })
 
@@ -220,7 +220,7 @@ func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 }
 
-func TestRecordAccessTouchesOnlyStrandOfItsShape(t *testing.T) {
+func TestRecordsUseOnlyStrandMatchingTheirShape(t *testing.T) {
 	s := newScene(t)
 	email, _ := shape.Find("email")
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, email.Class)
@@ -258,7 +258,7 @@ func TestRecordAccessTouchesOnlyStrandOfItsShape(t *testing.T) {
 }
 
 // Altering a signed file voids its signature. In an exact copy, the records are skipped as repeated.
-func TestRecordsDetectsCopiedAndAlteredFiles(t *testing.T) {
+func TestCopiedOrAlteredRecordFilesAreDetected(t *testing.T) {
 	s := newScene(t)
 	a := s.grantAccess(s.shop, nil)
 	signed := s.download(rogue.Must(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01")))[0].File)
@@ -282,19 +282,19 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	other := s.Company(nil)
 	wantSignature := func(signature string) {
 		t.Helper()
-		s.Advance(time.Second) // so that the new grant gets a new ID; its reader starts with an empty cache
+		s.AdvanceClock(time.Second) // so that the new grant gets a new ID; its reader starts with an empty cache
 		reader := s.grantAccess(other, nil)
-		before := s.Lookups(s.shop.ID)
+		before := s.LookupCount(s.shop.ID)
 		s.wantRecords(reader, allMonths, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)
-		if n := s.Lookups(s.shop.ID) - before; signature == "valid:shop" && n > 1 {
+		if n := s.LookupCount(s.shop.ID) - before; signature == "valid:shop" && n > 1 {
 			t.Errorf("the signer was looked up %d times for two files, want at most once", n)
 		}
 	}
 
 	// The shop's registry is down, then returns unverifiable responses, and then recovers.
-	s.SetFault(s.shop.ID, gatetest.RegistryDown)
+	s.SetFault(s.shop.ID, gatetest.RespondUnavailable)
 	wantSignature("unchecked:country-unreachable")
-	s.SetFault(s.shop.ID, gatetest.RegistryLying)
+	s.SetFault(s.shop.ID, gatetest.RespondFalseNotFound)
 	wantSignature("unchecked:unverifiable")
 	s.SetFault(s.shop.ID, nil)
 
@@ -306,7 +306,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s.shop.Accredit(registry.OrgActive, 2)
 	wantSignature("void:epoch-changed")
 	s.shop.Keys[0].Retired = new(s.Now().Unix()) // the key is retired as stolen after it signed the files
-	s.Advance(time.Minute)
+	s.AdvanceClock(time.Minute)
 	s.shop.AddKey("sign-2", registry.UseSign, jws.Ed25519)
 	wantSignature("void:false-signature")
 }

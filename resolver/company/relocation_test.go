@@ -34,7 +34,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 	for name, call := range calls {
 		for _, atOldURL := range []string{"nobody", "the gate"} {
 			t.Run(name+"/"+atOldURL, func(t *testing.T) {
-				gatetest.Bubble(t, func(t *testing.T) {
+				gatetest.RunInSynctest(t, func(t *testing.T) {
 					s := cachingScene(t, memnet.Transport())
 					a := s.newAccess()
 
@@ -42,7 +42,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 					s.vault.Endpoints[0].URL += "new/"
 					s.vault.Update()
 
-					moved := s.vault.NewSiblingGate()
+					moved := s.vault.StartAnotherGate()
 					s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 						if atOldURL == "nobody" && !strings.Contains(r.URL.Path, "/new") {
 							panic(http.ErrAbortHandler)
@@ -59,16 +59,16 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 // After a failed read, the company queries the registry in case the provider's URL has changed. It must not repeat the query for
 // every failure.
 func TestVaultOutageDoesNotFloodRegistryWithLookups(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		a := s.newAccess()
 		s.vault.Serve(http.NotFoundHandler())
 
-		before := s.Lookups(s.vault.ID)
+		before := s.LookupCount(s.vault.ID)
 		for range 10 {
 			s.wantReason(vault.Unreachable, read(a, a.Locations()[0]))
 		}
-		if n := s.Lookups(s.vault.ID) - before; n != 1 {
+		if n := s.LookupCount(s.vault.ID) - before; n != 1 {
 			t.Errorf("got %d lookups of the provider for 10 failed reads, want 1", n)
 		}
 	})
@@ -76,8 +76,8 @@ func TestVaultOutageDoesNotFloodRegistryWithLookups(t *testing.T) {
 
 // A 404 may mean that the provider's URL has changed, so the company queries the registry. If the registry hangs, only one read
 // may wait for it.
-func TestHungRegistryDelaysOnlyOneReadOfMissingFile(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestOnlyOneReadWaitsForHungRegistry(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		toRegistry := &silenceable{next: memnet.Transport()}
 		s := cachingScene(t, toRegistry)
 		a := s.newAccess()

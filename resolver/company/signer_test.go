@@ -11,7 +11,7 @@ import (
 )
 
 // Alice approves on her phone, and renews the grant on her tablet. The phone's session ends only if the phone's key is removed.
-func TestBindToSignerFailsAfterSigningKeyIsRemoved(t *testing.T) {
+func TestSessionEndsWhenApprovingKeyIsRemoved(t *testing.T) {
 	for name, want := range map[string]grant.Reason{"kept": "", "removed": grant.KeyGone} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)
@@ -35,7 +35,7 @@ func TestBindToSignerFailsAfterSigningKeyIsRemoved(t *testing.T) {
 }
 
 // Alice approves on one device, and signs in on another. The session ends only if the second device's key is removed.
-func TestBindToSignerFailsAfterSignInKeyIsRemoved(t *testing.T) {
+func TestSessionEndsWhenSignInKeyIsRemoved(t *testing.T) {
 	for removed, want := range map[string]grant.Reason{"neither": "", "the approving device": "", "the signed-in device": grant.KeyGone} {
 		t.Run(removed, func(t *testing.T) {
 			s := newScene(t)

@@ -92,7 +92,7 @@ func TestSignInWithoutGrant(t *testing.T) {
 	// The shop is suspended, and then Alice's registry goes down.
 	s.shop.Accredit(registry.OrgSuspended, 1)
 	s.wantReason(grant.GranteeInactive, errOf(s.signIn(next, nil)))
-	s.SetFault(s.alice.ID, gatetest.RegistryDown)
+	s.SetFault(s.alice.ID, gatetest.RespondUnavailable)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
 }
 
@@ -155,14 +155,14 @@ func TestSignInWithGrant(t *testing.T) {
 
 // A node can prove a change only after its next checkpoint, which a witness can delay. SignIn must not accept a removed key in
 // the meantime.
-func TestSignInRejectsKeyWhoseRemovalIsUnpublished(t *testing.T) {
+func TestSignInRejectsJustRemovedKey(t *testing.T) {
 	s := newScene(t)
 	s.askToSignIn(grant.Ask{})
 	neverPublishes := func() http.HandlerFunc {
-		published := s.LaggingNode(false)
+		published := s.LaggingNodeFault(false)
 		return func(w http.ResponseWriter, r *http.Request) {
 			if r.FormValue(wire.ParamSealed) == "true" {
-				gatetest.RegistryDown(w, r)
+				gatetest.RespondUnavailable(w, r)
 				return
 			}
 			published(w, r)
@@ -172,7 +172,7 @@ func TestSignInRejectsKeyWhoseRemovalIsUnpublished(t *testing.T) {
 	s.SetFault(s.shop.ID, neverPublishes())
 	s.noError(errOf(s.signIn(s.alice.Grant, nil)))
 
-	late, heldBack := s.LaggingNode(true), neverPublishes()
+	late, heldBack := s.LaggingNodeFault(true), neverPublishes()
 	s.alice.Keys = s.alice.Keys[1:]
 	s.alice.Update()
 	s.SetFault(s.shop.ID, nil)

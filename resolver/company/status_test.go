@@ -32,11 +32,11 @@ func (s *scene) wantState(want company.State, g *grant.Grant) {
 // waitAnHour advances the clock until all cached records have expired.
 func (s *scene) waitAnHour() {
 	time.Sleep(time.Hour)
-	s.Advance(0)
+	s.AdvanceClock(0)
 }
 
 func TestGrantStatusWhenVaultHangs(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		g := s.newAccess().Grant()
 		s.wantState(company.Active, g)
@@ -66,7 +66,7 @@ func TestGrantStatusWhenVaultHangs(t *testing.T) {
 }
 
 func TestGrantStatusWhenRegistryIsUnreachable(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := cachingScene(t, memnet.Transport())
 		g := s.newAccess().Grant()
 		s.noError(errOf(s.alice.SessionAt(s.vault).Revoke(t.Context(), g.Name)))
@@ -75,7 +75,7 @@ func TestGrantStatusWhenRegistryIsUnreachable(t *testing.T) {
 		s.waitAnHour()
 		s.wantState(company.Ended, g)
 
-		s.World.SetFault(s.shop.ID, gatetest.RegistryDown)
+		s.World.SetFault(s.shop.ID, gatetest.RespondUnavailable)
 		s.waitAnHour()
 		s.wantReason(grant.CountryUnreachable, errOf(s.company.Status(t.Context(), g)))
 	})

@@ -87,7 +87,7 @@ func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name g
 func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 	s := newScene(t)
 	old := s.newAccess().Grant()
-	s.Advance(time.Second) // so that the second passport and vault get different IDs
+	s.AdvanceClock(time.Second) // so that the second passport and vault get different IDs
 	other := s.Vault(nil)
 	mallory := s.Passport()
 	alicePath := s.addStrand(s.alice, other)
@@ -126,7 +126,7 @@ func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 }
 
 // An inactive provider is not trusted with data, but may still tell the company where a grant has moved.
-func TestResumeFindsSuccessorGrantViaInactiveProvider(t *testing.T) {
+func TestInactiveProviderCanStillPointToSuccessorGrant(t *testing.T) {
 	for what, end := range map[string]func(*gatetest.Vault){
 		"suspended": func(v *gatetest.Vault) { v.Accredit(registry.OrgSuspended, 1) },
 		"closed":    func(v *gatetest.Vault) { v.Deactivate() },

@@ -20,7 +20,7 @@ func TestTokenIsRenewedAfterSystemSuspend(t *testing.T) {
 	})
 
 	renewal := a.RenewalTime()
-	*renewal = testkit.AfterSuspend(t, *renewal, -72*time.Hour)
+	*renewal = testkit.TimeAfterSuspend(t, *renewal, -72*time.Hour)
 	rogue.Must(a.TokenSource(t.Context()).Token())
 	if got := requests.Load(); got != 1 {
 		t.Errorf("after a suspend: got %d token requests, want 1", got)

@@ -53,14 +53,14 @@ type Config struct {
 	// TrustSource describes the source of Trust's keys when there is no root zone, such as "this resolver's trust file".
 	TrustSource string
 
-	Clients   *limit.Clients
+	Clients   *limit.ClientIdentifier
 	Transport http.RoundTripper // used for registries that have no transport in Trust
 }
 
 // Explorer serves the explorer's pages. It is safe for concurrent use.
 type Explorer struct {
 	config    Config
-	each, all *limit.Rates
+	each, all *limit.RateLimiter
 	health    recent[health]
 	growth    recent[*chart]
 	orders    recent[orders]
@@ -68,8 +68,8 @@ type Explorer struct {
 
 // New returns an Explorer. It makes no requests until a page is opened.
 func New(c Config) *Explorer {
-	return &Explorer{config: c, each: limit.NewRates(requestsPerSecond, requestBurst),
-		all:    limit.NewRates(visitors*requestsPerSecond, visitors*requestBurst),
+	return &Explorer{config: c, each: limit.NewRateLimiter(requestsPerSecond, requestBurst),
+		all:    limit.NewRateLimiter(visitors*requestsPerSecond, visitors*requestBurst),
 		health: recent[health]{life: 5 * time.Second}, growth: recent[*chart]{life: time.Minute},
 		orders: recent[orders]{life: 5 * time.Second}}
 }

@@ -47,7 +47,7 @@ func (e *Explorer) unavailableMessage(ctx context.Context, c country) string {
 
 // find handles the search form, which accepts an identifier, or an organisation's name, domain or LEI.
 func (e visit) find(ctx context.Context, typed, before string) page {
-	id, err := input.ID(firstID(typed))
+	id, err := input.ParseID(firstID(typed))
 	if err == nil {
 		return e.lookUp(ctx, id, before, false)
 	}

@@ -39,7 +39,7 @@ func statusOf(r *resolver.Result) *orgStatus {
 		return new(decided(o.Status, o.Reason))
 	case r.Status != registry.Active:
 		return new(statusClosed)
-	case o == nil || o.Status == registry.OrgPending || decline.Reapplied(o.Status, o.Reason, r.Seq):
+	case o == nil || o.Status == registry.OrgPending || decline.HasReapplied(o.Status, o.Reason, r.Seq):
 		return new(statusAwaiting) // o.Reason belongs to a decision about an earlier version of the record
 	}
 	return new(decided(o.Status, o.Reason))

@@ -77,7 +77,7 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 	if rc.MissesPerSecond > 0 {
 		rate := float64(rc.MissesPerSecond)
 		burst := missBurstSeconds * rate
-		p.misses = limit.NewRates(rate, burst)
+		p.misses = limit.NewRateLimiter(rate, burst)
 		p.missesByID = limit.NewBuckets[missedID](rate/missShares, burst/missShares)
 	}
 
@@ -88,8 +88,8 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 	}
 
 	s := &API{Server: shared, records: p}
-	s.RejectionCounter("misses")                        // creates the counter at 0
-	s.ReportInUse("lines", func() float64 { return 0 }) // a resolver accepts no writes, but exports a node's metrics
+	s.RejectionCounter("misses")                                // creates the counter at 0
+	s.RegisterBudgetGauge("lines", func() float64 { return 0 }) // a resolver accepts no writes, but exports a node's metrics
 
 	get := []string{http.MethodGet, http.MethodHead}
 	s.Route(get, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
@@ -143,7 +143,7 @@ type resolverRecords struct {
 	clock     interface{ Now() time.Time }
 
 	// The rate limits on cache misses, per client address and per address and identifier. Both are nil if misses are unlimited.
-	misses     *limit.Rates
+	misses     *limit.RateLimiter
 	missesByID *limit.Buckets[missedID]
 }
 
@@ -217,7 +217,7 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 	}
 
 	v := viewOf(found)
-	v.Proof = &view.Proof{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: lookup.IncompleteReason(v),
+	v.Proof = &view.Proof{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: lookup.MissingServiceReason(v),
 		LastEndpoints: found.LastEndpoints, Watch: found.Watch, Current: func() bool { return p.Resolver.Current(stamp) }}
 	v.Proof.JSON, err = wire.Encode(found.Proof)
 	return v, err

@@ -43,7 +43,7 @@ func getFromLoopback(s *Server, path string) *httptest.ResponseRecorder {
 	return response
 }
 
-func TestShutdownEndsChangeFeedLongPoll(t *testing.T) {
+func TestShutdownInterruptsLongPoll(t *testing.T) {
 	s, _ := openAt(t, rogue.New(), following)
 	_, cursor := s.resolver.Changes(t.Context(), resolver.Cursor{})
 	ctx, stop := context.WithCancel(t.Context())
@@ -59,12 +59,12 @@ func TestShutdownEndsChangeFeedLongPoll(t *testing.T) {
 
 // A change feed page takes about 500 KB. A queued request is not yet charged to the memory budget, so it must not build its page
 // early.
-func TestQueuedChangeFeedRequestsDoNotAllocatePages(t *testing.T) {
+func TestQueuedFeedRequestDoesNotBuildItsPage(t *testing.T) {
 	const requests, mostBytes = 100, 100 << 10
 	r := rogue.New()
 	s, node := openAt(t, r, following)
 	_, cursor := s.resolver.Changes(t.Context(), resolver.Cursor{})
-	r.Grow(wire.MaxChanged)
+	r.AppendFillerLeaves(wire.MaxChanged)
 	node.SetHandler(r.Seal())
 	s.resolver.AwaitChanges(t.Context(), cursor)
 

@@ -19,7 +19,7 @@ func (s *Server) Checks() readiness.List {
 	return append(zonewatch.Checks(s.zone, s.config.Zone.Now()),
 		readiness.Fail.Check("zone", s.checkZone()),
 		readiness.Fail.Check("cache", s.store.check()),
-		readiness.Warn.If("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
+		readiness.Warn.ProblemIf("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
 		readiness.Warn.Check("countries", s.failingCountries()...))
 }
 

@@ -73,7 +73,7 @@ func (s *Server) CountryCodes(ctx context.Context) (codes []registry.Country) {
 // serveExplorer adds the routes of the explorer, a web page for looking records up.
 func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
 	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, TrustSource: "this resolver's trust file",
-		Clients:   &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
+		Clients:   &limit.ClientIdentifier{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},
 		Zone:      func() *federation.Zone { return nil },
 		Countries: func() []registry.Country { return s.CountryCodes(context.Background()) }}
 	if s.zone != nil {

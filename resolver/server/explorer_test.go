@@ -28,7 +28,7 @@ func expectPage(t *testing.T, page string, parts ...string) {
 }
 
 func TestExplorerReportsUnreachableProviderCountry(t *testing.T) {
-	home, abroad := rogue.New(), rogue.NewIn("xa")
+	home, abroad := rogue.New(), rogue.NewForCountry("xa")
 	passport := home.AddCustomer(abroad)
 	homeNode, abroadNode := rogue.NewNode(), rogue.NewNode()
 	defer homeNode.Close()
@@ -85,7 +85,7 @@ func TestExplorerSearchesInOneRoundTrip(t *testing.T) {
 }
 
 // Each node is so slow that the explorer hedges to the next node. It must still accept the first node's response.
-func TestExplorerSearchesSlowRegistry(t *testing.T) {
+func TestExplorerSearchToleratesSlowRegistry(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	sealed := r.Seal()

@@ -182,7 +182,7 @@ func (s *store) checkWritable() error {
 		return err
 	}
 	if err := s.background.recent(); err != nil {
-		return errors.New("the cache cannot be written: " + errtext.CauseOrLog(err))
+		return errors.New("the cache cannot be written: " + errtext.CauseOrLogHint(err))
 	}
 	return nil
 }

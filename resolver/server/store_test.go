@@ -36,7 +36,7 @@ func setOne([]byte) []byte { return []byte{1} }
 
 // A sweep deletes cached responses above a given age, but nothing on the store's other shelves (kinds of data). A store on a full
 // disk can be read, but not written.
-func TestSweepDeletesOnlyOldResponsesAndFullDiskRejectsWrites(t *testing.T) {
+func TestCacheStoreHandlesExpiryAndFullDisk(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
 	open := func(reserve uint64) *store {
@@ -73,7 +73,7 @@ func TestSweepDeletesOnlyOldResponsesAndFullDiskRejectsWrites(t *testing.T) {
 	}
 }
 
-func TestCorruptTableFailsReadAndHealthCheck(t *testing.T) {
+func TestReadAndHealthCheckFailIfTableIsCorrupt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
@@ -211,7 +211,7 @@ func overwrite(dir, pattern string, at int64) {
 }
 
 // By default, Pebble would mistake the corruption for the end of the write-ahead log, and drop all counts after it.
-func TestCorruptWriteAheadLogFailsOpen(t *testing.T) {
+func TestOpenRejectsCorruptWriteAheadLog(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	open := func() (*store, error) { return openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
@@ -249,7 +249,7 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	}
 }
 
-func TestTransientOpenErrorDoesNotAdviseDeletingCache(t *testing.T) {
+func TestTransientErrorDoesNotAdviseDeletingCache(t *testing.T) {
 	dir := t.TempDir()
 	testkit.ExpectNoDataLossAdvice(t, func() error {
 		_, err := openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler))

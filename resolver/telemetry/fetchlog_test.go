@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestFetchLogReportsRecoveryAfterEachOutage(t *testing.T) {
+func TestRecoveryIsLoggedAfterEachOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		log := NewFetchLog(slog.New(slog.NewTextHandler(&out, nil)), "", prometheus.NewRegistry())

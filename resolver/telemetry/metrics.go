@@ -13,8 +13,8 @@ import (
 // This file has the metrics of a server's traffic to the registries: its hedged requests, its circuit breakers, and
 // the logs that it follows.
 
-// FollowMetrics returns a gauge of each followed log's lag. Pass resolver.Resolver.FollowLag as lags.
-func FollowMetrics(lags func() map[registry.Country]time.Duration) metric.Func {
+// FollowLagGauge returns a gauge of each followed log's lag. Pass resolver.Resolver.FollowLag as lags.
+func FollowLagGauge(lags func() map[registry.Country]time.Duration) metric.Func {
 	return func(s metric.Scrape) {
 		for country, lag := range lags() {
 			s.Gauge("dcann_resolver_follow_lag_seconds",
@@ -24,26 +24,26 @@ func FollowMetrics(lags func() map[registry.Country]time.Duration) metric.Func {
 	}
 }
 
-// TransportSource returns a resolver's transport statistics by country. It has the signature of resolver.Resolver.Stats.
-type TransportSource func() map[registry.Country]resolver.CountryStats
+// TransportStatsFunc returns a resolver's transport statistics by country. It has the signature of resolver.Resolver.Stats.
+type TransportStatsFunc func() map[registry.Country]resolver.CountryStats
 
 // TransportMetrics is a prometheus.Collector for hedged requests and circuit breaker states. With several resolvers, it sums
 // their hedges, and reports the worst breaker state. It is safe for concurrent use.
 type TransportMetrics struct {
 	metric.Func
 	mu      sync.Mutex
-	sources []TransportSource
+	sources []TransportStatsFunc
 }
 
 // NewTransportMetrics returns a collector for one resolver's transport statistics.
-func NewTransportMetrics(source TransportSource) *TransportMetrics {
-	m := &TransportMetrics{sources: []TransportSource{source}}
+func NewTransportMetrics(source TransportStatsFunc) *TransportMetrics {
+	m := &TransportMetrics{sources: []TransportStatsFunc{source}}
 	m.Func = m.collect
 	return m
 }
 
 // Add includes another resolver of the same server in the metrics.
-func (m *TransportMetrics) Add(source TransportSource) {
+func (m *TransportMetrics) Add(source TransportStatsFunc) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.sources = append(m.sources, source)

@@ -16,7 +16,7 @@ import (
 
 // File is a trust file that is read again when it changes. It is safe for concurrent use.
 type File struct {
-	watched *pemfile.Watched[content]
+	watched *pemfile.WatchedFile[content]
 	unknown sync.Map // country -> unknownLog
 }
 

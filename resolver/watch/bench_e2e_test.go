@@ -72,7 +72,7 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 		}
 	}()
 
-	testkit.Within(b, time.Hour, testkit.Condition("the first round", func() bool { return strings.Contains(p.Log(), "first answers") }))
+	testkit.RetryWithin(b, time.Hour, testkit.Condition("the first round", func() bool { return strings.Contains(p.Log(), "first answers") }))
 	return p, times
 }
 

@@ -80,7 +80,7 @@ func (w *Watch) endRound() {
 	round.running = false
 	round.ended++
 
-	if _, total, statuses := text.Tally(round.first); total > 0 {
+	if _, total, statuses := text.SummariseCounts(round.first); total > 0 {
 		w.env.Logf("first answers: %s", statuses)
 	}
 	clear(round.first)
@@ -155,7 +155,7 @@ func (w *Watch) reportOutages() {
 // LastRoundError returns an error if the last round left any identifier without a result, or if the list has malformed lines.
 func (w *Watch) LastRoundError() error {
 	round := &w.rounds
-	_, total, causes := text.Tally(round.missing)
+	_, total, causes := text.SummariseCounts(round.missing)
 	var problems []string
 	if total > 0 {
 		problems = append(problems, fmt.Sprintf("%d of %d identifiers could not be resolved this time: %s",

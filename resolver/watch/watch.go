@@ -45,7 +45,7 @@ type Env struct {
 type Watch struct {
 	env    Env
 	store  *recorddiff.Store
-	shared recorddiff.Shared // set only for an unnamed list, such as a pipe
+	shared recorddiff.SharedFile // set only for an unnamed list, such as a pipe
 
 	list   watchedList
 	rounds rounds
@@ -70,9 +70,9 @@ func Open(env Env, list List, state StateConfig) (*Watch, error) {
 
 func (w *Watch) Close() error { return w.store.Close() }
 
-// Once runs a single round over the list that was passed to Open. Failed lookups do not make it return an error: see
+// RunOnce runs a single round over the list that was passed to Open. Failed lookups do not make it return an error: see
 // LastRoundError.
-func (w *Watch) Once(ctx context.Context) error {
+func (w *Watch) RunOnce(ctx context.Context) error {
 	w.env.Feed = nil
 	w.list.files = nil
 	err := w.run(ctx, func() bool { return w.rounds.ended > 0 })

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-func TestManualListsEveryErrorCauseCode(t *testing.T) {
+func TestEveryErrorCauseIsDocumented(t *testing.T) {
 	t.Parallel()
 	const page = "docs/reference/http.md"
 	_, section, _ := strings.Cut(e2e.ReadFile(t, page), "\n## Causes\n")
@@ -28,7 +28,7 @@ func TestManualListsEveryErrorCauseCode(t *testing.T) {
 		}
 	}
 	for _, code := range listed {
-		if cause.Remote(string(code)) == nil {
+		if cause.FromRemoteCode(string(code)) == nil {
 			t.Errorf("%s lists the cause %s, which package cause does not have", page, string(code))
 		}
 	}

@@ -70,7 +70,7 @@ func TestLibraryMessagesMentionNoCLICommandOrFlag(t *testing.T) {
 }
 
 // Each error tag's hint is a format string. It must match the arguments of every call that uses the tag.
-func TestErrorTagHintFormatsMatchTheirArguments(t *testing.T) {
+func TestErrorHintsAgreeWithTheirArguments(t *testing.T) {
 	t.Parallel()
 	hints := readHints(t)
 	unused := maps.Clone(hints)

@@ -13,7 +13,7 @@ import (
 var fence = regexp.MustCompile("(?m)^( *)```(.*)$")
 
 // Each code block must name its language, and no shell block may be indented, because TestPages would then skip it.
-func TestCodeBlocksNameLanguageAndShellBlocksAreUnindented(t *testing.T) {
+func TestMarkdownCodeBlocksAreWellFormed(t *testing.T) {
 	t.Parallel()
 	kinds := []string{"sh", "text", "go", "yaml", "json", "js", "html", "python", "toml", "apache"}
 	for _, page := range e2e.Pages(t) {
@@ -48,8 +48,8 @@ func TestManualIndexLinksToEveryPage(t *testing.T) {
 	}
 }
 
-// TestRoutesPageListsEveryPath checks that the table of routes has every path of openapi.yaml.
-func TestRoutesPageListsEveryPath(t *testing.T) {
+// TestEveryRouteIsDocumented checks that the table of routes has every path of openapi.yaml.
+func TestEveryRouteIsDocumented(t *testing.T) {
 	t.Parallel()
 	page := e2e.ReadFile(t, "docs/reference/http.md")
 	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(e2e.ReadFile(t, "internal/lookup/openapi.yaml"), -1)

@@ -103,18 +103,18 @@ func tidy(name string, value any, now time.Time) any {
 	text = lineEnds.ReplaceAllString(strings.TrimSpace(text), ", ")
 	switch name {
 	case "phone_number":
-		text = separator.Replace(trunkZero.ReplaceAllString(input.Token(text), ""))
+		text = separator.Replace(trunkZero.ReplaceAllString(input.CleanToken(text), ""))
 		if rest, international := strings.CutPrefix(text, "00"); international {
 			return "+" + rest
 		}
 	case "iban":
-		return strings.ToUpper(input.Token(text))
+		return strings.ToUpper(input.CleanToken(text))
 	case "birthdate":
 		if text < "1900" || text > now.Format(time.DateOnly) { // OpenID Connect writes an unknown year as 0000
 			return nil
 		}
 	case "age_over_18":
-		if yes, err := input.Bool(text); err == nil {
+		if yes, err := input.ParseBool(text); err == nil {
 			return yes
 		}
 	case "address":

@@ -56,7 +56,7 @@ func TestClaimsAreNormalised(t *testing.T) {
 	}
 }
 
-func TestInvalidClaimErrorsNameTheCause(t *testing.T) {
+func TestInvalidClaimErrorIncludesCause(t *testing.T) {
 	tests := []struct {
 		kind                  grant.LinkKind
 		name, value, wantText string

@@ -41,9 +41,9 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	for _, name := range q.Names() {
 		i, err := strconv.Atoi(string(members[name]))
 		a[name] = i
-		if err != nil || i < 0 || i >= len(q.EdgesOf(name)) {
+		if err != nil || i < 0 || i >= len(q.RangeBoundsOf(name)) {
 			return nil, invalid("invalid answer to the question %s: expected the index of a range that the question offers, 0 to %d",
-				name, len(q.EdgesOf(name))-1)
+				name, len(q.RangeBoundsOf(name))-1)
 		}
 	}
 	return a, nil
@@ -58,10 +58,10 @@ func (q *Questions) EncodeAnswer(a Answer) []byte {
 	return append(text, '}')
 }
 
-// Cell returns the index of an answer's cell in Table.Counts.
-func (q *Questions) Cell(a Answer) (cell int) {
+// CellIndex returns the index of an answer's cell in Table.Counts.
+func (q *Questions) CellIndex(a Answer) (cell int) {
 	for _, name := range q.Names() {
-		cell = cell*len(q.EdgesOf(name)) + a[name]
+		cell = cell*len(q.RangeBoundsOf(name)) + a[name]
 	}
 	return cell
 }

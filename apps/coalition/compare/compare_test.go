@@ -30,7 +30,7 @@ type vectors struct {
 	BadAnswers []string       `json:"badAnswers"`
 	Counts     jsontext.Value `json:"counts"`
 	Groups     []struct {
-		Group        Group        `json:"group"`
+		Group        GroupFilter  `json:"group"`
 		Distribution Distribution `json:"distribution"`
 		Ranks        []*Rank      `json:"ranks"`
 	} `json:"groups"`
@@ -82,14 +82,14 @@ func TestVectors(t *testing.T) {
 	// An answer holds the index of a range for each question. It survives a round trip, and selects one cell of the table.
 	answer := Answer{"age": 2, "income": 1, ValueQuestion: 4}
 	const wantCell = (2*3+1)*5 + 4 // income has 3 ranges, and value has 5
-	if got, err := table.ParseAnswer(table.EncodeAnswer(answer)); !reflect.DeepEqual(got, answer) || table.Cell(got) != wantCell {
-		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.Cell(got), err, answer, wantCell)
+	if got, err := table.ParseAnswer(table.EncodeAnswer(answer)); !reflect.DeepEqual(got, answer) || table.CellIndex(got) != wantCell {
+		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.CellIndex(got), err, answer, wantCell)
 	}
 
 	// An answer is bound to its questions: moving one boundary of a range makes it invalid.
 	other := *table.Questions
-	other.Edges = append(Edges{other.Edges[0] - 1}, other.Edges[1:]...)
-	otherQuestions := rogue.Must(ParseQuestions(rogue.Must(other.Canonical())))
+	other.Edges = append(RangeBounds{other.Edges[0] - 1}, other.Edges[1:]...)
+	otherQuestions := rogue.Must(ParseQuestions(rogue.Must(other.CanonicalJSON())))
 	if got, err := otherQuestions.ParseAnswer(table.EncodeAnswer(answer)); err == nil {
 		t.Errorf("under other ranges, the answer is read as %v, want an error", got)
 	}
@@ -258,8 +258,8 @@ func FuzzQuestions(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if a, err := q.ParseAnswer(answer); err == nil && (q.Cell(a) < 0 || q.Cell(a) >= q.NumCells()) {
-			t.Fatalf("the answer %v is in cell %d, want one of the %d cells", a, q.Cell(a), q.NumCells())
+		if a, err := q.ParseAnswer(answer); err == nil && (q.CellIndex(a) < 0 || q.CellIndex(a) >= q.NumCells()) {
+			t.Fatalf("the answer %v is in cell %d, want one of the %d cells", a, q.CellIndex(a), q.NumCells())
 		}
 	})
 }

@@ -64,8 +64,8 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 	return c, err
 }
 
-// Table downloads and verifies the coalition's table. The error's kind is NotFound if no table has been published yet.
-func (c *Coalition) Table(ctx context.Context) (*Table, error) {
+// FetchTable downloads and verifies the coalition's table. The error's kind is NotFound if no table has been published yet.
+func (c *Coalition) FetchTable(ctx context.Context) (*Table, error) {
 	text, err := c.get(ctx, PathTables, MaxTableSize)
 	if err != nil {
 		return nil, err
@@ -84,8 +84,8 @@ func (c *Coalition) get(ctx context.Context, path string, most int) ([]byte, err
 	return offers.Get(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
 }
 
-// WouldCount reports whether g accepts the coalition's current offer and has no expired identity links.
-func (c *Coalition) WouldCount(g *grant.Grant, now time.Time) bool {
+// IsGrantEligible reports whether g accepts the coalition's current offer and has no expired identity links.
+func (c *Coalition) IsGrantEligible(g *grant.Grant, now time.Time) bool {
 	return c.Offer.AcceptedBy(&g.Content) == nil && g.Grantee.Epoch == c.Party.Epoch &&
 		!slices.ContainsFunc(g.Shown(), func(a *grant.Attestation) bool { return a.Exp <= now.Unix() })
 }

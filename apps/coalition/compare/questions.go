@@ -39,11 +39,11 @@ const (
 // ValueQuestion is the name of the question on which members are ranked. The other questions only divide them into groups.
 const ValueQuestion = "value"
 
-// Edges holds the lower bounds of one question's ranges, in ascending order. The last range has no upper bound.
-type Edges []int64
+// RangeBounds holds the lower bounds of one question's ranges, in ascending order. The last range has no upper bound.
+type RangeBounds []int64
 
-// Range returns the index of the range that contains n, or -1 if n is below the first range.
-func (e Edges) Range(n int64) int {
+// RangeIndex returns the index of the range that contains n, or -1 if n is below the first range.
+func (e RangeBounds) RangeIndex(n int64) int {
 	i, found := slices.BinarySearch(e, n)
 	if found {
 		return i
@@ -52,7 +52,7 @@ func (e Edges) Range(n int64) int {
 }
 
 // FormatRanges describes the ranges with indexes first to last, such as "18 to under 40".
-func (e Edges) FormatRanges(first, last int) string {
+func (e RangeBounds) FormatRanges(first, last int) string {
 	if last == len(e)-1 {
 		return fmt.Sprintf("%d or more", e[first])
 	}
@@ -64,8 +64,8 @@ type Questions struct {
 	V     int                          `json:"v"`
 	ID    string                       `json:"id"`
 	Every string                       `json:"every"` // month, quarter or year
-	By    map[string]Edges             `json:"by"`    // the questions that divide members into groups
-	Edges Edges                        `json:"edges"` // the ranges of ValueQuestion
+	By    map[string]RangeBounds       `json:"by"`    // the questions that divide members into groups
+	Edges RangeBounds                  `json:"edges"` // the ranges of ValueQuestion
 	Texts map[string]map[string]string `json:"texts"` // keyed by language, and then by "title" or a question's name
 
 	Digest registry.Digest `json:"-"` // SHA-256 of the JSON that was parsed
@@ -92,8 +92,8 @@ func ParseQuestions(text []byte) (*Questions, error) {
 	return q, q.checkTexts()
 }
 
-// Canonical encodes the questions as deterministic JSON, so that editing white space or key order does not change their digest.
-func (q *Questions) Canonical() ([]byte, error) { return json.Marshal(q, json.Deterministic(true)) }
+// CanonicalJSON encodes the questions as deterministic JSON, so that editing white space or key order does not change their digest.
+func (q *Questions) CanonicalJSON() ([]byte, error) { return json.Marshal(q, json.Deterministic(true)) }
 
 func (q *Questions) check() error {
 	switch {
@@ -117,7 +117,7 @@ func (q *Questions) check() error {
 	}
 
 	for _, name := range q.Names() {
-		e := q.EdgesOf(name)
+		e := q.RangeBoundsOf(name)
 		if len(e) < 2 || len(e) > MaxRanges {
 			return invalid("%s has %d edges (range boundaries): expected 2 to %d", name, len(e), MaxRanges)
 		}
@@ -167,8 +167,8 @@ func (q *Questions) checkTexts() error {
 // Names returns the question names in the order of a table's dimensions: the keys of By alphabetically, and then ValueQuestion.
 func (q *Questions) Names() []string { return append(slices.Sorted(maps.Keys(q.By)), ValueQuestion) }
 
-// EdgesOf returns the edges of the named question, or nil if there is no such question.
-func (q *Questions) EdgesOf(name string) Edges {
+// RangeBoundsOf returns the edges of the named question, or nil if there is no such question.
+func (q *Questions) RangeBoundsOf(name string) RangeBounds {
 	if name == ValueQuestion {
 		return q.Edges
 	}

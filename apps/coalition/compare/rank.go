@@ -5,9 +5,9 @@ import "math"
 // MinGroupSize is the smallest group for which a rank is computed.
 const MinGroupSize = 200
 
-// Group selects members by their answers. It maps a question in Questions.By to the first and last index of the selected ranges.
+// GroupFilter selects members by their answers. It maps a question in Questions.By to the first and last index of the selected ranges.
 // A question that is not in the map matches every range.
-type Group map[string][2]int
+type GroupFilter map[string][2]int
 
 // Distribution is a group's histogram over the ranges of ValueQuestion. SizeError and CountError are two standard deviations of
 // the noise.
@@ -21,7 +21,7 @@ type Distribution struct {
 }
 
 // Distribution sums the table's cells for group g.
-func (t *Table) Distribution(g Group) Distribution {
+func (t *Table) Distribution(g GroupFilter) Distribution {
 	d := Distribution{Counts: make([]int64, len(t.Edges))}
 	by := t.Names()[:len(t.By)]
 rows:

@@ -27,20 +27,20 @@ type Table struct {
 	*Questions
 	Period string
 	Iat    int64   // seconds since 1970
-	Counts []int64 // noisy counts, indexed by Questions.Cell; can be negative
+	Counts []int64 // noisy counts, indexed by Questions.CellIndex; can be negative
 }
 
 type tableClaims struct {
-	V         int              `json:"v"`
-	Iss       registry.ID      `json:"iss"`
-	ID        string           `json:"id"`
-	Period    string           `json:"period"`
-	Iat       int64            `json:"iat"`
-	Questions registry.Digest  `json:"questions"`
-	By        map[string]Edges `json:"by"`
-	Edges     Edges            `json:"edges"`
-	Epsilon   string           `json:"epsilon"`
-	Counts    jsontext.Value   `json:"counts"`
+	V         int                    `json:"v"`
+	Iss       registry.ID            `json:"iss"`
+	ID        string                 `json:"id"`
+	Period    string                 `json:"period"`
+	Iat       int64                  `json:"iat"`
+	Questions registry.Digest        `json:"questions"`
+	By        map[string]RangeBounds `json:"by"`
+	Edges     RangeBounds            `json:"edges"`
+	Epsilon   string                 `json:"epsilon"`
+	Counts    jsontext.Value         `json:"counts"`
 }
 
 // Sign returns the table as a signed JWT. The signer must be one of the coalition's signing keys.
@@ -68,7 +68,7 @@ func (q *Questions) nest(counts []int64, names []string) any {
 		return counts
 	}
 	var parts []any
-	for part := range slices.Chunk(counts, len(counts)/len(q.EdgesOf(names[0]))) {
+	for part := range slices.Chunk(counts, len(counts)/len(q.RangeBoundsOf(names[0]))) {
 		parts = append(parts, q.nest(part, names[1:]))
 	}
 	return parts
@@ -83,7 +83,7 @@ func (t *Table) flatten(text jsontext.Value, names []string) bool {
 		return err == nil && n >= -maxCount && n <= maxCount
 	}
 	var parts []jsontext.Value
-	return json.Unmarshal(text, &parts) == nil && len(parts) == len(t.EdgesOf(names[0])) &&
+	return json.Unmarshal(text, &parts) == nil && len(parts) == len(t.RangeBoundsOf(names[0])) &&
 		!slices.ContainsFunc(parts, func(part jsontext.Value) bool { return !t.flatten(part, names[1:]) })
 }
 

@@ -66,7 +66,7 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 		return
 	}
 
-	skipped, admitted := l.refusals.AllowLine(refusalKind{c.application.ID, status}, time.Now())
+	skipped, admitted := l.refusals.AllowLogLine(refusalKind{c.application.ID, status}, time.Now())
 	if !admitted {
 		return
 	}

@@ -41,8 +41,8 @@ func newLoggingFixture(t *testing.T) (*fixture, logLines) {
 	return s, lines
 }
 
-func TestAccessLogRecordsEveryCallWithoutPrivateData(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestEveryCallIsLoggedWithoutPrivateData(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, lines := newLoggingFixture(t)
 		alice := s.newHolder(s.vault, nil)
 		s.admit(alice, "shop", "files")
@@ -82,8 +82,8 @@ func TestAccessLogRecordsEveryCallWithoutPrivateData(t *testing.T) {
 	})
 }
 
-func TestAccessLogRateLimitsOnlyRejectedCalls(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestAccessLogThrottlesOnlyRejectedCalls(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, lines := newLoggingFixture(t)
 		for range 70 {
 			s.send("wrong", "GET /v1/events", "")

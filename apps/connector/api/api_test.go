@@ -74,7 +74,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	s.get(bob.apiPath).expect(200, `"state":"revoked","reason":"given-up"`)
 	s.send("shop", "DELETE "+bob.apiPath, "").expect(204)
 	s.get(bob.apiPath).expect(404, permanentError("no-customer"))
-	s.contract.CheckAllSeen()
+	s.contract.CheckAllResponsesTested()
 }
 
 // accreditForPhones allows the company to ask for telephone numbers.
@@ -189,8 +189,8 @@ func TestReadsFollowMovedGrantUntilRevoked(t *testing.T) {
 	s.get(h.apiPath+"/files/purchase/2020-01.own.ndjson").expect(403, permanentError("revoked"))
 }
 
-func TestRateLimitIsRetriedOnlyIfRetryAfterIsShort(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestThrottledCallIsRetriedOnlyIfWaitIsShort(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixtureIn(gatetest.NewWithHTTPS(t))
 		h := s.newBuyer(s.vault)
 		var refusals atomic.Int32
@@ -216,7 +216,7 @@ func TestRateLimitIsRetriedOnlyIfRetryAfterIsShort(t *testing.T) {
 }
 
 func TestTruncatedResponseIsReportedAsError(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixtureIn(gatetest.NewWithHTTPS(t))
 		h := s.newBuyer(s.vault)
 		intercept(s.vault, futureMonth+".own", func(w http.ResponseWriter, _ *http.Request) {
@@ -253,7 +253,7 @@ func TestAppendFailsIfProviderRecordCannotBeVerified(t *testing.T) {
 	s.get(buyer.apiPath + "/records/purchase").expect(200)
 	s.get(filer.apiPath + "/files").expect(200)
 
-	s.World.SetFault(s.vault.ID, gatetest.RegistryDown)
+	s.World.SetFault(s.vault.ID, gatetest.RespondUnavailable)
 	outage := temporaryError("country-unreachable")
 	s.send("shop", "POST "+buyer.apiPath+"/records/purchase", purchase("c", "2021-01"), "Idempotency-Key", "1").expect(503, outage)
 	s.send("shop", "POST "+filer.apiPath+"/files", "bill", "Idempotency-Key", "2").expect(503, outage)

@@ -36,7 +36,7 @@ func BenchmarkFile(b *testing.B) {
 	h := s.newHolder(s.vault, nil)
 	kiB := testkit.BenchSize(*fileKiB, 64)
 	s.put(h, "big", strings.Repeat("x", kiB<<10))
-	access := rogue.Must(s.store.Access(s.Context(), "shop", h.ID, s.admit(h, "shop", "files")))
+	access := rogue.Must(s.store.VaultAccess(s.Context(), "shop", h.ID, s.admit(h, "shop", "files")))
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
 		Transport: s.Transport,
 		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(rogue.Must(url.Parse(s.vault.URL))) },

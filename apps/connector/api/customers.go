@@ -120,7 +120,7 @@ func forgetCustomer(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.done(c.Store.Forget(c.ctx(), c.application.ID, customer.Passport))
+	return c.done(c.Store.RemoveCustomer(c.ctx(), c.application.ID, customer.Passport))
 }
 
 func giveUp(c *call) error {
@@ -131,7 +131,7 @@ func giveUp(c *call) error {
 	if customer.Permission(c.r.PathValue("id")) == nil {
 		return grant.Errorf(vault.NotFound, "the customer has no permission with this id")
 	}
-	return c.done(c.Store.GiveUp(c.ctx(), c.application.ID, customer.Passport, c.r.PathValue("id")))
+	return c.done(c.Store.EndPermission(c.ctx(), c.application.ID, customer.Passport, c.r.PathValue("id")))
 }
 
 func (c *call) done(err error) error {

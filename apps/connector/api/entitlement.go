@@ -125,7 +125,7 @@ func (c *call) access(customer *customers.Customer, limit int, what string, met 
 	for _, r := range found {
 		var a *company.Access
 		err := c.withRetries(c.ctx(), func() (err error) {
-			a, err = c.Store.Access(c.ctx(), c.application.ID, customer.Passport, r.ID)
+			a, err = c.Store.VaultAccess(c.ctx(), c.application.ID, customer.Passport, r.ID)
 			return err
 		})
 		switch {

@@ -146,7 +146,7 @@ func withShapes(_ *holder, c *grant.Content) { c.Shapes = []string{"purchase"} }
 
 // admit signs the holder in at an application, and returns the permission's ID.
 func (s *fixture) admit(h *holder, application string, scopes ...string) (permission string) {
-	return rogue.Must(s.store.Admit(s.Context(), customers.Admission{
+	return rogue.Must(s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{
 		Application: application,
 		Passport:    h.ID,
 		Key:         h.Grant.Key.Public().Multikey(),

@@ -66,7 +66,7 @@ func TestAppendWithSameIdempotencyKeyIsStoredOnce(t *testing.T) {
 
 // An idempotency key is locked while its request runs, until the connector's lease expires. The holder starts with one file, so 2
 // files mean that the upload was stored once.
-func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
+func TestIdempotencyKeyIsLockedAcrossConnectors(t *testing.T) {
 	s := newFixture(t)
 	h := s.newHolder(s.vault, nil)
 	s.admit(h, "shop", "files")

@@ -165,7 +165,7 @@ func ageKey(began time.Time) string { return fmt.Sprintf("%s%09x/", rowAges, beg
 
 // expire deletes up to 32 idempotency keys that were first used before the given time.
 func expire(tx storage.Tx, before time.Time) error {
-	old, err := customers.DeleteBefore(tx, rowAges, strings.TrimPrefix(ageKey(before), rowAges))
+	old, err := customers.DeleteRowsBefore(tx, rowAges, strings.TrimPrefix(ageKey(before), rowAges))
 	for _, key := range old {
 		if err == nil {
 			err = tx.Delete(rowKeys + key[len(ageKey(before)):])

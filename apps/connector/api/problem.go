@@ -68,14 +68,14 @@ func (c *call) problem(err error) Problem {
 	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
 		p.Reason = vault.Unreachable
 		p.Detail = "no answer came in time: try again later"
-		why = why.Or(cause.Timeout)
+		why = why.MoreSpecific(cause.Timeout)
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
 		c.Log.Warn("an API request failed, because the connector's store is full or unavailable",
 			"route", c.r.Pattern, "request_id", requestlog.ID(c.w), "error", err)
 		p.Reason = vault.Unavailable
 		p.Detail = "the connector's store is full or does not answer: try again later"
 		if errors.Is(err, storage.ErrFull) {
-			why = why.Or(cause.DiskFull)
+			why = why.MoreSpecific(cause.DiskFull)
 		}
 		if errors.Is(err, storage.ErrReadOnly) {
 			p.Detail = "the connector's database is read-only: check whether its disk is full"
@@ -115,7 +115,7 @@ func (c *call) refuse(err error) {
 
 	p := c.problem(err)
 	if p.Status >= http.StatusInternalServerError {
-		requestlog.ClaimFailure(c.w) // adds a request ID, which the access log includes
+		requestlog.SuppressFailureLog(c.w) // adds a request ID, which the access log includes
 	}
 	if p.RetryAfter > 0 {
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))

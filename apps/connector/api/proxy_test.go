@@ -24,7 +24,7 @@ import (
 func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 	for _, route := range api.Routes() {
 		t.Run(route, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				p := &proxyFixture{fixture: newFixtureIn(gatetest.NewWithHTTPS(t)), route: route}
 				p.vault.Serve(p.proxy.Handler(p.vault.Gate))
 				p.newCustomer()
@@ -147,8 +147,8 @@ func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
 func (p *proxyFixture) expectRevokedAtGate() {
 	p.clockOffset.Add(int64(time.Minute))
 	jobs := p.store.Jobs()
-	for _, j := range rogue.Must(jobs.Due(p.Context(), string(p.vault.ID), 100)) {
-		rogue.Must(0, errors.Join(jobs.Do(p.Context(), j), jobs.Done(p.Context(), j)))
+	for _, j := range rogue.Must(jobs.DueInLane(p.Context(), string(p.vault.ID), 100)) {
+		rogue.Must(0, errors.Join(jobs.Do(p.Context(), j), jobs.MarkDone(p.Context(), j)))
 	}
 	_, err := p.vault.Client().Token(p.Context(), p.shop.Signer, vault.ScopeOf(p.customer.grant.Name))
 	if !errors.Is(err, grant.Revoked) {
@@ -157,7 +157,7 @@ func (p *proxyFixture) expectRevokedAtGate() {
 }
 
 func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixtureIn(gatetest.NewWithHTTPS(t))
 		s.newBuyer(s.vault)
 		var proxy faultproxy.Proxy

@@ -46,9 +46,9 @@ func hasMonths(s grant.Ask) bool {
 func (c *call) recordFormat(sh shape.Shape) (mediaType string, write func(*company.RecordFile) error, _ error) {
 	switch format := c.query.Get("format"); {
 	case format == "csv", format == "" && strings.HasPrefix(c.r.Header.Get("Accept"), "text/csv"):
-		return "text/csv; charset=utf-8", recordtext.CSV(c, sh, false), nil
+		return "text/csv; charset=utf-8", recordtext.NewCSVWriter(c, sh, false), nil
 	case format == "ndjson", format == "":
-		return wire.TypeNDJSON, recordtext.NDJSON(c), nil
+		return wire.TypeNDJSON, recordtext.NewNDJSONWriter(c), nil
 	}
 	return "", nil, grant.Errorf(vault.Invalid, "the query parameter 'format' is invalid: expected ndjson or csv")
 }

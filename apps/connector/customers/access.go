@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Access returns the vault access for a permission, with a token that is not about to expire. It follows and stores
+// VaultAccess returns the vault access for a permission, with a token that is not about to expire. It follows and stores
 // successor grants, and records any revocation, expiry or suspension that it finds.
 //
 // The error is ErrNotFound, or has one of the reasons of company.Resume. For an ended permission,
 // Access sends no request.
-func (s *Store) Access(ctx context.Context, application string, passport registry.ID, permission string) (*company.Access, error) {
+func (s *Store) VaultAccess(ctx context.Context, application string, passport registry.ID, permission string) (*company.Access, error) {
 	c, err := s.Customer(ctx, application, passport)
 	if err != nil {
 		return nil, err
@@ -140,9 +140,9 @@ func IsOutage(err error) bool {
 	return why == "" || why == vault.TooLarge || vault.Temporary(err)
 }
 
-// GiveUp ends a permission for an application. It also ends the grant at the vault, unless another application uses
+// EndPermission ends a permission for an application. It also ends the grant at the vault, unless another application uses
 // it. If the vault does not respond, a job retries. GiveUp is idempotent. The error may be ErrNotFound.
-func (s *Store) GiveUp(ctx context.Context, application string, passport registry.ID, permission string) error {
+func (s *Store) EndPermission(ctx context.Context, application string, passport registry.ID, permission string) error {
 	return s.release(ctx, application, passport, func(_ *person, c *account) {
 		switch p := c.Permission(permission); {
 		case p == nil:
@@ -153,9 +153,9 @@ func (s *Store) GiveUp(ctx context.Context, application string, passport registr
 	})
 }
 
-// Forget removes a customer from an application, with all events about that customer, delivered or not. It gives up the
+// RemoveCustomer removes a customer from an application, with all events about that customer, delivered or not. It gives up the
 // customer's permissions as GiveUp does, but raises no event. The error may be ErrNotFound.
-func (s *Store) Forget(ctx context.Context, application string, passport registry.ID) error {
+func (s *Store) RemoveCustomer(ctx context.Context, application string, passport registry.ID) error {
 	return s.release(ctx, application, passport, func(p *person, c *account) {
 		for _, r := range scan[bool](p.t, aboutKey(application, passport), "", all) {
 			p.t.dropEvent(application, passport, r.Key)
@@ -202,7 +202,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 	for ref, g := range released { // unlike the job, this call has the passport, so it can follow a successor
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
-			_ = s.Jobs().Done(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
+			_ = s.Jobs().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again
 		}
 	}
 	return nil

@@ -18,22 +18,22 @@ type Application struct {
 	Secret       string // for the token endpoint and the API
 	SecondSecret string // also accepted, during a rotation; may be empty
 	RedirectURIs []string
-	Scopes       []string // the scopes that it may request
-	Require      Binding  // the weakest binding that its logins may use
+	Scopes       []string        // the scopes that it may request
+	Require      AuthCodeBinding // the weakest binding that its logins may use
 
 	WebhookURL    string // empty if the application has no webhook
 	WebhookSecret string // "whsec_" and base64; during a rotation, two secrets separated by white space
 }
 
-// Binding is the mechanism that ties an authorization code to its login (RFC 9700, 2.1.1).
-type Binding string
+// AuthCodeBinding is the mechanism that ties an authorization code to its login (RFC 9700, 2.1.1).
+type AuthCodeBinding string
 
 // The bindings, strongest first. An application that requires one binding may also use a stronger one. The zero value means
 // BindPKCE.
 const (
-	BindPKCE  Binding = "pkce"
-	BindNonce Binding = "nonce"
-	BindState Binding = "state" // protects against a forged redirect, but not against a stolen code
+	BindPKCE  AuthCodeBinding = "pkce"
+	BindNonce AuthCodeBinding = "nonce"
+	BindState AuthCodeBinding = "state" // protects against a forged redirect, but not against a stolen code
 )
 
 // HasSecret reports whether text is one of the application's secrets. It compares in constant time.
@@ -58,8 +58,8 @@ type SignIn struct {
 	Time time.Time    `json:"time"`
 }
 
-// SignedIn reports whether the customer has signed in with this key, and has not been signed out since.
-func (c *Customer) SignedIn(key jws.Multikey) bool {
+// IsSignedInWith reports whether the customer has signed in with this key, and has not been signed out since.
+func (c *Customer) IsSignedInWith(key jws.Multikey) bool {
 	return slices.ContainsFunc(c.SignIns, func(s SignIn) bool { return s.Key == key })
 }
 

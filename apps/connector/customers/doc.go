@@ -5,6 +5,6 @@
 // Each change is committed in one transaction together with its events, the cursor that led to it, and any follow-up [Job].
 // Several connectors may share the rows.
 //
-// A login calls [Store.Admit], and the API reads through [Store.Access]. Package updates drives [Sources] and [Jobs], and package
+// A login calls [Store.AddCustomer], and the API reads through [Store.VaultAccess]. Package updates drives [Feeds] and [Jobs], and package
 // webhooks drains the [Outbox]. Start reading at customer.go; rows.go has the stored format.
 package customers

@@ -10,16 +10,16 @@ import (
 
 // This file inspects a restored store while no connector is running on it. It writes nothing.
 
-// OutboundContacts lists the servers that a connector would call if it were started on a store.
-type OutboundContacts struct {
+// OutboundServers lists the servers that a connector would call if it were started on a store.
+type OutboundServers struct {
 	Webhooks map[string]int // the number of pending events, for each application that had a webhook
 	Vaults   []registry.ID  // the providers whose grant feeds it would read
 	GiveUps  int            // number of grants, given up by applications, that it would end at those vaults
 }
 
-// ReadOutboundContacts returns the servers that a connector would call if it were started on rows.
-func ReadOutboundContacts(ctx context.Context, rows storage.Rows) (OutboundContacts, error) {
-	c := OutboundContacts{Webhooks: map[string]int{}}
+// ListOutboundServers returns the servers that a connector would call if it were started on rows.
+func ListOutboundServers(ctx context.Context, rows storage.Rows) (OutboundServers, error) {
+	c := OutboundServers{Webhooks: map[string]int{}}
 	err := inspect(ctx, rows, func(t *tx) {
 		for application, hasWebhook := range t.webhooks() {
 			if hasWebhook {
@@ -39,15 +39,15 @@ func ReadOutboundContacts(ctx context.Context, rows storage.Rows) (OutboundConta
 	return c, err
 }
 
-// Totals holds the number of rows of each kind in a store. A customer is counted once per application.
-type Totals struct {
+// RowCounts holds the number of rows of each kind in a store. A customer is counted once per application.
+type RowCounts struct {
 	Customers   int
 	Permissions int
 	Events      int
 }
 
 // Verify checks that this release can decode this package's rows, and counts them.
-func Verify(ctx context.Context, rows storage.Rows) (c Totals, _ error) {
+func Verify(ctx context.Context, rows storage.Rows) (c RowCounts, _ error) {
 	err := inspect(ctx, rows, func(t *tx) {
 		c.Customers = walk(ctx, t, customers, func(r storage.KeyValue[Customer]) { c.Permissions += len(r.Value.Permissions) })
 		c.Events = walk[Event](ctx, t, events, nil)

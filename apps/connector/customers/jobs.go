@@ -129,8 +129,8 @@ func (q Jobs) DueLanes(ctx context.Context) (lanes []string, _ error) {
 	return lanes, err
 }
 
-// Due returns at most limit jobs of a lane that are due, oldest first.
-func (q Jobs) Due(ctx context.Context, lane string, limit int) (due []Job, _ error) {
+// DueInLane returns at most limit jobs of a lane that are due, oldest first.
+func (q Jobs) DueInLane(ctx context.Context, lane string, limit int) (due []Job, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) { due = t.dueJobs(lane, limit) })
 	return due, err
 }
@@ -156,8 +156,8 @@ func (q Jobs) IsQueued(ctx context.Context, j Job) (waits bool, _ error) {
 	return waits, err
 }
 
-// Done removes a finished job from the queue, unless it was rescheduled meanwhile.
-func (q Jobs) Done(ctx context.Context, j Job) error {
+// MarkDone removes a finished job from the queue, unless it was rescheduled meanwhile.
+func (q Jobs) MarkDone(ctx context.Context, j Job) error {
 	return q.store.db.update(ctx, func(t *tx) { t.finish(j) })
 }
 
@@ -368,8 +368,8 @@ func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 	}
 }
 
-// Passport returns the passport of a CheckPassport job, or ErrNotFound if its holder is no longer a customer.
-func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ error) {
+// PassportOf returns the passport of a CheckPassport job, or ErrNotFound if its holder is no longer a customer.
+func (q Jobs) PassportOf(ctx context.Context, j Job) (passport registry.ID, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		if !t.Get(subjects+j.Subject, &passport) {
 			t.Fail(ErrNotFound)

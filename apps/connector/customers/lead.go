@@ -38,9 +38,9 @@ func (s *signal) raise() {
 	}
 }
 
-// Watch calls fn until ctx ends: immediately, then whenever an event, job or source may have been added, and at least once a
+// WatchForWork calls fn until ctx ends: immediately, then whenever an event, job or source may have been added, and at least once a
 // second.
-func (s *Store) Watch(ctx context.Context, fn func()) {
+func (s *Store) WatchForWork(ctx context.Context, fn func()) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	if s.db.shared {

@@ -190,13 +190,13 @@ func (c *account) applyDeadlines() {
 func (c *account) signIn(key jws.Multikey) {
 	// Check a new key again shortly. An event that removes the key may already have been processed, because proofs show a change
 	// only once it is published.
-	if !c.SignedIn(key) {
+	if !c.IsSignedInWith(key) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
 	c.SignIns = append(slices.DeleteFunc(c.SignIns, func(s SignIn) bool { return s.Key == key }), SignIn{key, c.t.now})
 }
 
-func (c *account) admit(a Admission) (id string) {
+func (c *account) admit(a NewCustomerRequest) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
 	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login is new consent

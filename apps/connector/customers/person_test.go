@@ -53,7 +53,7 @@ func (h *fixture) move(g *grant.Grant) *grant.Grant {
 
 // login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
 func (h *fixture) login(application, scope string, g *grant.Grant) (string, error) {
-	return h.Admit(h.Context(), customers.Admission{
+	return h.AddCustomer(h.Context(), customers.NewCustomerRequest{
 		Application: application,
 		Passport:    g.Iss,
 		Key:         "key",
@@ -65,10 +65,10 @@ func (h *fixture) login(application, scope string, g *grant.Grant) (string, erro
 
 // applyFeedPage applies n as the next page in the grant feed of g's vault.
 func (h *fixture) applyFeedPage(g *grant.Grant, n customers.FeedPage) {
-	v, _, _ := h.Sources().Vault(h.Context(), g.Aud)
+	v, _, _ := h.Feeds().Vault(h.Context(), g.Aud)
 	n.After = v.Cursor
 	n.Next = v.Cursor + "+"
-	rogue.Must(0, h.Sources().ApplyFeedPage(h.Context(), g.Aud, n))
+	rogue.Must(0, h.Feeds().ApplyFeedPage(h.Context(), g.Aud, n))
 }
 
 func (h *fixture) revoke(g *grant.Grant) {
@@ -135,13 +135,13 @@ func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
 
 // The shop gives up a permission that has an offer and the subscribing scope "news". A later login for "purchases" alone must
 // restore neither the offer nor that scope, so a data change raises no event.
-func TestNarrowerLoginDoesNotRestoreRelinquishedScopes(t *testing.T) {
+func TestLoginDoesNotRestoreUnrequestedScopes(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()
 	rogue.Must(h.login("club", "purchases", g)) // keeps the grant alive
-	id := rogue.Must(h.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
+	id := rogue.Must(h.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g, Offer: "coffee"}))
 	rogue.Must(h.login("shop", "news", g))
-	rogue.Must(0, h.GiveUp(t.Context(), "shop", g.Iss, id))
+	rogue.Must(0, h.EndPermission(t.Context(), "shop", g.Iss, id))
 
 	rogue.Must(h.login("shop", "purchases", g))
 	h.change(g)

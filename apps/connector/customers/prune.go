@@ -15,9 +15,9 @@ const (
 	prunePause = 5 * time.Millisecond // between batches, so that logins and webhooks can get the write lock
 )
 
-// Prune removes the events older than Options.Retention, except undelivered ones whose webhook is still configured. It stops
+// PruneEvents removes the events older than Options.Retention, except undelivered ones whose webhook is still configured. It stops
 // early after skipping maxSkipped undelivered events. The next call resumes there, even after a restart.
-func (s *Store) Prune(ctx context.Context) error {
+func (s *Store) PruneEvents(ctx context.Context) error {
 	var applications []string
 	err := s.db.view(ctx, func(t *tx) { applications = t.keySegments(events) })
 	if err != nil {

@@ -160,9 +160,9 @@ const page, all = 500, 1 << 30
 // trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
 const batch = 25
 
-// DeleteBefore deletes up to 32 rows with the prefix whose keys sort before prefix+first, and returns their keys.
+// DeleteRowsBefore deletes up to 32 rows with the prefix whose keys sort before prefix+first, and returns their keys.
 // Packages login and api use it to expire their own rows.
-func DeleteBefore(tx storage.Tx, prefix, first string) (old []string, _ error) {
+func DeleteRowsBefore(tx storage.Tx, prefix, first string) (old []string, _ error) {
 	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
 		if key >= prefix+first {
 			return false

@@ -16,10 +16,10 @@ import (
 // gateCacheTime is how long a gate may keep using a cached record after the record has changed.
 const gateCacheTime = resolver.DefaultRefresh + 30*time.Second
 
-// Sources stores the connector's cursors in the vaults' grant feeds and the registries' event streams, and applies their entries.
-type Sources struct{ db *db }
+// Feeds stores the connector's cursors in the vaults' grant feeds and the registries' event streams, and applies their entries.
+type Feeds struct{ db *db }
 
-func (s *Store) Sources() Sources { return Sources{s.db} }
+func (s *Store) Feeds() Feeds { return Feeds{s.db} }
 
 // VaultState is the connector's stored state for one provider's vault.
 type VaultState struct {
@@ -39,12 +39,12 @@ func (t *tx) addVault(provider registry.ID) {
 }
 
 // AddVault stores an accredited provider, so that the connector starts reading its grant feed.
-func (s Sources) AddVault(ctx context.Context, provider registry.ID) error {
+func (s Feeds) AddVault(ctx context.Context, provider registry.ID) error {
 	return s.db.update(ctx, func(t *tx) { t.addVault(provider) })
 }
 
 // Vaults returns the providers whose grant feeds the connector reads.
-func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
+func (s Feeds) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[VaultState](t, vaults, "", all) {
 			providers = append(providers, registry.ID(r.Key))
@@ -54,7 +54,7 @@ func (s Sources) Vaults(ctx context.Context) (providers []registry.ID, _ error) 
 }
 
 // Vault returns a provider's stored state, or ErrNotFound. used reports whether any live permission is at that provider.
-func (s Sources) Vault(ctx context.Context, provider registry.ID) (v VaultState, used bool, _ error) {
+func (s Feeds) Vault(ctx context.Context, provider registry.ID) (v VaultState, used bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.Get(vaults+string(provider), &v) {
 			t.Fail(ErrNotFound)
@@ -66,7 +66,7 @@ func (s Sources) Vault(ctx context.Context, provider registry.ID) (v VaultState,
 
 // SetAccreditationDigest stores a digest of those parts of the provider's and the company's accreditations that grants depend on.
 // If the digest has changed, it schedules a check of all grants at the vault.
-func (s Sources) SetAccreditationDigest(ctx context.Context, provider registry.ID, digest string) error {
+func (s Feeds) SetAccreditationDigest(ctx context.Context, provider registry.ID, digest string) error {
 	if v, _, err := s.Vault(ctx, provider); err != nil || v.AccreditationDigest == digest {
 		return err
 	}
@@ -98,7 +98,7 @@ var ErrPageAlreadyApplied = errors.New("another connector instance has already s
 //
 // It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or another connector
 // resumes the same page where it stopped. A page that has grown meanwhile may raise EventChanged again.
-func (s Sources) ApplyFeedPage(ctx context.Context, provider registry.ID, n FeedPage) error {
+func (s Feeds) ApplyFeedPage(ctx context.Context, provider registry.ID, n FeedPage) error {
 	steps := n.steps(provider)
 	// The ID includes the counts, so that it changes if a receipt has become invalid since the page was last read.
 	id := fmt.Sprintf("%s %d %d", n.Next, len(n.Receipts), len(steps))
@@ -197,7 +197,7 @@ func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 }
 
 // EventStreamCursors returns the event stream cursor for each country that has hosted a customer's passport.
-func (s Sources) EventStreamCursors(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
+func (s Feeds) EventStreamCursors(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
 	cursors := map[registry.Country]wire.Cursor{}
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[wire.Cursor](t, eventStreams, "", all) {
@@ -209,7 +209,7 @@ func (s Sources) EventStreamCursors(ctx context.Context) (map[registry.Country]w
 
 // AddEventStream makes the connector follow a country's event stream from the given cursor, unless it already follows that
 // stream.
-func (s Sources) AddEventStream(ctx context.Context, country registry.Country, after wire.Cursor) error {
+func (s Feeds) AddEventStream(ctx context.Context, country registry.Country, after wire.Cursor) error {
 	return s.db.update(ctx, func(t *tx) {
 		if !t.has(eventStreams + string(country)) {
 			t.Put(eventStreams+string(country), after)
@@ -220,7 +220,7 @@ func (s Sources) AddEventStream(ctx context.Context, country registry.Country, a
 
 // DropEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which adds the stream
 // again. The scan runs in that country's scan lane, so it schedules checks no faster than the registry can serve them.
-func (s Sources) DropEventStream(ctx context.Context, country registry.Country) error {
+func (s Feeds) DropEventStream(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(eventStreams + string(country))
 		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now}.in(scanLanes))
@@ -228,14 +228,14 @@ func (s Sources) DropEventStream(ctx context.Context, country registry.Country) 
 }
 
 // IsAboutCustomer reports whether a registry event is about a customer's passport.
-func (s Sources) IsAboutCustomer(ctx context.Context, e wire.Event) (known bool, _ error) {
+func (s Feeds) IsAboutCustomer(ctx context.Context, e wire.Event) (known bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) { known = t.has(subjects + e.Subject.String()) })
 	return known, err
 }
 
 // ApplyRegistryEvent stores the cursor of a registry event. If the event is about a customer, it schedules an immediate check of
 // the sign-ins, and a check of the grants once the gates have seen the change.
-func (s Sources) ApplyRegistryEvent(ctx context.Context, country registry.Country, e wire.Event) error {
+func (s Feeds) ApplyRegistryEvent(ctx context.Context, country registry.Country, e wire.Event) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Put(eventStreams+string(country), e.Cursor)
 		var passport registry.ID

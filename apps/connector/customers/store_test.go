@@ -37,7 +37,7 @@ func newStore(t *testing.T) (*customers.Store, *time.Time) {
 	}))
 	for n := 1; n <= 3; n++ {
 		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: now.Unix() + 1e7}}
-		rogue.Must(s.Admit(t.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
+		rogue.Must(s.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g, Subscribe: true}))
 		*now = now.Add(time.Hour)
 	}
 	return s, now
@@ -75,7 +75,7 @@ func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 	if got := rogue.Must(s.Events(t.Context(), "shop-2", "", 9)); len(got) > 0 {
 		t.Errorf("Events of another application: got %v, want none", got)
 	}
-	if err := s.Forget(t.Context(), "shop-2", did(1)); !errors.Is(err, customers.ErrNotFound) {
+	if err := s.RemoveCustomer(t.Context(), "shop-2", did(1)); !errors.Is(err, customers.ErrNotFound) {
 		t.Errorf("Forget by another application: got %v, want ErrNotFound", err)
 	}
 }
@@ -85,7 +85,7 @@ func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	s, now := newStore(t)
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
 	*now = now.Add(customers.DefaultRetention - 90*time.Minute) // the first two events have expired
-	rogue.Must(0, s.Prune(t.Context()))
+	rogue.Must(0, s.PruneEvents(t.Context()))
 	for after, want := range map[string]error{
 		"":        nil,
 		all[0].ID: customers.ErrCursorExpired,
@@ -101,17 +101,17 @@ func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 
 // The feed page revokes grant 1, and reports changed data for grants 1 and 2. It must take effect only if it comes from the
 // grants' vault, did(0).
-func TestFeedPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
+func TestFeedPageIsAppliedOnceAndOnlyToItsVault(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
 	page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
-	rogue.Must(0, s.Sources().ApplyFeedPage(t.Context(), did(9), page))
+	rogue.Must(0, s.Feeds().ApplyFeedPage(t.Context(), did(9), page))
 	if got := rogue.Must(s.Events(t.Context(), "shop", "", 9)); len(got) != 3 {
 		t.Fatalf("another vault has raised %v, want no event", got[3:])
 	}
 
-	rogue.Must(0, s.Sources().ApplyFeedPage(t.Context(), did(0), page))
-	if err := s.Sources().ApplyFeedPage(t.Context(), did(0), page); err != customers.ErrPageAlreadyApplied {
+	rogue.Must(0, s.Feeds().ApplyFeedPage(t.Context(), did(0), page))
+	if err := s.Feeds().ApplyFeedPage(t.Context(), did(0), page); err != customers.ErrPageAlreadyApplied {
 		t.Errorf("applying the page again: got %v, want ErrPageAlreadyApplied", err)
 	}
 
@@ -124,7 +124,7 @@ func TestFeedPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	}
 }
 
-func TestWebhooksAreQueuedForApplicationConfiguredElsewhere(t *testing.T) {
+func TestWebhooksAreQueuedForOtherConnectorsApplication(t *testing.T) {
 	rows := newRows(t)
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))
@@ -133,11 +133,11 @@ func TestWebhooksAreQueuedForApplicationConfiguredElsewhere(t *testing.T) {
 	older := open(customers.Application{ID: "shop"})
 	newer := open(customers.Application{ID: "club", WebhookURL: "https://club.example/"})
 	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
-	rogue.Must(newer.Admit(t.Context(), customers.Admission{Application: "club", Passport: g.Iss, Grant: g}))
+	rogue.Must(newer.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "club", Passport: g.Iss, Grant: g}))
 
 	// The revocation is applied by the connector that is not configured with the application club.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
-	rogue.Must(0, older.Sources().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
+	rogue.Must(0, older.Feeds().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
 	if got := rogue.Must(newer.Outbox("club").PendingAfter(t.Context(), "")); len(got) != 2 {
 		t.Errorf("%d webhooks wait, want granted and revoked", len(got))
 	}
@@ -151,7 +151,7 @@ func TestDamagedEventDoesNotBlockOutboxListing(t *testing.T) {
 	s := rogue.Must(customers.Open(ctx, rows, nil, customers.Options{Applications: []customers.Application{shop}}))
 	for n := 1; n <= 3; n++ {
 		g := &grant.Grant{Name: grant.Name(fmt.Sprint(n)), Content: grant.Content{Iss: did(n), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
-		rogue.Must(s.Admit(ctx, customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
+		rogue.Must(s.AddCustomer(ctx, customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g}))
 	}
 
 	all := rogue.Must(s.Events(ctx, "shop", "", 9))

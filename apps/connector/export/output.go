@@ -66,7 +66,7 @@ func open(c Config) (*output, error) {
 	o.buffer = bufio.NewWriterSize(o.file, 256<<10)
 	if o.size == 0 && c.CSV {
 		header := bytes.NewBufferString(table.BOM + "dcann_customer,")
-		_ = recordtext.CSV(header, c.Shape, false)(&company.RecordFile{})
+		_ = recordtext.NewCSVWriter(header, c.Shape, false)(&company.RecordFile{})
 		o.size, o.err = header.WriteTo(io.MultiWriter(o.buffer, o.sum))
 	}
 	return o, nil

@@ -131,7 +131,7 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 		return nil, errUsed
 	}
 
-	admission := customers.Admission{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
+	admission := customers.NewCustomerRequest{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
 	if signIn.Access != nil {
 		admission.Grant = signIn.Access.Grant()
 		admission.Subscribe = request.Allows(grant.Subscribe)
@@ -146,6 +146,6 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 	c.Login.State = ""
 	c.Login.Language = ""
 	c.Login.Expected = ""
-	c.Permission, err = p.config.Store.Admit(ctx, admission)
+	c.Permission, err = p.config.Store.AddCustomer(ctx, admission)
 	return c, err
 }

@@ -54,7 +54,7 @@ func TestInvalidWalletResponsesAreRejected(t *testing.T) {
 		s.expectErrorRedirect(b.send(c.answer(request), nil), "access_denied", c.refusal)
 	}
 
-	s.SetFault(s.alice.ID, gatetest.RegistryDown)
+	s.SetFault(s.alice.ID, gatetest.RespondUnavailable)
 	s.expectErrorRedirect(b.send(approvalURL(s.alice, b.begin("openid"), nil), nil), "temporarily_unavailable", "try again")
 	if rows := append(s.rows("customer/"), s.rows("login/outcome/")...); len(rows) > 0 {
 		t.Errorf("refused answers have left the rows %q, want none", rows)

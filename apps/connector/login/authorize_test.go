@@ -218,7 +218,7 @@ func TestReturningCustomerSkipsWalletChooser(t *testing.T) {
 	s.expectResponse(b.authorize(), 200, "Last used")
 }
 
-func TestWalletChooserShowsLocalisedLabelsForUnnamedWallets(t *testing.T) {
+func TestUnnamedWalletGetsLocalisedLabel(t *testing.T) {
 	s := newFixture(t)
 	s.config.Wallets = append(s.config.Wallets, login.Wallet{Name: "plain.example", URL: "https://plain.example/"})
 	s.restart()
@@ -267,7 +267,7 @@ func TestIDTokenHintRestrictsLoginToItsSubject(t *testing.T) {
 		"invalid_request", "id_token_hint")
 }
 
-func TestPromptConsentReachesWallet(t *testing.T) {
+func TestConsentPromptIsForwardedToWallet(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	link := b.chooseWallet(b.authorize("prompt", "login consent"), walletURL).Header.Get("Location")

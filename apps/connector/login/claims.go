@@ -30,7 +30,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	switch {
 	case err != nil:
 		return nil, err
-	case !customer.SignedIn(a.Key):
+	case !customer.IsSignedInWith(a.Key):
 		return nil, customers.ErrNotFound
 	}
 
@@ -43,7 +43,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	ask, _ := p.config.Scopes.Merge(strings.Fields(a.Scope), p.now()) // the grant may cover more than the login requested
 	ctx, cancel := context.WithTimeout(ctx, vaultTime)
 	defer cancel()
-	for _, name := range StandardShapes {
+	for _, name := range ShapesByStandardScope {
 		if !slices.Contains(ask.Shapes, name) || !ask.Allows(grant.Read) {
 			continue
 		}
@@ -58,7 +58,7 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 
 // currentRecord returns the customer's record of a single-record shape such as name, or nil.
 func (p *Provider) currentRecord(ctx context.Context, a *accessClaims, shape string) ([]byte, error) {
-	access, err := p.config.Store.Access(ctx, a.Application, a.Passport, a.Permission)
+	access, err := p.config.Store.VaultAccess(ctx, a.Application, a.Passport, a.Permission)
 	if err != nil {
 		return nil, err
 	}

@@ -22,14 +22,14 @@ func (b *browser) finish(page reply) reply {
 
 // Application.Require names the weakest protection that an application's logins may have: PKCE (the default), a nonce, or only a
 // state. In each case, refusal is the setting that the error must suggest, or empty if the login must succeed.
-func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
+func TestLoginEnforcesConfiguredCSRFProtection(t *testing.T) {
 	s := newFixture(t)
 
 	// Parameter overrides for authorize: nonce leaves out PKCE, and state leaves out both PKCE and the nonce.
 	nonce := []string{"code_challenge", "", "code_challenge_method", ""}
 	state := append([]string{"nonce", ""}, nonce...)
 	tests := []struct {
-		require customers.Binding
+		require customers.AuthCodeBinding
 		sends   []string
 		refusal string
 	}{

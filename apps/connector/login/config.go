@@ -35,8 +35,8 @@ type Config struct {
 	Epoch    uint64
 	Resolver *resolver.Resolver // the same resolver as Company's
 
-	Clients *limit.Clients // default: no proxy is trusted
-	Log     *slog.Logger   // default: discard; zitadel/oidc uses slog's default logger (see RateLimitLog)
+	Clients *limit.ClientIdentifier // default: no proxy is trusted
+	Log     *slog.Logger            // default: discard; zitadel/oidc uses slog's default logger (see NewRateLimitedLogger)
 }
 
 // Wallet is a browser wallet that the login page suggests.
@@ -63,7 +63,7 @@ func (c *Config) validate() error {
 	}
 
 	for _, a := range c.Store.Applications() {
-		if !slices.Contains([]customers.Binding{"", customers.BindPKCE, customers.BindNonce, customers.BindState}, a.Require) {
+		if !slices.Contains([]customers.AuthCodeBinding{"", customers.BindPKCE, customers.BindNonce, customers.BindState}, a.Require) {
 			return fmt.Errorf("application %s: the setting 'require' is %.40q: expected pkce, nonce or state", a.ID, a.Require)
 		}
 		for _, name := range a.Scopes {

@@ -148,7 +148,7 @@ func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error)
 		if _, err := tx.Get(rowKeys + periodKey(period)); !errors.Is(err, storage.ErrNotFound) {
 			return err
 		}
-		if _, err := customers.DeleteBefore(tx, rowKeys, periodKey(oldest)); err != nil {
+		if _, err := customers.DeleteRowsBefore(tx, rowKeys, periodKey(oldest)); err != nil {
 			return err
 		}
 		return tx.Put(rowKeys+periodKey(period), value)
@@ -170,7 +170,7 @@ func (k *keyring) rotate(ctx context.Context) error {
 			return err
 		}
 		const afterAllPeriods = "~"
-		_, err := customers.DeleteBefore(tx, rowKeys, afterAllPeriods)
+		_, err := customers.DeleteRowsBefore(tx, rowKeys, afterAllPeriods)
 		return err
 	})
 	if err != nil {

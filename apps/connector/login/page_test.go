@@ -53,7 +53,7 @@ func TestLoginPagesEscapeCompanyName(t *testing.T) {
 
 var linkTarget = regexp.MustCompile(`<a href="([^"]*)"`)
 
-func TestErrorPageLinksOnlyToTheRegisteredDomain(t *testing.T) {
+func TestErrorPageHasLinkOnlyToRegisteredDomain(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	b.header.Set("Referer", "https://other.example/")

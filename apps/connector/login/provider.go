@@ -46,7 +46,7 @@ type Provider struct {
 
 	identity atomic.Pointer[identity] // nil while it is unknown, or the company is not accredited
 
-	pages, burns *limit.Rates
+	pages, burns *limit.RateLimiter
 	allBurns     *limit.Buckets[struct{}]
 
 	begun, signedIn, denied, refused, failed atomic.Uint64
@@ -65,8 +65,8 @@ type Stats struct {
 func New(c Config) (*Provider, error) {
 	c.Issuer = strings.TrimSuffix(c.Issuer, "/")
 	c.Epoch = cmp.Or(c.Epoch, 1)
-	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
-	c.Log = RateLimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
+	c.Clients = cmp.Or(c.Clients, new(limit.ClientIdentifier))
+	c.Log = NewRateLimitedLogger(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
 
 	if err := c.validate(); err != nil {
 		return nil, err
@@ -77,8 +77,8 @@ func New(c Config) (*Provider, error) {
 	}
 
 	return &Provider{config: c, issuer: issuer, keys: &keyring{rows: c.Rows, now: c.Store.Now}, rows: outcomes{c.Rows, c.Store.Now},
-		jar: cookies{secure: issuer.Scheme == "https"}, pages: limit.NewRates(pageRate, pageBurst),
-		burns: limit.NewRates(burnRate, burnBurst), allBurns: limit.NewBuckets[struct{}](allBurnRate, allBurnBurst)}, nil
+		jar: cookies{secure: issuer.Scheme == "https"}, pages: limit.NewRateLimiter(pageRate, pageBurst),
+		burns: limit.NewRateLimiter(burnRate, burnBurst), allBurns: limit.NewBuckets[struct{}](allBurnRate, allBurnBurst)}, nil
 }
 
 // Mount adds the provider's routes, all of which are below the issuer's path.

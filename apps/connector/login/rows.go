@@ -70,7 +70,7 @@ func (o outcomes) change(ctx context.Context, id string, next func(outcome) outc
 		}
 
 		if was == open {
-			if _, err := customers.DeleteBefore(tx, rowOutcomes, idPrefix(o.now().Add(-outcomeLife))); err != nil {
+			if _, err := customers.DeleteRowsBefore(tx, rowOutcomes, idPrefix(o.now().Add(-outcomeLife))); err != nil {
 				return err
 			}
 		}

@@ -25,11 +25,11 @@ type Scope struct {
 }
 
 // Scopes holds a connector's scopes by name, without "openid". The scopes "profile", "email" and "address" implicitly
-// include their shape from StandardShapes.
+// include their shape from ShapesByStandardScope.
 type Scopes map[string]Scope
 
-// StandardShapes maps the standard OpenID Connect scopes to shapes.
-var StandardShapes = map[string]string{"profile": "name", "email": "email", "address": "address"}
+// ShapesByStandardScope maps the standard OpenID Connect scopes to shapes.
+var ShapesByStandardScope = map[string]string{"profile": "name", "email": "email", "address": "address"}
 
 // Merge combines the named scopes into one grant request. The request has all their actions, classes, shapes and links, the
 // longest history and the shortest lifetime. Merge fails if the scopes conflict, for example in purpose or terms. The result is
@@ -98,7 +98,7 @@ func (s Scopes) complete(name string) (Scope, error) {
 		return scope, errors.New("the connector's settings do not define the scope")
 	}
 
-	if own, ok := StandardShapes[name]; ok {
+	if own, ok := ShapesByStandardScope[name]; ok {
 		scope.Shapes = union(scope.Shapes, []string{own})
 	}
 	for _, name := range scope.Shapes {

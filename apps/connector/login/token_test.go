@@ -100,7 +100,7 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	}
 
 	// Forgetting the customer invalidates the access token.
-	if err := s.config.Store.Forget(t.Context(), "shop", s.alice.ID); err != nil {
+	if err := s.config.Store.RemoveCustomer(t.Context(), "shop", s.alice.ID); err != nil {
 		t.Fatal(err)
 	}
 	s.expectResponse(s.userinfo(tokens["access_token"]), 401, "invalid_token")

@@ -28,8 +28,8 @@ type recordLine struct {
 	Reason    grant.Reason   `json:"reason,omitzero"`
 }
 
-// NDJSON returns a function that writes the records of a file as NDJSON.
-func NDJSON(w io.Writer) func(*company.RecordFile) error {
+// NewNDJSONWriter returns a function that writes the records of a file as NDJSON.
+func NewNDJSONWriter(w io.Writer) func(*company.RecordFile) error {
 	out := bufio.NewWriter(w)
 	return func(f *company.RecordFile) error {
 		for _, record := range f.Records {
@@ -43,9 +43,9 @@ func NDJSON(w io.Writer) func(*company.RecordFile) error {
 	}
 }
 
-// CSV returns a function that writes the records of a file as CSV. Its first call also writes the header, preceded by a byte
+// NewCSVWriter returns a function that writes the records of a file as CSV. Its first call also writes the header, preceded by a byte
 // order mark if withBOM is set. Only the members that the shape defines become columns.
-func CSV(w io.Writer, sh shape.Shape, withBOM bool) func(*company.RecordFile) error {
+func NewCSVWriter(w io.Writer, sh shape.Shape, withBOM bool) func(*company.RecordFile) error {
 	columns := columnsOf(sh)
 	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
 	out.Escape = escapeControls

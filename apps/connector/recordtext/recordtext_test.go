@@ -21,7 +21,7 @@ var hostileFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", So
 // The record goes under "record", so its own members "source" and "signer" cannot pass for the line's metadata.
 func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	var out strings.Builder
-	if err := NDJSON(&out)(hostileFile); err != nil {
+	if err := NewNDJSONWriter(&out)(hostileFile); err != nil {
 		t.Fatal(err)
 	}
 	var got, record map[string]any
@@ -41,7 +41,7 @@ func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 func TestCSVEscapesFormulasButNotAmounts(t *testing.T) {
 	var out strings.Builder
 	purchase, _ := shape.Find("purchase")
-	if err := CSV(&out, purchase, false)(hostileFile); err != nil {
+	if err := NewCSVWriter(&out, purchase, false)(hostileFile); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()

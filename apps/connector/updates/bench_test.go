@@ -58,7 +58,7 @@ func revocations(b *testing.B, others int) {
 		rogue.Must(sessions[i].Token(b.Context()))
 	}
 
-	s.Advance(11 * time.Second)
+	s.AdvanceClock(11 * time.Second)
 	s.awaitJobs()
 
 	began := map[registry.ID]time.Time{}
@@ -109,7 +109,7 @@ func (s *fixture) addFakeCustomers(n int, vaults []*gatetest.Vault) {
 				g.Iss = registry.ID(fmt.Sprintf("did:dcann:xz:%056d", i))
 				g.Aud = vaults[i%len(vaults)].ID
 				g.Name = grant.Name(fmt.Sprintf("%056d", i))
-				rogue.Must(store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: &g}))
+				rogue.Must(store.AddCustomer(s.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: &g}))
 			}
 		})
 	}
@@ -154,5 +154,5 @@ func (s *fixture) idleRequestRate(vaults []*gatetest.Vault) float64 {
 func (s *fixture) listen() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 	s.Cleanup(server.Close)
-	s.shop = s.CompanyAt(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
+	s.shop = s.CompanyWithDomain(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
 }

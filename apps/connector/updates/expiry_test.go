@@ -18,13 +18,13 @@ import (
 )
 
 func TestExpiryIsDelayedSevenDaysWhileVaultIsDown(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		renewed := s.newCustomer(s.vault)
 
 		s.stop()
-		s.Advance(89 * day)
+		s.AdvanceClock(89 * day)
 		next := renewed.GiveGrant(s.vault, renewed.grant.Successor(s.Now()))
 		rogue.Must(renewed.SessionAt(s.vault).Replace(s.Context(), renewed.grant.Name, next))
 		lost := s.newHolder(s.Vault(nil), func(c *grant.Content) { c.Exp = c.Iat + 86400 })
@@ -32,7 +32,7 @@ func TestExpiryIsDelayedSevenDaysWhileVaultIsDown(t *testing.T) {
 		takeDown(s.vault)
 		takeDown(lost.vault)
 
-		s.Advance(7 * day)
+		s.AdvanceClock(7 * day)
 		s.start()
 		for _, overdue := range []*holder{h, renewed, lost} {
 			if got := s.expectEvents(overdue, "granted", "suspended"); got.Reason != grant.Expired || !got.DeleteBy.IsZero() {
@@ -46,13 +46,13 @@ func TestExpiryIsDelayedSevenDaysWhileVaultIsDown(t *testing.T) {
 		s.expectEvents(renewed, "granted", "suspended", "replaced")
 		s.expectEvents(lost, "granted", "suspended")
 
-		s.Advance(day)
+		s.AdvanceClock(day)
 		s.expectEvents(lost, "granted", "suspended", "expired")
 	})
 }
 
 func TestWrongVaultClockDoesNotExpireGrant(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		s.stop()
@@ -78,7 +78,7 @@ func TestWrongVaultClockDoesNotExpireGrant(t *testing.T) {
 }
 
 func TestWrongConnectorClockDoesNotExpireGrant(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 
@@ -96,7 +96,7 @@ func TestWrongConnectorClockDoesNotExpireGrant(t *testing.T) {
 }
 
 func TestRevocationIsReportedForGrantLostInGateRestore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		journal := filepath.Join(t.TempDir(), "revocations")
 		v := s.Vault(func(c *gate.Config) { c.Revocations = journal })
@@ -109,11 +109,11 @@ func TestRevocationIsReportedForGrantLostInGateRestore(t *testing.T) {
 		s.revoke(h)
 		rogue.Must(0, v.Gate.Close())
 		v.Config.Rows, v.Config.Blobs = nil, nil
-		s.FillStores(&v.Config)
+		s.CreateMissingStores(&v.Config)
 		entries := bytes.NewReader(rogue.Must(os.ReadFile(journal)))
 		rogue.Must(gate.Restore(s.Context(), &backup, v.Config.Rows, v.Config.Blobs, gate.RestoreOptions{Journals: []io.Reader{entries}}))
-		v.Serve(v.NewSiblingGate())
-		s.Advance(time.Minute)
+		v.Serve(v.StartAnotherGate())
+		s.AdvanceClock(time.Minute)
 
 		s.start()
 		s.notify(v.ID)

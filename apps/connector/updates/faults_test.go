@@ -25,7 +25,7 @@ import (
 
 // A notice makes the connector fetch a vault's grant feed. Anyone can send a notice, so it must name an active provider.
 func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
 
@@ -46,7 +46,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 			}
 		}
 
-		s.World.SetFault(s.vault.ID, gatetest.RegistryDown)
+		s.World.SetFault(s.vault.ID, gatetest.RespondUnavailable)
 		if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
 			t.Errorf("notice while the registry is down: got status %d, want 503 so that the gate retries", got)
 		}
@@ -71,7 +71,7 @@ func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
 }
 
 func TestNoticeFloodIsRateLimited(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		stranger := s.Passport().ID
@@ -88,7 +88,7 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 		}
 
 		asked := int(requests.Load())
-		lookups := s.Lookups(stranger)
+		lookups := s.LookupCount(stranger)
 
 		// Empty fetches are limited to a burst of 10 and then 2 a second; the test allows 2 extra requests. One sender can cause
 		// a burst of 10 registry lookups, and then 1 a second.
@@ -104,8 +104,8 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 }
 
 // No notice is sent here, so only polling can find the revocation. A poll costs one request, even with two customers.
-func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestPollingDetectsRevocationWithOneRequest(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
 		s.poll = 100 * time.Millisecond
 		s.start()
@@ -129,7 +129,7 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 
 // Nine customers move to a vault that never responds. Events about customers at other vaults must still arrive.
 func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		slow, other := s.Vault(nil), s.Vault(nil)
 		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)
@@ -167,8 +167,8 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 
 // A restored gate pauses the grants in its backup, and has lost the grants made after the backup. The connector suspends both
 // kinds. A grant that was revoked after the backup stays revoked.
-func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		paused := s.newCustomer(s.vault, subscribe)
 		revoked := s.newCustomer(s.vault)
@@ -180,9 +180,9 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 
 		// Restore the backup into empty stores. Sibling starts a new gate on them.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-		s.FillStores(&s.vault.Config)
+		s.CreateMissingStores(&s.vault.Config)
 		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
-		s.vault.Serve(s.vault.NewSiblingGate())
+		s.vault.Serve(s.vault.StartAnotherGate())
 		s.notify(s.vault.ID)
 		if got := s.expectEvents(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
 			t.Errorf("a grant in the backup is suspended as %q, want %q", got.Reason, grant.Paused)
@@ -197,8 +197,8 @@ func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 }
 
 // After a gate is restored, its grant feed rewinds. Without rewind=short, a new revocation would queue behind all old receipts.
-func TestGrantFeedRequestsUseShortRewind(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestConnectorAsksGrantFeedForShortRewind(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
 		var requests atomic.Int32
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -265,7 +265,7 @@ func (s *spyTx) Delete(key string) error {
 }
 
 func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)
 		s.stop()

@@ -35,8 +35,8 @@ func (f *feeds) run(ctx context.Context) {
 	defer f.failing.names.Clear()
 
 	followed := map[registry.Country]bool{}
-	f.config.Store.Watch(ctx, func() {
-		cursors, _ := f.config.Store.Sources().EventStreamCursors(ctx) // the job runner logs store errors
+	f.config.Store.WatchForWork(ctx, func() {
+		cursors, _ := f.config.Store.Feeds().EventStreamCursors(ctx) // the job runner logs store errors
 		for country := range cursors {
 			if !followed[country] {
 				followed[country] = true
@@ -51,7 +51,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions
-			err = f.config.Store.Sources().DropEventStream(ctx, country)
+			err = f.config.Store.Feeds().DropEventStream(ctx, country)
 		}
 
 		pause = min(2*pause+time.Second, f.config.Poll)
@@ -71,7 +71,7 @@ func (f *feeds) fail(country registry.Country, err error) {
 }
 
 func (f *feeds) stream(ctx context.Context, country registry.Country) error {
-	sources := f.config.Store.Sources()
+	sources := f.config.Store.Feeds()
 	cursors, err := sources.EventStreamCursors(ctx)
 	after, ok := cursors[country]
 	if !ok {
@@ -105,7 +105,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 // checkPassport ends a customer's sign-ins whose keys have been removed from the passport's record. It also ensures that the
 // connector follows the event stream of the passport's country.
 func checkPassport(ctx context.Context, c Config, j customers.Job) error {
-	passport, err := c.Store.Jobs().Passport(ctx, j)
+	passport, err := c.Store.Jobs().PassportOf(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
 		return nil
 	}
@@ -114,7 +114,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	}
 
 	for {
-		followed, err := c.Store.Sources().EventStreamCursors(ctx)
+		followed, err := c.Store.Feeds().EventStreamCursors(ctx)
 		if err != nil {
 			return err
 		}
@@ -142,7 +142,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 			return nil
 		}
 		// Another job may add the event stream first, at a position later than this proof, so loop and fetch the record again.
-		if err := c.Store.Sources().AddEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
+		if err := c.Store.Feeds().AddEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}
 	}

@@ -15,10 +15,10 @@ import (
 )
 
 func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		deactivated, active := s.newCustomer(s.vault), s.newCustomer(s.vault)
-		s.Advance(11 * time.Second) // let the checks scheduled by the sign-in become due
+		s.AdvanceClock(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
 		// A restored registry rejects the connector's cursor, so the connector receives no event for the deactivation.
@@ -33,11 +33,11 @@ func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
 
 // The fixture's grants let the company keep data for 30 days. That period starts when the registry announces the passport's
 // deactivation, even while the vault is down. expectEvents lists all of a customer's events so far.
-func TestFinalDeactivationSetsDeleteBy(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestFinalDeactivationSetsDeletionDeadline(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
-		s.Advance(11 * time.Second) // let the checks scheduled by the sign-in become due
+		s.AdvanceClock(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
 		takeDown(s.vault)
@@ -58,17 +58,17 @@ func TestFinalDeactivationSetsDeleteBy(t *testing.T) {
 	})
 }
 
-func TestDeleteByIsUnsetUntilDeactivationIsFinal(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestDeletionDeadlineIsUnsetUntilDeactivationIsFinal(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		weaker := testkit.Key()
 		h.Rotation = append(h.Rotation, weaker.Public().Multikey())
 		h.Update()
-		s.Advance(11 * time.Second) // let the checks scheduled by the sign-in become due
+		s.AdvanceClock(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 
-		h.DeactivateBy(weaker)
+		h.DeactivateWithKey(weaker)
 		s.announce(h.ID)
 		if got := s.expectEvents(h, "granted", "signed-out", "suspended"); !got.DeleteBy.IsZero() {
 			t.Errorf("after the deactivation: got the event %+v, want no DeleteBy", got)

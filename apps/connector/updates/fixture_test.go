@@ -62,7 +62,7 @@ type connector struct {
 	stop    func()
 }
 
-// newFixture returns a fixture with a running connector. Call it, or newStoppedFixture, within gatetest.Bubble.
+// newFixture returns a fixture with a running connector. Call it, or newStoppedFixture, within gatetest.RunInSynctest.
 func newFixture(t *testing.T) *fixture {
 	s := newStoppedFixture(t)
 	s.start()
@@ -216,7 +216,7 @@ func (s *fixture) newHolder(v *gatetest.Vault, edits ...func(*grant.Content)) *h
 
 // admit signs the holder in at an application.
 func (s *fixture) admit(application string, h *holder) *holder {
-	h.permission = rogue.Must(s.store.Admit(s.Context(), customers.Admission{
+	h.permission = rogue.Must(s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{
 		Application: application,
 		Passport:    h.ID,
 		Key:         h.Grant.Key.Public().Multikey(),
@@ -269,7 +269,7 @@ func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 // connector has forgotten the gates' clock offsets.
 func (s *fixture) passAtGates(d time.Duration) {
 	time.Sleep(11 * time.Minute)
-	s.Advance(d)
+	s.AdvanceClock(d)
 }
 
 // awaitJobs waits until no job is due.
@@ -306,7 +306,7 @@ func (s *fixture) expectEvents(h *holder, types ...string) (last customers.Event
 		return got
 	}
 
-	testkit.Until(s.TB, func() error {
+	testkit.RetryUntilOK(s.TB, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if got := about(s.delivered); len(got) < len(types) {
@@ -324,7 +324,7 @@ func (s *fixture) expectEvents(h *holder, types ...string) (last customers.Event
 }
 
 func (s *fixture) access(h *holder) (*company.Access, error) {
-	return s.store.Access(s.Context(), "shop", h.ID, h.permission)
+	return s.store.VaultAccess(s.Context(), "shop", h.ID, h.permission)
 }
 
 // expectReadable fails unless the connector reads the holder's file under the current grant.
@@ -374,4 +374,4 @@ func countRequests(v *gatetest.Vault) *atomic.Int64 {
 	return n
 }
 
-func takeDown(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.RegistryDown)) }
+func takeDown(v *gatetest.Vault) { v.Serve(http.HandlerFunc(gatetest.RespondUnavailable)) }

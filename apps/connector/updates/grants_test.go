@@ -21,8 +21,8 @@ const day = 24 * time.Hour
 
 // The fixture's grants last 90 days, and let the company keep data for 30 days after they end. expectEvents lists all of a
 // customer's events so far, and returns the data of the last one.
-func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestRevocationEndsAccessAndSetsDeletionDeadline(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		s.expectReadable(h)
@@ -37,17 +37,17 @@ func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 			t.Errorf("Access after the revocation: got %v, want Revoked", err)
 		}
 
-		_, err := s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: h.ID, Grant: h.grant})
+		_, err := s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{Application: "shop", Passport: h.ID, Grant: h.grant})
 		if !errors.Is(err, grant.Revoked) {
 			t.Errorf("Admit after the revocation: got %v, want Revoked", err)
 		}
 	})
 }
 
-func TestGateNoticesRaiseChangedAndRevokedEvents(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestNoticeFromGateRaisesChangeAndRevocationEvents(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
-		s.shop = s.CompanyAt("shop.home.arpa", nil) // gates do not send notices to .example domains
+		s.shop = s.CompanyWithDomain("shop.home.arpa", nil) // gates do not send notices to .example domains
 		s.ServeDomain(s.shop.Domain, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 		s.start()
 		h := s.newCustomer(s.vault, subscribe)
@@ -62,7 +62,7 @@ func TestGateNoticesRaiseChangedAndRevokedEvents(t *testing.T) {
 // The connector learns of a grant twice: at the login (admit), and from the vault's receipt (read during drain). Either order
 // must raise exactly one "granted" event. A receipt alone creates no customer.
 func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		loginFirst := s.admit("shop", s.newHolder(s.vault))
 		receiptFirst := s.newHolder(s.vault)
@@ -87,7 +87,7 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 
 // When a holder moves a grant to another vault (replace), the application's permission keeps its ID.
 func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		second, third := s.Vault(nil), s.Vault(nil)
 		h := s.replace(s.newCustomer(s.vault), second)
@@ -110,7 +110,7 @@ func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 // The old vault is down and cannot report the successor grants, so the connector must match them itself. It must not accept a
 // successor that widens the grant, or that replaces a revoked grant.
 func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		dead, unknown := s.Vault(nil), s.Vault(nil)
 		plain := s.newCustomer(dead)
@@ -143,7 +143,7 @@ func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 }
 
 func TestRevokingUnseenSuccessorRevokesOriginalGrant(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		dead, next := s.Vault(nil), s.Vault(nil)
 		plain := s.newCustomer(dead)
@@ -167,7 +167,7 @@ func TestRevokingUnseenSuccessorRevokesOriginalGrant(t *testing.T) {
 		s.revoke(s.newHolder(next, func(c *grant.Content) { c.Replaces = other.grant.Name })) // a successor signed by another holder
 		revoked := s.Now()
 
-		s.Advance(2 * time.Hour)
+		s.AdvanceClock(2 * time.Hour)
 		s.start()
 		s.notify(next.ID)
 		if got := s.expectEvents(plain, "granted", "revoked"); got.DeleteBy.Sub(revoked.Add(30*day)).Abs() > time.Hour {
@@ -182,8 +182,8 @@ func TestRevokingUnseenSuccessorRevokesOriginalGrant(t *testing.T) {
 	})
 }
 
-func TestLoginWithSuccessorOfRevokedGrantGetsNewPermissionID(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestSuccessorOfRevokedGrantGetsNewPermissionID(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		old := s.newCustomer(s.vault)
 		s.revoke(old)
@@ -198,7 +198,7 @@ func TestLoginWithSuccessorOfRevokedGrantGetsNewPermissionID(t *testing.T) {
 }
 
 func TestGrantForOfferIsStoredOnlyIfTermsMatch(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		alteredTerms := s.acceptOffer(s.vault, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} })
 		h := s.acceptOffer(s.vault)
@@ -223,13 +223,13 @@ func TestGrantForOfferIsStoredOnlyIfTermsMatch(t *testing.T) {
 
 // The "expiring" event is raised some days before a grant ends, but not before half of its lifetime. The grant of h lasts 90
 // days, and the grant of short lasts 2 days. The clock advances to about day 1, 84, 91 and 151.
-func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestExpiringGrantRaisesEventsAndIsPruned(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		short := s.newCustomer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
 		s.expectEvents(short, "granted")
-		s.Advance(25 * time.Hour)
+		s.AdvanceClock(25 * time.Hour)
 		s.expectEvents(short, "granted", "expiring")
 		s.passAtGates(83 * day)
 		s.expectEvents(h, "granted", "expiring")
@@ -238,9 +238,9 @@ func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 			t.Errorf("got DeleteBy %s, want 30 days after the expiry", got.DeleteBy)
 		}
 
-		s.Advance(60 * day)
+		s.AdvanceClock(60 * day)
 		testkit.Eventually(t, "only the customers are left", func() bool {
-			rogue.Must(0, s.store.Prune(s.Context()))
+			rogue.Must(0, s.store.PruneEvents(s.Context()))
 			rows := s.dump()
 			return !strings.Contains(rows, h.permission) && !strings.Contains(rows, "about/") && !strings.Contains(rows, "job/")
 		})
@@ -248,7 +248,7 @@ func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 }
 
 func TestGrantIsSuspendedWhileStrandIsRemoved(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 
@@ -256,7 +256,7 @@ func TestGrantIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 		// event.
 		h.SwapStrand(h.strand.Digest, "")
 		s.announce(h.ID)
-		s.Advance(91 * time.Second)
+		s.AdvanceClock(91 * time.Second)
 		if got := s.expectEvents(h, "granted", "suspended"); got.Reason != grant.StrandGone {
 			t.Errorf("got the reason %q, want %q", got.Reason, grant.StrandGone)
 		}
@@ -264,14 +264,14 @@ func TestGrantIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 		// The holder adds the strand again.
 		h.SwapStrand("", h.strand.Digest)
 		s.stop()
-		s.Advance(61 * time.Minute) // the periodic recheck runs without a registry event
+		s.AdvanceClock(61 * time.Minute) // the periodic recheck runs without a registry event
 		s.start()
 		s.expectEvents(h, "granted", "suspended", "resumed")
 		s.expectReadable(h)
 	})
 }
 
-func TestCompanyAccreditationChangeRevokesOrSuspendsGrants(t *testing.T) {
+func TestGrantsAreRevokedOrSuspendedWhenAccreditationChanges(t *testing.T) {
 	for name, c := range map[string]struct {
 		status    registry.OrgStatus
 		epoch     uint64
@@ -285,7 +285,7 @@ func TestCompanyAccreditationChangeRevokesOrSuspendsGrants(t *testing.T) {
 		"suspended, and stays": {registry.OrgSuspended, 1, false, "suspended", grant.GranteeInactive},
 	} {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newStoppedFixture(t)
 				s.poll = 50 * time.Millisecond
 				s.start()
@@ -298,7 +298,7 @@ func TestCompanyAccreditationChangeRevokesOrSuspendsGrants(t *testing.T) {
 				// The connector checks the grants 90 seconds after it has seen the change.
 				s.shop.Accredit(c.status, c.epoch)
 				testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
-				s.Advance(91 * time.Second)
+				s.AdvanceClock(91 * time.Second)
 				got := s.expectEvents(h, "granted", c.event)
 				if got.Reason != c.reason || got.DeleteBy.IsZero() == (c.event == "revoked") {
 					t.Errorf("got %+v, want the reason %q, and DeleteBy only with a revocation", got, c.reason)
@@ -308,8 +308,8 @@ func TestCompanyAccreditationChangeRevokesOrSuspendsGrants(t *testing.T) {
 	}
 }
 
-func TestUnprovenEpochChangeFromGateOnlySuspendsGrant(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGrantIsOnlySuspendedIfEpochChangeIsUnproven(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		s.stop()
@@ -324,9 +324,9 @@ func TestUnprovenEpochChangeFromGateOnlySuspendsGrant(t *testing.T) {
 			fmt.Fprint(w, `{"error":"invalid_scope","reason":"epoch-changed"}`)
 		}))
 		time.Sleep(time.Hour) // the cached token expires
-		s.Advance(0)
+		s.AdvanceClock(0)
 
-		if _, err := s.store.Access(s.Context(), "shop", h.ID, h.permission); !errors.Is(err, grant.EpochChanged) {
+		if _, err := s.store.VaultAccess(s.Context(), "shop", h.ID, h.permission); !errors.Is(err, grant.EpochChanged) {
 			t.Errorf("got the error %v, want epoch-changed", err)
 		}
 		s.start()
@@ -338,19 +338,19 @@ func TestUnprovenEpochChangeFromGateOnlySuspendsGrant(t *testing.T) {
 
 // The applications shop and club share one grant. It is revoked at the vault only when neither application uses it.
 func TestSharedGrantIsRevokedWhenLastApplicationReleasesIt(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.admit("club", s.newCustomer(s.vault))
-		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
+		rogue.Must(0, s.store.EndPermission(s.Context(), "shop", h.ID, h.permission))
 		if got := s.expectEvents(h, "granted", "revoked"); got.Reason != customers.ReasonGivenUp {
 			t.Errorf("got the reason %q, want %q", got.Reason, customers.ReasonGivenUp)
 		}
 
-		rogue.Must(s.store.Access(s.Context(), "club", h.ID, h.permission))
+		rogue.Must(s.store.VaultAccess(s.Context(), "club", h.ID, h.permission))
 		s.expectReadable(s.admit("shop", h))
-		rogue.Must(0, s.store.Forget(s.Context(), "club", h.ID))
+		rogue.Must(0, s.store.RemoveCustomer(s.Context(), "club", h.ID))
 		s.expectReadable(h)
-		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
+		rogue.Must(0, s.store.EndPermission(s.Context(), "shop", h.ID, h.permission))
 		if err := s.token(h); !errors.Is(err, grant.Revoked) {
 			t.Errorf("token request after the last application gave up: got %v, want Revoked", err)
 		}
@@ -367,24 +367,24 @@ func (s *fixture) token(h *holder) error {
 }
 
 func TestForgetDeletesCustomerAndRevokesAfterOutage(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		s.expectEvents(h, "granted")
 
 		takeDown(s.vault)
-		rogue.Must(0, s.store.Forget(s.Context(), "shop", h.ID))
+		rogue.Must(0, s.store.RemoveCustomer(s.Context(), "shop", h.ID))
 		if rows := s.dump(); strings.Contains(rows, string(h.ID)) || strings.Contains(rows, h.permission) {
 			t.Errorf("the store still has the customer:\n%s", rows)
 		}
 		s.vault.Serve(s.vault.Gate)
-		s.Advance(11 * time.Second)
+		s.AdvanceClock(11 * time.Second)
 		testkit.Eventually(t, "the grant is given up", func() bool { return errors.Is(s.token(h), grant.Revoked) })
 	})
 }
 
 func TestStoreAndLogContainNoPersonalData(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, strings.Replace(gatetest.Interest, "Interest", "TelephoneNumber", 1))
 		s.shop.Update()
@@ -407,7 +407,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		s.awaitJobs() // the connector follows a country only after verifying a record from it
 
 		// Make jobs fail, so that the log has errors about this customer.
-		s.World.SetFault(h.ID, gatetest.RegistryDown)
+		s.World.SetFault(h.ID, gatetest.RespondUnavailable)
 		s.announce(h.ID)
 		testkit.Eventually(t, "a job fails", func() bool { return s.updater.Stats().JobFailures > 1 })
 		s.stop()

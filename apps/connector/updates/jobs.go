@@ -50,7 +50,7 @@ func (r *runner) run(ctx context.Context) {
 	r.turns = time.Tick(time.Second / routinePerSecond)
 
 	var store failures
-	r.config.Store.Watch(ctx, func() {
+	r.config.Store.WatchForWork(ctx, func() {
 		lanes, err := r.config.Store.Jobs().DueLanes(ctx)
 		if store.set("", err) && err != nil && ctx.Err() == nil {
 			r.config.Log.Error("cannot read the store", why(err))
@@ -63,7 +63,7 @@ func (r *runner) run(ctx context.Context) {
 
 // fill starts a lane's due jobs, until laneWidth jobs are running in that lane.
 func (r *runner) fill(ctx context.Context, lane string) {
-	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
+	due, _ := r.config.Store.Jobs().DueInLane(ctx, lane, 2*laneWidth) // the error is ignored, because runner.run reports a failing store
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,13 +111,13 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 		return ctx.Err()
 	}
 	if err == nil {
-		return queue.Done(ctx, j)
+		return queue.MarkDone(ctx, j)
 	}
 
 	r.counts.jobFailures.Add(1)
 	if j.Tries >= maxOutages || j.Tries >= maxRefusals && !customers.IsOutage(err) {
 		r.config.Log.Warn("a job has failed too often, and is dropped", "kind", j.Kind, "lane", j.Lane, why(err))
-		return queue.Done(ctx, j)
+		return queue.MarkDone(ctx, j)
 	}
 
 	r.config.Log.Debug("a job has failed", "kind", j.Kind, "lane", j.Lane, why(err))

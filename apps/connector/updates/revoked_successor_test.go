@@ -47,17 +47,17 @@ func badGateway(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.Sta
 
 func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
 	outages := map[string]func(*fixture, *holder){
-		"no proof of the holder":   func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RegistryDown) },
-		"no proof of the provider": func(s *fixture, h *holder) { s.World.SetFault(h.vault.ID, gatetest.RegistryDown) },
+		"no proof of the holder":   func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondUnavailable) },
+		"no proof of the provider": func(s *fixture, h *holder) { s.World.SetFault(h.vault.ID, gatetest.RespondUnavailable) },
 		"silent registry":          func(s *fixture, h *holder) { s.World.SetFault(h.ID, staySilent) },
-		"lying registry":           func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RegistryLying) },
+		"lying registry":           func(s *fixture, h *holder) { s.World.SetFault(h.ID, gatetest.RespondFalseNotFound) },
 		"rate limit":               func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(limitRate)) },
 		"silent vault":             func(_ *fixture, h *holder) { h.vault.Serve(http.HandlerFunc(staySilent)) },
 	}
 
 	for name, begin := range outages {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newFixture(t)
 				h := s.newCustomer(s.vault)
 				next := s.revokeUnseenSuccessor(h)
@@ -72,7 +72,7 @@ func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
 				s.World.SetFault(h.ID, nil)
 				s.World.SetFault(h.vault.ID, nil)
 				h.vault.Serve(h.vault.Gate)
-				testkit.Within(t, 2*time.Minute, testkit.Condition("the job has ended", func() bool { return !s.hasEndGrantJob() }))
+				testkit.RetryWithin(t, 2*time.Minute, testkit.Condition("the job has ended", func() bool { return !s.hasEndGrantJob() }))
 				s.expectEvents(h, "granted")
 				s.expectReadable(h)
 			})
@@ -80,7 +80,7 @@ func TestGrantSurvivesAbandonedMoveDuringOutage(t *testing.T) {
 	}
 }
 
-func TestRevokedSuccessorRevokesGrantIfOldVaultIsGone(t *testing.T) {
+func TestGrantEndsWithSuccessorIfOldVaultIsGone(t *testing.T) {
 	endings := map[string]func(*fixture){
 		"broken connection":       func(s *fixture) { s.vault.Serve(http.HandlerFunc(hangUp)) },
 		"proxy without a gate":    func(s *fixture) { s.vault.Serve(http.HandlerFunc(badGateway)) },
@@ -90,7 +90,7 @@ func TestRevokedSuccessorRevokesGrantIfOldVaultIsGone(t *testing.T) {
 
 	for name, end := range endings {
 		t.Run(name, func(t *testing.T) {
-			gatetest.Bubble(t, func(t *testing.T) {
+			gatetest.RunInSynctest(t, func(t *testing.T) {
 				s := newFixture(t)
 				h := s.newCustomer(s.vault)
 				next := s.revokeUnseenSuccessor(h)
@@ -106,20 +106,20 @@ func TestRevokedSuccessorRevokesGrantIfOldVaultIsGone(t *testing.T) {
 }
 
 // The runner drops a job that keeps failing, but that must not lose a revocation.
-func TestLongOutageDelaysRevocationOneDayButNotDeleteBy(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestLongOutageDoesNotPostponeDeletionDeadline(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
 		next := s.revokeUnseenSuccessor(h)
 		revoked := s.Now()
 
 		h.vault.Serve(http.HandlerFunc(limitRate))
-		s.Advance(2 * day) // time while the connector is stopped does not count towards the wait
+		s.AdvanceClock(2 * day) // time while the connector is stopped does not count towards the wait
 		s.learnFrom(next)
 
 		var waited time.Duration
 		for s.hasEndGrantJob() && waited < 2*day {
-			s.Advance(30 * time.Minute)
+			s.AdvanceClock(30 * time.Minute)
 			waited += 30 * time.Minute
 			s.awaitJobs()
 		}

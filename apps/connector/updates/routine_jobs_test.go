@@ -103,7 +103,7 @@ func newCountedFixture(t *testing.T) (*fixture, *writeCounter) {
 // would still use the gates' old clock offsets.
 func (s *fixture) restartAfter(d time.Duration, rows storage.Rows) {
 	s.stop()
-	s.Advance(d)
+	s.AdvanceClock(d)
 	s.connector = s.startOn(rows)
 }
 
@@ -119,9 +119,9 @@ func (s *fixture) pauseAll(n int) (all []*holder) {
 	rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
 	s.vault.Config.Rows = nil
 	s.vault.Config.Blobs = nil
-	s.FillStores(&s.vault.Config)
+	s.CreateMissingStores(&s.vault.Config)
 	rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))
-	s.vault.Gate = s.vault.NewSiblingGate()
+	s.vault.Gate = s.vault.StartAnotherGate()
 	s.vault.Serve(s.vault.Gate)
 
 	s.notify(s.vault.ID)
@@ -134,8 +134,8 @@ func (s *fixture) pauseAll(n int) (all []*holder) {
 
 // When the company's accredited scope changes, the connector checks each grant once. All vaults share one rate limit, and the
 // connector does not look up the holders.
-func TestScopeChangeRechecksGrantsUnderOneRateLimit(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestGrantChecksAreThrottledAfterScopeChange(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 12
 		s, counter := newCountedFixture(t)
 		vaults := []*gatetest.Vault{s.vault, s.Vault(nil)}
@@ -148,7 +148,7 @@ func TestScopeChangeRechecksGrantsUnderOneRateLimit(t *testing.T) {
 
 		lookups := func() (sum int) {
 			for _, h := range all {
-				sum += s.Lookups(h.ID)
+				sum += s.LookupCount(h.ID)
 			}
 			return sum
 		}
@@ -158,7 +158,7 @@ func TestScopeChangeRechecksGrantsUnderOneRateLimit(t *testing.T) {
 		var tokens requestLog
 		for _, v := range vaults {
 			onToken(v, tokens.add)
-			rogue.Must(0, s.store.Sources().SetAccreditationDigest(s.Context(), v.ID, "another scope"))
+			rogue.Must(0, s.store.Feeds().SetAccreditationDigest(s.Context(), v.ID, "another scope"))
 		}
 		s.restartAfter(91*time.Second, counter)
 		s.awaitJobs()
@@ -174,7 +174,7 @@ func TestScopeChangeRechecksGrantsUnderOneRateLimit(t *testing.T) {
 }
 
 func TestRechecksOfPausedGrantsAreRateLimited(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 10
 		s, counter := newCountedFixture(t)
 		s.pauseAll(n)
@@ -195,8 +195,8 @@ func TestRechecksOfPausedGrantsAreRateLimited(t *testing.T) {
 }
 
 // Hanging rechecks fill their whole lane. A job from the same vault's grant feed must still run.
-func TestHangingRechecksDoNotBlockGrantFeedJobs(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+func TestHangingGrantChecksDoNotBlockGrantFeed(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		paused := map[grant.Name]bool{}
 		for _, h := range s.pauseAll(10) {
@@ -224,7 +224,7 @@ func TestHangingRechecksDoNotBlockGrantFeedJobs(t *testing.T) {
 }
 
 func TestRoutineJobsPauseWhileHSMIsBusy(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.pauseAll(3)
 		s.restartAfter(time.Minute, s.rows) // the checks scheduled by the sign-ins become due
@@ -253,7 +253,7 @@ func TestRoutineJobsPauseWhileHSMIsBusy(t *testing.T) {
 // After a routine grant check, the cached access is still usable without a registry lookup, even if the vault was down during the
 // check.
 func TestRoutineGrantCheckKeepsCachedAccess(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, vaultDown := range []bool{false, true} {
 			s := newFixture(t)
 			h := s.newCustomer(s.vault)
@@ -271,9 +271,9 @@ func TestRoutineGrantCheckKeepsCachedAccess(t *testing.T) {
 			}
 
 			s.vault.Serve(s.vault.Gate)
-			before := s.Lookups(h.ID)
+			before := s.LookupCount(h.ID)
 			rogue.Must(s.access(h))
-			if got := s.Lookups(h.ID) - before; got != 0 {
+			if got := s.LookupCount(h.ID) - before; got != 0 {
 				t.Errorf("vault down %t: her next access took %d lookups, want none", vaultDown, got)
 			}
 		}

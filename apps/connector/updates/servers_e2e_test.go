@@ -62,7 +62,7 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 	for _, h := range holders {
 		s.expectEvents(h, "granted", "revoked")
 	}
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 
@@ -78,7 +78,7 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 }
 
 // This test needs a real registry node, because the connector derives its event stream position from the log size in a proof.
-func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
+func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 	t.Parallel()
 
 	// Start a node, and a resolver that trusts it.
@@ -98,7 +98,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	nodes := rogue.Must(client.New(n.URL(), client.Options{Retry: time.Minute}))
 	defer nodes.Close()
 	var logKey string
-	testkit.Until(t, func() (err error) {
+	testkit.RetryUntilOK(t, func() (err error) {
 		logKey, err = nodes.CheckpointKey(ctx)
 		return err
 	})
@@ -129,7 +129,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	}.Sign(owner))
 
 	rogue.Must(nodes.Submit(ctx, create.Bytes()))
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		_, err := r.Find(ctx, string(create.ID), resolver.Query{Fresh: true})
 		return err
 	})
@@ -143,13 +143,13 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	}))
 
 	for _, key := range []jws.Multikey{phone, laptop} {
-		rogue.Must(store.Admit(ctx, customers.Admission{Application: "shop", Passport: create.ID, Key: key}))
+		rogue.Must(store.AddCustomer(ctx, customers.NewCustomerRequest{Application: "shop", Passport: create.ID, Key: key}))
 	}
 	ago = 0
 	reader := rogue.Must(updates.New(updates.Config{Store: store, Company: shop, Resolver: r, Trust: trust}))
 	running.Go(func() { reader.Run(ctx) })
 	testkit.Eventually(t, "the first check is done", func() bool {
-		return len(rogue.Must(store.Sources().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.Jobs().DueLanes(ctx))) == 0
+		return len(rogue.Must(store.Feeds().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.Jobs().DueLanes(ctx))) == 0
 	})
 
 	// Remove the phone's key.
@@ -174,7 +174,7 @@ func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	if len(events) != 1 || events[0].Type != customers.EventSignedOut {
 		t.Errorf("got the events %v, want one sign-out", events)
 	}
-	if c.SignedIn(phone) || !c.SignedIn(laptop) {
+	if c.IsSignedInWith(phone) || !c.IsSignedInWith(laptop) {
 		t.Errorf("got the sign-ins %v, want only the laptop", c.SignIns)
 	}
 }

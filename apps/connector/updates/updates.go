@@ -28,7 +28,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-const DefaultPoll = 5 * time.Minute
+const DefaultPollInterval = 5 * time.Minute
 
 type Config struct {
 	Store    *customers.Store
@@ -45,8 +45,8 @@ type Config struct {
 	// Transport is used for requests to registry nodes, like resolver.Options.Transport. It may be nil.
 	Transport http.RoundTripper
 
-	Poll    time.Duration  // how often each vault is polled if no notice arrives; default DefaultPoll
-	Clients *limit.Clients // identifies the sender of a notice; default: no proxy is trusted
+	Poll    time.Duration           // how often each vault is polled if no notice arrives; default DefaultPollInterval
+	Clients *limit.ClientIdentifier // identifies the sender of a notice; default: no proxy is trusted
 
 	Offers []Offer
 	URL    string // the connector's public address; needed for offers
@@ -68,8 +68,8 @@ type counts struct{ notices, noticesRefused, fetches, fetchFailures, jobFailures
 
 // New validates the offers and returns an Updater. It does no I/O.
 func New(c Config) (*Updater, error) {
-	c.Poll = cmp.Or(c.Poll, DefaultPoll)
-	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
+	c.Poll = cmp.Or(c.Poll, DefaultPollInterval)
+	c.Clients = cmp.Or(c.Clients, new(limit.ClientIdentifier))
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 
 	n := &Updater{config: c}
@@ -106,7 +106,7 @@ func (n *Updater) Run(ctx context.Context) {
 
 func (n *Updater) prune(ctx context.Context) {
 	for again := true; again; again = timeutil.Sleep(ctx, time.Hour) {
-		if err := n.config.Store.Prune(ctx); err != nil && ctx.Err() == nil {
+		if err := n.config.Store.PruneEvents(ctx); err != nil && ctx.Err() == nil {
 			n.config.Log.Warn("cannot remove old events", why(err))
 		}
 	}

@@ -24,7 +24,7 @@ const retries = 5
 // vaults runs one grant feed reader for each stored provider.
 type vaults struct {
 	config  Config
-	sources customers.Sources
+	sources customers.Feeds
 	counts  *counts
 	readers sync.Map                    // by provider: a channel that signals a pending fetch
 	empty   *limit.Buckets[registry.ID] // rate-limits empty fetches, so that forged notices cannot flood a vault
@@ -32,7 +32,7 @@ type vaults struct {
 }
 
 func newVaults(c Config, n *counts) *vaults {
-	return &vaults{config: c, sources: c.Store.Sources(), counts: n, empty: limit.NewBuckets[registry.ID](2, 10)}
+	return &vaults{config: c, sources: c.Store.Feeds(), counts: n, empty: limit.NewBuckets[registry.ID](2, 10)}
 }
 
 // wake makes a provider's reader fetch once more. It reports whether there is such a reader.
@@ -51,7 +51,7 @@ func (v *vaults) run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer v.readers.Clear()
-	v.config.Store.Watch(ctx, func() {
+	v.config.Store.WatchForWork(ctx, func() {
 		providers, _ := v.sources.Vaults(ctx) // the job runner logs store errors
 		for _, provider := range providers {
 			if _, ok := v.readers.Load(provider); !ok {

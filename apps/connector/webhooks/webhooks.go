@@ -146,7 +146,7 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	running.Go(func() { q.run(ctx) })
 
 	after := ""
-	store.Watch(ctx, func() {
+	store.WatchForWork(ctx, func() {
 		for {
 			some, err := e.outbox.PendingAfter(ctx, after)
 			if err != nil || len(some) == 0 { // package updates logs store errors

@@ -123,7 +123,7 @@ func (s *fixture) raise(customer int) {
 			Exp: time.Now().AddDate(1, 0, 0).Unix(),
 		},
 	}
-	rogue.Must(s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: g.Iss, Grant: g}))
+	rogue.Must(s.store.AddCustomer(s.Context(), customers.NewCustomerRequest{Application: "shop", Passport: g.Iss, Grant: g}))
 }
 
 // deliveredAfter advances the clock by d, and returns all events delivered so far.
@@ -149,7 +149,7 @@ func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 			s.raise(i % 4)
 		}
 		s.deliveredAfter(24 * time.Hour)
-		rogue.Must(0, s.store.Prune(s.Context()))
+		rogue.Must(0, s.store.PruneEvents(s.Context()))
 		stats := s.sender.Stats()["shop"]
 		if stats.Pending != 20 || stats.Oldest.Round(time.Hour) != 24*time.Hour || !stats.Failing {
 			s.Errorf("after the outage: got %+v, want failing, with 20 events pending for a day", stats)
@@ -209,7 +209,7 @@ func (s *fixture) acceptSlowly() {
 
 // 32 workers deliver 320 new webhooks in ten seconds. Retries may take three seconds longer, while their concurrency grows from 4
 // to 32.
-func TestRetriesReachThroughputOfFirstAttempts(t *testing.T) {
+func TestRetriesAreAlmostAsFastAsFirstAttempts(t *testing.T) {
 	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		const n = 320
 		for i := range n {
@@ -226,7 +226,7 @@ func TestRetriesReachThroughputOfFirstAttempts(t *testing.T) {
 
 // The last of 320 customers revokes a grant while every customer's first event is still queued, either for its first attempt or
 // for a retry. That customer's events must be delivered ahead of the others.
-func TestRevocationIsDeliveredAheadOfOtherCustomersEvents(t *testing.T) {
+func TestRevocationOvertakesEventsOfOtherCustomers(t *testing.T) {
 	for _, outage := range []bool{false, true} {
 		withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 			if !outage {
@@ -241,7 +241,7 @@ func TestRevocationIsDeliveredAheadOfOtherCustomersEvents(t *testing.T) {
 
 			revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: grant.Name(fmt.Sprint(n)), Event: grant.EventRevoked}}
 			page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}
-			rogue.Must(0, s.store.Sources().ApplyFeedPage(s.Context(), passport(-1), page))
+			rogue.Must(0, s.store.Feeds().ApplyFeedPage(s.Context(), passport(-1), page))
 
 			var got []customers.EventType
 			for _, e := range s.deliveredAfter(3 * time.Second) {

@@ -35,13 +35,13 @@ const (
 	PathPromote          = "/v1/promote"
 	PathRotateSecret     = "/v1/rotate-secret"
 	PathBackup           = "/v1/backup"
-	PathBackupDone       = PathBackup + lastbackup.ReportPath
+	PathBackupDone       = PathBackup + lastbackup.ReportSuccessPath
 	PathJournal          = PathBackup + "/journal" // returns a JournalStatus
-	PathJournalDone      = PathJournal + lastbackup.ReportPath
+	PathJournalDone      = PathJournal + lastbackup.ReportSuccessPath
 )
 
-// Call is the request body of every admin call. Each path reads only the fields that it needs.
-type Call struct {
+// Request is the request body of every admin call. Each path reads only the fields that it needs.
+type Request struct {
 	Passport     registry.ID    `json:"passport,omitzero"`
 	After        registry.ID    `json:"after,omitzero"` // pagination cursor: list the customers after this passport
 	ID           string         `json:"id,omitzero"`

@@ -14,8 +14,8 @@ import (
 )
 
 // customerRoutes adds the calls about customers and invitations.
-func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context, Call) (any, error))) {
-	reply(PathInvite, func(ctx context.Context, c Call) (any, error) {
+func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context, Request) (any, error))) {
+	reply(PathInvite, func(ctx context.Context, c Request) (any, error) {
 		request := gate.InvitationRequest{Secret: c.Secret, Folders: c.Folders}
 		c.Profile.Apply(&request.Profile)
 		results, err := cs.InviteAll(ctx, gate.InvitationBatch{Valid: c.valid(), Requests: []gate.InvitationRequest{request}})
@@ -24,7 +24,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		}
 		return invitationOf(results[0]), results[0].Refusal
 	})
-	reply(PathInviteList, func(ctx context.Context, c Call) (any, error) {
+	reply(PathInviteList, func(ctx context.Context, c Request) (any, error) {
 		batch := gate.InvitationBatch{Valid: c.valid(), Requests: c.Invitations, Run: c.Run, Recover: c.Recover}
 		results, err := cs.InviteAll(ctx, batch)
 		var all []Invitation
@@ -33,9 +33,9 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		}
 		return all, err
 	})
-	reply(PathCancelInvitation, func(ctx context.Context, c Call) (any, error) { return c, cs.CancelInvitation(ctx, c.ID) })
+	reply(PathCancelInvitation, func(ctx context.Context, c Request) (any, error) { return c, cs.CancelInvitation(ctx, c.ID) })
 
-	reply(PathCustomer, func(ctx context.Context, c Call) (_ any, err error) {
+	reply(PathCustomer, func(ctx context.Context, c Request) (_ any, err error) {
 		if c.Passport == "" && c.ID != "" {
 			if c.Passport, err = cs.RedeemedBy(ctx, c.ID); err != nil {
 				return nil, err
@@ -43,22 +43,22 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		}
 		return cs.Get(ctx, c.Passport)
 	})
-	reply(PathSetCustomer, func(ctx context.Context, c Call) (any, error) {
+	reply(PathSetCustomer, func(ctx context.Context, c Request) (any, error) {
 		if err := cs.UpdateProfile(ctx, c.Passport, c.Profile.Apply); err != nil {
 			return nil, err
 		}
 		return cs.Get(ctx, c.Passport)
 	})
-	reply(PathPurge, func(ctx context.Context, c Call) (any, error) {
-		if err := cs.Purge(ctx, c.Passport); err != nil {
+	reply(PathPurge, func(ctx context.Context, c Request) (any, error) {
+		if err := cs.PurgeTrash(ctx, c.Passport); err != nil {
 			return nil, err
 		}
 		return cs.Get(ctx, c.Passport)
 	})
-	reply(PathErase, func(ctx context.Context, c Call) (any, error) { return erase(ctx, cs, c) })
+	reply(PathErase, func(ctx context.Context, c Request) (any, error) { return erase(ctx, cs, c) })
 }
 
-func (c Call) valid() time.Duration {
+func (c Request) valid() time.Duration {
 	const century = 100 * 365 * 24 * 3600 // a longer time could overflow
 	return time.Duration(min(max(c.ValidSeconds, -century), century)) * time.Second
 }
@@ -72,7 +72,7 @@ func invitationOf(result gate.InvitationResult) Invitation {
 
 // listCustomers writes a JSON array with the customer c.Passport or, if that is empty, with all customers as of c.Month. It
 // streams the array without holding it in memory.
-func listCustomers(ctx context.Context, cs *gate.Customers, c Call, w io.Writer) error {
+func listCustomers(ctx context.Context, cs *gate.Customers, c Request, w io.Writer) error {
 	if c.Passport != "" {
 		one, err := cs.Get(ctx, c.Passport)
 		if errors.Is(err, vault.NotFound) {
@@ -88,25 +88,25 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c Call, w io.Writer)
 			if one.Since.Format("2006-01") > c.Month { // joined later, so must not be billed for this month
 				return nil
 			}
-			one.Months = []gate.Usage{UsageIn(one, c.Month)}
+			one.Months = []gate.Usage{MonthlyUsage(one, c.Month)}
 			one.Status = one.StatusIn(c.Month)
 			return write(one)
 		})
 	})
 }
 
-// UsageIn returns a customer's usage in a month, which is zero if none was recorded.
-func UsageIn(c gate.Customer, month string) gate.Usage {
+// MonthlyUsage returns a customer's usage in a month, which is zero if none was recorded.
+func MonthlyUsage(c gate.Customer, month string) gate.Usage {
 	if i := slices.IndexFunc(c.Months, func(u gate.Usage) bool { return u.Month == month }); i >= 0 {
 		return c.Months[i]
 	}
 	return gate.Usage{Month: month}
 }
 
-func erase(ctx context.Context, cs *gate.Customers, c Call) (_ EraseResponse, err error) {
+func erase(ctx context.Context, cs *gate.Customers, c Request) (_ EraseResponse, err error) {
 	var confirmed []string
 	if c.FilesDeleted {
-		if confirmed, err = cs.ConfirmDeleted(ctx, c.Passport); err != nil {
+		if confirmed, err = cs.ConfirmFoldersDeleted(ctx, c.Passport); err != nil {
 			return EraseResponse{}, err
 		}
 	}
@@ -121,7 +121,7 @@ func erase(ctx context.Context, cs *gate.Customers, c Call) (_ EraseResponse, er
 	return result, err
 }
 
-func eraseCustomer(ctx context.Context, cs *gate.Customers, c Call) (EraseResponse, error) {
+func eraseCustomer(ctx context.Context, cs *gate.Customers, c Request) (EraseResponse, error) {
 	if !c.Quick {
 		known, err := cs.Erase(ctx, c.Passport)
 		return EraseResponse{Passport: c.Passport, Known: known}, err

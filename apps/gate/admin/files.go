@@ -19,14 +19,14 @@ func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer
 		}
 	}
 	var all []gate.DamagedFile
-	if err := g.DamagedFiles(ctx, func(f gate.DamagedFile) error { all = append(all, f); return nil }); err != nil {
+	if err := g.EachDamagedFile(ctx, func(f gate.DamagedFile) error { all = append(all, f); return nil }); err != nil {
 		return err
 	}
 	return json.MarshalWrite(w, all, jsontext.AllowInvalidUTF8(true))
 }
 
 // findOrphans handles PathOrphans.
-func findOrphans(ctx context.Context, g *gate.Gate, c Call) ([]gate.Orphan, error) {
+func findOrphans(ctx context.Context, g *gate.Gate, c Request) ([]gate.Orphan, error) {
 	if c.Quick {
 		small, err := g.Customers().IsSmallVault(ctx)
 		if err != nil {

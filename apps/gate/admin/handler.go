@@ -23,11 +23,11 @@ import (
 // Handler serves the admin calls. It does no authentication: any process that can open the admin socket may make every call.
 func Handler(g *gate.Gate, backup *Backups) http.Handler {
 	mux := http.NewServeMux()
-	route := func(path string, do func(context.Context, Call, http.ResponseWriter) error) {
-		mux.Handle("POST "+path, handleCall(func(r *http.Request, c Call, w http.ResponseWriter) error { return do(r.Context(), c, w) }))
+	route := func(path string, do func(context.Context, Request, http.ResponseWriter) error) {
+		mux.Handle("POST "+path, handleCall(func(r *http.Request, c Request, w http.ResponseWriter) error { return do(r.Context(), c, w) }))
 	}
-	reply := func(path string, do func(context.Context, Call) (any, error)) {
-		route(path, func(ctx context.Context, c Call, w http.ResponseWriter) error {
+	reply := func(path string, do func(context.Context, Request) (any, error)) {
+		route(path, func(ctx context.Context, c Request, w http.ResponseWriter) error {
 			result, err := do(ctx, c)
 			if err != nil {
 				return err
@@ -35,12 +35,12 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 			return adminrpc.Reply(w, result)
 		})
 	}
-	change := func(path string, do func(context.Context, Call) error) {
-		reply(path, func(ctx context.Context, c Call) (any, error) { return c, do(ctx, c) })
+	change := func(path string, do func(context.Context, Request) error) {
+		reply(path, func(ctx context.Context, c Request) (any, error) { return c, do(ctx, c) })
 	}
 
 	customerRoutes(g.Customers(), reply)
-	reply(PathAddFolder, func(ctx context.Context, c Call) (any, error) {
+	reply(PathAddFolder, func(ctx context.Context, c Request) (any, error) {
 		p, err := g.AddFolder(ctx, c.Passport, c.ID, c.Path)
 		if p.Folder == p.Path {
 			p.Path = c.Path
@@ -48,25 +48,25 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 		}
 		return AddFolderResponse{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
 	})
-	reply(PathOrphans, func(ctx context.Context, c Call) (any, error) { return findOrphans(ctx, g, c) })
-	change(PathRemoveFolder, func(ctx context.Context, c Call) error {
+	reply(PathOrphans, func(ctx context.Context, c Request) (any, error) { return findOrphans(ctx, g, c) })
+	change(PathRemoveFolder, func(ctx context.Context, c Request) error {
 		if c.KeepFiles {
 			return g.UnassignFolder(ctx, c.Path)
 		}
 		return g.RemoveFolder(ctx, c.Path)
 	})
-	change(PathBlock, func(ctx context.Context, c Call) error { return g.SetBlocked(ctx, c.Passport, c.Blocked) })
-	change(PathRemoveFile, func(ctx context.Context, c Call) error { return g.RemoveFile(ctx, c.Path) })
-	change(PathPromote, func(ctx context.Context, _ Call) error { return g.Promote(ctx) })
-	change(PathRotateSecret, func(ctx context.Context, _ Call) error { return g.RotateSecret(ctx) })
+	change(PathBlock, func(ctx context.Context, c Request) error { return g.SetBlocked(ctx, c.Passport, c.Blocked) })
+	change(PathRemoveFile, func(ctx context.Context, c Request) error { return g.RemoveFile(ctx, c.Path) })
+	change(PathPromote, func(ctx context.Context, _ Request) error { return g.PromoteStore(ctx) })
+	change(PathRotateSecret, func(ctx context.Context, _ Request) error { return g.RotateTokenSecret(ctx) })
 
-	route(PathCustomers, func(ctx context.Context, c Call, w http.ResponseWriter) error {
+	route(PathCustomers, func(ctx context.Context, c Request, w http.ResponseWriter) error {
 		return listCustomers(ctx, g.Customers(), c, w)
 	})
-	route(PathInvitations, func(ctx context.Context, _ Call, w http.ResponseWriter) error {
+	route(PathInvitations, func(ctx context.Context, _ Request, w http.ResponseWriter) error {
 		return writeArray(w, func(write func(gate.Invitation) error) error { return g.Customers().EachInvitation(ctx, write) })
 	})
-	route(PathFolders, func(ctx context.Context, c Call, w http.ResponseWriter) error {
+	route(PathFolders, func(ctx context.Context, c Request, w http.ResponseWriter) error {
 		return g.EachFolder(ctx, gate.FolderFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.FolderInfo) error {
 			line, err := json.Marshal(p)
 			if err == nil {
@@ -75,13 +75,15 @@ func Handler(g *gate.Gate, backup *Backups) http.Handler {
 			return err
 		})
 	})
-	route(PathDamagedFiles, func(ctx context.Context, c Call, w http.ResponseWriter) error { return listDamaged(ctx, g, c.Scrub, w) })
+	route(PathDamagedFiles, func(ctx context.Context, c Request, w http.ResponseWriter) error {
+		return listDamaged(ctx, g, c.Scrub, w)
+	})
 
 	route(PathBackup, backup.serveBackup)
-	mux.Handle("POST "+PathBackup+lastbackup.ComparePath, handleCall(backup.serveCompare))
-	change(PathBackupDone, func(context.Context, Call) error { return backup.lastBackup.Set(time.Now()) })
+	mux.Handle("POST "+PathBackup+lastbackup.RollbackCheckPath, handleCall(backup.serveCompare))
+	change(PathBackupDone, func(context.Context, Request) error { return backup.lastBackup.Set(time.Now()) })
 	reply(PathJournal, backup.describeJournal)
-	change(PathJournalDone, func(context.Context, Call) error { return backup.lastJournal.Set(time.Now()) })
+	change(PathJournalDone, func(context.Context, Request) error { return backup.lastJournal.Set(time.Now()) })
 	return mux
 }
 
@@ -98,12 +100,12 @@ func writeArray[V any](w io.Writer, each func(write func(V) error) error) error 
 }
 
 // logged returns c without anything that identifies a customer or a file, because the server log outlives an erasure.
-func (c Call) logged(route string) Call {
+func (c Request) logged(route string) Request {
 	if c.Passport != "" {
-		c.Passport = registry.ID(gate.Alias(c.Passport))
+		c.Passport = registry.ID(gate.PassportAlias(c.Passport))
 	}
 	if c.After != "" {
-		c.After = registry.ID(gate.Alias(c.After))
+		c.After = registry.ID(gate.PassportAlias(c.After))
 	}
 	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // generated paths are random
 		c.Path = ""
@@ -116,23 +118,23 @@ func (c Call) logged(route string) Call {
 }
 
 // handleCall returns a handler that decodes and logs a Call, and passes it to do, which writes the response.
-func handleCall(do func(*http.Request, Call, http.ResponseWriter) error) http.Handler {
-	return adminrpc.Stream(adminrpc.StallLimit, func(w http.ResponseWriter, r *http.Request) error {
-		var c Call
+func handleCall(do func(*http.Request, Request, http.ResponseWriter) error) http.Handler {
+	return adminrpc.Stream(adminrpc.StallTimeout, func(w http.ResponseWriter, r *http.Request) error {
+		var c Request
 		const maxBody = 8 << 20 // room for a batch of invitations
 		if err := json.UnmarshalRead(io.LimitReader(r.Body, maxBody), &c, json.RejectUnknownMembers(true)); err != nil {
 			return grant.Errorf(vault.Invalid,
 				"the gate does not understand this call: use the same version of dcann as the gate: %v", err)
 		}
 		arguments, _ := json.Marshal(c.logged(r.URL.Path)) // cannot fail: c was just decoded from JSON
-		httpservice.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+		httpservice.AddLogAttrs(r, "arguments", fmt.Sprintf("%.500s", arguments))
 
-		w.Header().Set("Trailer", adminrpc.TrailerError)
+		w.Header().Set("Trailer", adminrpc.ErrorTrailer)
 		err := do(r, c, w)
 		if reason := grant.ReasonOf(err); reason != "" {
-			httpservice.NoteFailure(r, errors.New(string(reason))) // log only the reason: the message can contain a file name
+			httpservice.MarkRequestFailed(r, errors.New(string(reason))) // log only the reason: the message can contain a file name
 		} else if err != nil && c.Passport != "" {
-			httpservice.NoteFailure(r, errors.New(strings.ReplaceAll(err.Error(), string(c.Passport), gate.Alias(c.Passport))))
+			httpservice.MarkRequestFailed(r, errors.New(strings.ReplaceAll(err.Error(), string(c.Passport), gate.PassportAlias(c.Passport))))
 		}
 		return err
 	})

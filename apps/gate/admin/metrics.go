@@ -21,7 +21,7 @@ func (m *Monitor) stateMetrics(h *server.HTTP, g *gate.Gate) metric.Func {
 		checks := h.Checks()
 		s.Gauge("dcann_gate_ready", "1 if the gate is ready, like dcann_ready.", metric.OneIf(checks.Err() == nil))
 		s.Gauge("dcann_gate_warnings", "Warnings that /readyz gives.", float64(len(checks.Warnings())))
-		s.Gauge("dcann_gate_damaged_files", "Files whose content is missing or has changed.", float64(g.DamagedCount()))
+		s.Gauge("dcann_gate_damaged_files", "Files whose content is missing or has changed.", float64(g.DamagedFileCount()))
 		s.Gauge("dcann_gate_rotation_keys_changed", "1 for 72 hours after a change of the provider's rotation keys.",
 			metric.OneIf(g.RotationKeysChanged()))
 

@@ -83,7 +83,7 @@ func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	if ctx.Err() != nil {
 		return
 	}
-	h.checks = append(h.checks, readiness.Warn.If("inodes", h.inodes.low(), inodeWarning))
+	h.checks = append(h.checks, readiness.Warn.ProblemIf("inodes", h.inodes.low(), inodeWarning))
 
 	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {
 		h.reserved = issuer.Path + vault.PathReserved
@@ -116,13 +116,13 @@ func (m *Monitor) CheckResponsive() error {
 	return nil
 }
 
-// ReservedPath returns the URL path prefix of the gate's own routes, which no customer's folder may use.
-func (m *Monitor) ReservedPath() string { return m.health.Load().reserved }
+// ReservedPathPrefix returns the URL path prefix of the gate's own routes, which no customer's folder may use.
+func (m *Monitor) ReservedPathPrefix() string { return m.health.Load().reserved }
 
 // WithOpenAPI returns a handler that serves the gate's OpenAPI file, and passes all other requests to next.
 func (m *Monitor) WithOpenAPI(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != m.ReservedPath()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {
+		if r.URL.Path != m.ReservedPathPrefix()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -38,7 +38,7 @@ func (js *journals) lacking(changeFiles []changeFile) (lacked []changeFile) {
 	for _, ofJournal := range byJournal(changeFiles) {
 		added := slices.ContainsFunc(js.changeFiles, func(p changeFile) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
 		if !added {
-			lacked = append(lacked, slices.DeleteFunc(backups.JournalBranchTips(ofJournal), js.isLive)...)
+			lacked = append(lacked, slices.DeleteFunc(backups.NewestFilePerJournalBranch(ofJournal), js.isLive)...)
 		}
 	}
 	return backups.LastJournalChangeFiles(lacked)
@@ -76,7 +76,7 @@ func changeFilesOf(c backups.Catalog, timeline string) []changeFile {
 func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 	var flags []string
 	for _, p := range js.lacking(changeFilesOf(c, t.ID)) {
-		flags = append(flags, "--replay "+text.ShellWord(p.Path()))
+		flags = append(flags, "--replay "+text.ShellQuote(p.Path()))
 	}
 	return strings.Join(flags, " ")
 }
@@ -123,7 +123,7 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 		choose += " (this gate has served " + served[len(served)-1] + ")"
 	}
 	return fmt.Errorf("nothing was restored, because the backup's name has no timeline, and these stored journals may be "+
-		"from your gate or from a test restore: %s. %s. To leave out all stored journals, add --no-changes", backups.JoinTimelines(others), choose)
+		"from your gate or from a test restore: %s. %s. To leave out all stored journals, add --no-changes", backups.FormatTimelines(others), choose)
 }
 
 // addJournals adds the journals of the backup's timeline to js. If another timeline has entries from after the backup, the
@@ -163,20 +163,20 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 	without := "--timeline " + b.Timeline
 	with := without + " " + replay
 	if b.Timeline == "" { // the backup is from an earlier release
-		without = "--no-changes, and " + text.ShellWord(b.Path()) + " as SOURCE,"
+		without = "--no-changes, and " + text.ShellQuote(b.Path()) + " as SOURCE,"
 		with = replay
 	}
 
 	return fmt.Errorf("another timeline has a journal from after the backup: %s. "+
 		"If that was a test restore, repeat the command with %s to leave out its revocations and erasures. "+
-		"If that gate served your customers, repeat the command with %s", backups.JoinTimelines(others), without, with)
+		"If that gate served your customers, repeat the command with %s", backups.FormatTimelines(others), without, with)
 }
 
 // warnOfPlainCopies warns about plain copies of journals that have no change files, such as those written by 0.14.0. A restore
 // does not select such copies, because they do not identify their owner.
 func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	stored := byJournal(c.JournalChanges)
-	for _, f := range c.PlainJournals() {
+	for _, f := range c.UnencryptedJournalCopies() {
 		if id, err := ReadJournalID(f.Path()); err != nil || stored[id] == nil {
 			env.Say("WARNING: the restore does not pick the plain copy %s, which last grew at %s. If it is your gate's journal, "+
 				"name it with --replay", f.Path(), f.Modified.Format(time.RFC3339))

@@ -51,7 +51,7 @@ func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, ne
 func unneededChangeFiles(changeFiles []changeFile, cutoff time.Time) []changeFile {
 	tree := linkChangeFiles(changeFiles)
 	kept := backups.FilterJournalChangeFiles(tree.changeFiles, func(p changeFile) bool { return !p.Time.Before(cutoff) })
-	kept = append(kept, backups.JournalBranchTips(tree.changeFiles)...)
+	kept = append(kept, backups.NewestFilePerJournalBranch(tree.changeFiles)...)
 
 	needed := map[string]bool{}
 	for _, last := range kept {

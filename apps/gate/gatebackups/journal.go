@@ -116,13 +116,13 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 	}
 }
 
-// ChangeFileAheadOf returns the name of a change file that has entries which the live journal lacks, or "". The candidates are
+// FindChangeFileAheadOfJournal returns the name of a change file that has entries which the live journal lacks, or "". The candidates are
 // names and runs.Lacked. It ignores files of other timelines, files dated in the future, and files for which runs.Excuses is
 // true.
-func ChangeFileAheadOf(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.Runs) string {
-	files := append(backups.FilesNamed(names...), backups.File{Name: runs.NewerFile()})
+func FindChangeFileAheadOfJournal(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.UptimeHistory) string {
+	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.BackupAheadOfData()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {
-		return p.JournalOrigin == origin && !runs.Covers(p.Time) && !lastbackup.InFuture(p.Time, time.Now())
+		return p.JournalOrigin == origin && !runs.IsExpectedBackupTime(p.Time) && !lastbackup.InFuture(p.Time, time.Now())
 	})
 
 	slices.Reverse(changeFiles)

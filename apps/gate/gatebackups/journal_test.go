@@ -172,7 +172,7 @@ func (f *journalFixture) expectWarning(text string) {
 	f.said.Reset()
 }
 
-func TestJournalChangeFileHoldsOnlyNewEntries(t *testing.T) {
+func TestChangeFileContainsOnlyNewJournalEntries(t *testing.T) {
 	f := newJournalFixture(t)
 	old := strings.Repeat("1", 2*comparedBytes)
 	f.backUp(firstGate, old)
@@ -218,7 +218,7 @@ func TestJournalGapIsReportedAndRefilled(t *testing.T) {
 	}
 }
 
-func TestJournalRestoreSkipsDamagedFileButFailsOnWrongKey(t *testing.T) {
+func TestRestoreSkipsDamagedFileButFailsOnWrongKey(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.copy(firstGate, "12")
@@ -238,7 +238,7 @@ func TestJournalRestoreSkipsDamagedFileButFailsOnWrongKey(t *testing.T) {
 }
 
 // A copy that is encrypted to another key represents any change file that is unreadable but may be intact.
-func TestJournalRestoreBypassesUnreadableChangeFile(t *testing.T) {
+func TestRestoreBypassesUnreadableChangeFile(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	middle := f.copy(firstGate, "12")
@@ -270,7 +270,7 @@ func TestRestoreReplaysBothVersionsOfRolledBackJournal(t *testing.T) {
 	}
 }
 
-func TestStoppedGateJournalIsSavedOnlyIfItGrew(t *testing.T) {
+func TestJournalOfStoppedGateIsSavedOnlyIfItGrew(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 
@@ -280,7 +280,7 @@ func TestStoppedGateJournalIsSavedOnlyIfItGrew(t *testing.T) {
 	f.expect("first 00:02 12")
 }
 
-func TestRestoreRequiresChoiceAboutOtherTimelinesJournals(t *testing.T) {
+func TestRestoreRequiresChoiceIfOtherTimelinesHaveJournals(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	f.backUp(backups.JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
@@ -289,7 +289,7 @@ func TestRestoreRequiresChoiceAboutOtherTimelinesJournals(t *testing.T) {
 	// is given that timeline's live journal.
 	later := f.copy(laterGate, "2")
 	f.expectRefusal("with --timeline aaaaaaaaaaaa to leave out")
-	f.expectRefusal("with --timeline aaaaaaaaaaaa --replay " + text.ShellWord(later))
+	f.expectRefusal("with --timeline aaaaaaaaaaaa --replay " + text.ShellQuote(later))
 	_, err := f.restore(f.journal(laterGate, "2"))
 	check(t, err)
 
@@ -317,7 +317,7 @@ func TestRestoreRequiresChoiceAboutOtherTimelinesJournals(t *testing.T) {
 	f.expect("first 00:05 14")
 }
 
-func TestJournalChangeFilesExpireWithBackups(t *testing.T) {
+func TestJournalCopiesExpireWithBackups(t *testing.T) {
 	f := newJournalFixture(t)
 	f.output.Keep = 2
 	f.copy(laterGate, "0") // its timeline has no backup
@@ -339,7 +339,7 @@ func TestJournalChangeFilesExpireWithBackups(t *testing.T) {
 	f.expect("first 00:08 12345", "second 00:05 89")
 }
 
-func TestSavingIncompleteJournalDoesNotAdvanceCopyTime(t *testing.T) {
+func TestIncompleteJournalIsNotReportedAsBackedUp(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	incomplete := JournalSource{Origin: firstGate, Incomplete: true}
@@ -374,7 +374,7 @@ func TestJournalRollbackIntoNewTimelineIsReported(t *testing.T) {
 	behind := firstGate
 	behind.Timeline = laterGate.Timeline
 	f.backUp(behind, "13")
-	f.expectWarning("--replay " + text.ShellWord(lost))
+	f.expectWarning("--replay " + text.ShellQuote(lost))
 
 	f.replay = []string{lost}
 	f.choice.Timeline = behind.Timeline

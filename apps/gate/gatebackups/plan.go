@@ -18,16 +18,16 @@ import (
 
 // This file chooses the backup and the revocation journals of a gate's restore.
 
-// AcceptFlag is the name of the flag that sets Options.AcceptedCopyTime.
-const AcceptFlag = "accept-journal-copy"
+// AcceptJournalCopyFlag is the name of the flag that sets Options.AcceptedCopyTime.
+const AcceptJournalCopyFlag = "accept-journal-copy"
 
-// InvitationsEndWarning tells the operator of a gate with an upstream that restoring without the whole revocation journal cancels
+// CancelledInvitationsWarning tells the operator of a gate with an upstream that restoring without the whole revocation journal cancels
 // open invitations.
-const InvitationsEndWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
+const CancelledInvitationsWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
-// SettingsAdvice tells the operator how to avoid testing a second backup (Plan.Alternative).
-const SettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
+// TestRestoreSettingsAdvice tells the operator how to avoid testing a second backup (Plan.Alternative).
+const TestRestoreSettingsAdvice = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
 // Options describe the gate being restored.
 type Options struct {
@@ -52,7 +52,7 @@ type Plan struct {
 	backups.PlanSummary               // if the operator named the backup file, only Backup is set
 	Journals            []string      `json:"journals"` // the paths of the live journals
 	Copies              []JournalCopy `json:"journalCopies"`
-	Accept              time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptFlag that avoids pausing the grants
+	Accept              time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptJournalCopyFlag that avoids pausing the grants
 
 	// Alternative is the path of a second backup that a real restore might choose. A test restore checks it too.
 	Alternative string `json:"-"`
@@ -98,14 +98,14 @@ func NewPlan(ctx context.Context, ch *backups.RestoreSelector, gate Options) (*P
 	})
 	p.Accept = OldestCopyTime(append(needed, p.plain...))
 
-	if ch.File != "" && len(p.AllCopies()) == 0 && !ch.PlanOnly { // the operator named every file, so print no plan
+	if ch.File != "" && len(p.AllJournalCopies()) == 0 && !ch.PlanOnly { // the operator named every file, so print no plan
 		return p, nil
 	}
 	return p, ch.Print(p)
 }
 
-// AllCopies returns p.Copies, plus the plain copies that replace a lost journal.
-func (p *Plan) AllCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
+// AllJournalCopies returns p.Copies, plus the plain copies that replace a lost journal.
+func (p *Plan) AllJournalCopies() []JournalCopy { return slices.Concat(p.Copies, p.plain) }
 
 // OpenJournals returns the journals to replay, in two groups: journals that count as complete, and possibly
 // incomplete copies, which cause the grants to be paused.
@@ -224,7 +224,7 @@ func (p *Plan) listBeside(ctx context.Context) backups.Catalog {
 		return backups.Catalog{}
 	}
 
-	catalog, err := ch.ListCandidates(ctx, backups.ParentLocation(ch.File))
+	catalog, err := ch.ListRestoreCandidates(ctx, backups.ParentLocation(ch.File))
 	if err != nil {
 		ch.Say("WARNING: cannot look for copies of the journal beside the backup: %v", err)
 	}
@@ -285,7 +285,7 @@ func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	case p.gate.StoresUnknown:
 		p.Alternative = withFiles[0].Path()
 		p.choice.Say("WARNING: the newest backup lacks the content of files, so a gate with local files would restore %s. "+
-			"Both are tested: %s", p.Alternative, SettingsAdvice)
+			"Both are tested: %s", p.Alternative, TestRestoreSettingsAdvice)
 	default:
 		p.choice.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())
 		best = withFiles[0]
@@ -351,7 +351,7 @@ func (p *Plan) seemsRetired(c JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
 }
 
-// accepts reports whether the operator has agreed, with AcceptFlag, to treat a journal copy from the given time as complete.
+// accepts reports whether the operator has agreed, with AcceptJournalCopyFlag, to treat a journal copy from the given time as complete.
 func (p *Plan) accepts(copied time.Time) bool {
 	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }
@@ -361,7 +361,7 @@ func (p *Plan) accepts(copied time.Time) bool {
 // if it has since grown longer than the stored copy.
 func (p *Plan) distrusts(live *os.File) bool {
 	id, _ := JournalID(live) // the replay reports a file that is not a journal
-	return slices.ContainsFunc(p.AllCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
+	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 
 // OldestCopyTime returns the earliest time among the journal copies, or zero if there are none.
@@ -396,10 +396,10 @@ func (p *Plan) Lines() (lines []string) {
 	default:
 		lines = append(lines,
 			"revocations after "+accept+" may be lost, so all grants will be paused until their holders confirm them",
-			"to accept that loss and keep the grants working, restore with --"+AcceptFlag+" "+accept)
+			"to accept that loss and keep the grants working, restore with --"+AcceptJournalCopyFlag+" "+accept)
 	}
 	if p.gate.HasUpstream {
-		lines = append(lines, InvitationsEndWarning)
+		lines = append(lines, CancelledInvitationsWarning)
 	}
 	return lines
 }
@@ -418,9 +418,9 @@ func (p *Plan) describeCopy(c JournalCopy) string {
 
 const withoutFilesSuffix = "-without-files"
 
-// Series returns the name of a gate's backup series. Backups without files form a separate series, so that retention never
+// BackupSeriesName returns the name of a gate's backup series. Backups without files form a separate series, so that retention never
 // deletes a backup with files in their favour.
-func Series(provider registry.ID, withFiles bool) string {
+func BackupSeriesName(provider registry.ID, withFiles bool) string {
 	if withFiles {
 		return backups.OrganisationSeries("gate", provider)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-func TestRestoreChoosesBackupByFileStorageKind(t *testing.T) {
+func TestChoiceOfBackupDependsOnFileStorage(t *testing.T) {
 	const older = "gate-a-20260101T000000Z-aaaaaaaaaaaa.backup"
 	const withoutFiles = "gate-a-without-files-20260102T000000Z-aaaaaaaaaaaa.backup"
 	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.damaged.backup"
@@ -127,7 +127,7 @@ func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 
 // Backups made in quick succession are each named after the next unused second, and retention frees earlier seconds again. A
 // restore must still choose the last backup.
-func TestRestoreChoosesLastOfBackupsMadeInQuickSuccession(t *testing.T) {
+func TestRestoreChoosesLastOfRapidBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newJournalFixture(t)
 		f.output.Now = time.Now
@@ -146,7 +146,7 @@ func TestRestoreChoosesLastOfBackupsMadeInQuickSuccession(t *testing.T) {
 
 // The gate's change files hold the entries 1 and 2. The backup's name has no timeline, so the restore cannot tell from it which
 // journals to replay.
-func TestBackupWithoutTimelineReplaysOnlyOwnOrChosenJournals(t *testing.T) {
+func TestRestoreDoesNotGuessJournalsIfBackupLacksTimeline(t *testing.T) {
 	testRestore := backups.JournalOrigin{Journal: firstGate.Journal, Owner: firstGate.Owner, Timeline: laterGate.Timeline}
 	own := []string{firstGate.Timeline}
 	type origins = []backups.JournalOrigin
@@ -227,7 +227,7 @@ func TestEmptyJournalDoesNotRequireTimelineFlag(t *testing.T) {
 	f.expectWarning("is left out")
 }
 
-func TestNoChangesOptionStopsReplayAtNamedChangeFile(t *testing.T) {
+func TestReplayCanBeStoppedAtGivenChangeFile(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	named := f.copy(firstGate, "12")
@@ -266,7 +266,7 @@ func TestRestoreDoesNotAutoSelectLaterForeignTimeline(t *testing.T) {
 }
 
 // Backups from earlier releases have no timeline in their names.
-func TestLegacyBackupRestoreDoesNotIgnoreJournalInBackupDir(t *testing.T) {
+func TestRestoreOfLegacyBackupDoesNotIgnoreJournal(t *testing.T) {
 	f := newJournalFixture(t)
 	f.copy(firstGate, "1")
 	f.choice.BackupDir = f.output.Dir

@@ -46,7 +46,7 @@ func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 				c.Time = p.Time
 			}
 		}
-		for _, tip := range backups.JournalBranchTips(tree.changeFiles) {
+		for _, tip := range backups.NewestFilePerJournalBranch(tree.changeFiles) {
 			if slices.Contains(js.skipped, tip.Path()) || js.isLive(tip) {
 				continue
 			}
@@ -55,7 +55,7 @@ func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
 			c.branches = append(c.branches, branch{changeFiles, tip})
 		}
 
-		c.cutOff = backups.FilterJournalChangeFiles(backups.JournalBranchTips(groups[id]), func(p changeFile) bool {
+		c.cutOff = backups.FilterJournalChangeFiles(backups.NewestFilePerJournalBranch(groups[id]), func(p changeFile) bool {
 			_, reached := tree.ending[p.End]
 			return !reached && !js.isLive(p)
 		})
@@ -78,7 +78,7 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 			env.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
 				"the entries between %s and that rollback are lost", c.ID, b.tip.Time.Format(time.RFC3339))
 		}
-		env.WarnOfOldVersions(backups.FilesOf(b.changeFiles))
+		env.WarnOfOldObjectVersions(backups.FilesOf(b.changeFiles))
 	}
 }
 
@@ -149,7 +149,7 @@ func (js *journals) detour(p changeFile) (files []backups.File) {
 	slices.SortStableFunc(all, backups.CompareJournalChangeFiles)
 	with := linkChangeFiles(all)
 
-	for _, tip := range backups.JournalBranchTips(with.changeFiles) {
+	for _, tip := range backups.NewestFilePerJournalBranch(with.changeFiles) {
 		if _, reached := without.ending[tip.End]; !reached {
 			return nil
 		}

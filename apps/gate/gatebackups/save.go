@@ -93,7 +93,7 @@ func SaveJournal(ctx context.Context, output *backups.Output, from JournalSource
 // recentChangeFiles lists only a journal's last complete copy and the change files after it, so the number of requests does not
 // grow with the retention period. If origin has no timeline, it uses the timeline of the last complete copy.
 func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrigin) ([]changeFile, error) {
-	wholes, err := s.to.List(ctx, backups.WholeJournalPrefix(origin.Journal), "")
+	wholes, err := s.to.List(ctx, backups.FullJournalCopyPrefix(origin.Journal), "")
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrig
 
 	base := own[len(own)-1]
 	first := changeFile{JournalOrigin: base.JournalOrigin, Time: base.Time}
-	files, err := s.to.List(ctx, first.Prefix(), first.DatedPrefix())
+	files, err := s.to.List(ctx, first.NameBeforeTime(), first.NameWithTime())
 	later := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool { return p.JournalOrigin == base.JournalOrigin })
 	return append([]changeFile{base}, later...), err
 }
@@ -156,7 +156,7 @@ func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []
 	if last := stored[len(stored)-1]; !isIn(last.End, from.File) {
 		s.Say("WARNING: %s lacks entries that its last copy has. Unless one of the two is from a test restore, the journal was "+
 			"rolled back. If the database was too, revoked grants may work now: back up with --stale --to FILE, stop the gate, "+
-			"and restore it with --replay %s", from.File.Name(), text.ShellWord(last.Path()))
+			"and restore it with --replay %s", from.File.Name(), text.ShellQuote(last.Path()))
 	}
 	return nil
 }

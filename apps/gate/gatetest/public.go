@@ -9,14 +9,14 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// Bubble runs a parallel test in a synctest bubble.
-func Bubble(t *testing.T, test func(*testing.T)) {
+// RunInSynctest runs a parallel test in a synctest bubble.
+func RunInSynctest(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
-	SerialBubble(t, test)
+	RunSerialInSynctest(t, test)
 }
 
-// SerialBubble is Bubble for a test that sets environment variables, and so cannot run in parallel.
-func SerialBubble(t *testing.T, test func(*testing.T)) {
+// RunSerialInSynctest is Bubble for a test that sets environment variables, and so cannot run in parallel.
+func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 	makeCoders.Do(func() {
 		w := NewInBubble(t)
 		rogue.Must(w.Resolver().Resolve(t.Context(), string(w.Passport().ID)))

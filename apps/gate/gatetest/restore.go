@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// NewRestorable is like NewInBubble, but its trust file also lists the new log that World.Restore starts.
-func NewRestorable(t testing.TB) *World {
+// NewWithRestorableRegistry is like NewInBubble, but its trust file also lists the new log that World.Restore starts.
+func NewWithRestorableRegistry(t testing.TB) *World {
 	w := NewInBubble(t)
 	w.TrustFile += "log " + w.registry.Restore(w.registry).VerifierKey() + "\n"
 	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
@@ -30,12 +30,12 @@ func (w *World) Restore(backup *rogue.Registry) {
 	w.publish(func() { w.registry = w.registry.Restore(backup) })
 }
 
-// UpdateBy is like Update, but signs with the given rotation key instead of the first one.
-func (r *Record) UpdateBy(key jws.PrivateKey) {
+// UpdateWithKey is like Update, but signs with the given rotation key instead of the first one.
+func (r *Record) UpdateWithKey(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record}) })
 }
 
-// DeactivateBy is like Deactivate, but signs with the given rotation key, so that the first rotation key can undo it.
-func (r *Record) DeactivateBy(key jws.PrivateKey) {
+// DeactivateWithKey is like Deactivate, but signs with the given rotation key, so that the first rotation key can undo it.
+func (r *Record) DeactivateWithKey(key jws.PrivateKey) {
 	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Deactivate, ID: r.ID}) })
 }

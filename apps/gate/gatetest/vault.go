@@ -56,15 +56,15 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 		v.Config.NoticeTransport = w.Transport
 	}
 
-	w.FillStores(&v.Config)
-	v.Gate = v.NewSiblingGate()
+	w.CreateMissingStores(&v.Config)
+	v.Gate = v.StartAnotherGate()
 	v.Serve(v.Gate)
 	w.T.Cleanup(server.Close)
 	return v
 }
 
-// FillStores creates, in a temporary directory, the database and the file storage that c lacks.
-func (w *World) FillStores(c *gate.Config) {
+// CreateMissingStores creates, in a temporary directory, the database and the file storage that c lacks.
+func (w *World) CreateMissingStores(c *gate.Config) {
 	if c.Rows == nil {
 		rows, err := boltdb.Open(filepath.Join(w.T.TempDir(), "rows"))
 		w.check(err)
@@ -79,9 +79,9 @@ func (w *World) FillStores(c *gate.Config) {
 	}
 }
 
-// NewSiblingGate starts another gate with v.Config, which shares only the stores with the vault's other gates. Unless v.Config
+// StartAnotherGate starts another gate with v.Config, which shares only the stores with the vault's other gates. Unless v.Config
 // names a revocation journal, the gate gets a new one.
-func (v *Vault) NewSiblingGate() *gate.Gate {
+func (v *Vault) StartAnotherGate() *gate.Gate {
 	c := v.Config
 	if c.Revocations == "" {
 		c.Revocations = filepath.Join(v.w.T.TempDir(), "journal")
@@ -105,7 +105,7 @@ func (v *Vault) WaitIdle() {
 	}
 }
 
-// Client discovers the gate, and returns a client for it. The client's clock does not follow World.Advance, so get a new client
+// Client discovers the gate, and returns a client for it. The client's clock does not follow World.AdvanceClock, so get a new client
 // after calling that.
 func (v *Vault) Client() *vault.Gate {
 	v.w.T.Helper()

@@ -164,8 +164,8 @@ func (w *World) Now() time.Time {
 	return now
 }
 
-// Advance moves the clock forward by d. It first waits until no gate has a registry lookup in flight.
-func (w *World) Advance(d time.Duration) {
+// AdvanceClock moves the clock forward by d. It first waits until no gate has a registry lookup in flight.
+func (w *World) AdvanceClock(d time.Duration) {
 	w.settle()
 	w.check(w.underWay.between(func() {
 		w.publish(func() { w.registry.Skew = time.Duration(w.ahead.Add(int64(d))) })
@@ -173,7 +173,7 @@ func (w *World) Advance(d time.Duration) {
 }
 
 // ExpireCaches advances the clock just far enough that gates refresh their cached records from the registry.
-func (w *World) ExpireCaches() { w.Advance(resolver.DefaultRefresh + time.Second) }
+func (w *World) ExpireCaches() { w.AdvanceClock(resolver.DefaultRefresh + time.Second) }
 
 // Resolver returns a new resolver for a client.
 func (w *World) Resolver() *resolver.Resolver {
@@ -195,9 +195,9 @@ func (w *World) SetFault(id registry.ID, fault http.HandlerFunc) {
 	w.faults[id] = fault
 }
 
-// LaggingNode returns a fault for SetFault that keeps serving the registry's current state, like a node that has fallen behind.
+// LaggingNodeFault returns a fault for SetFault that keeps serving the registry's current state, like a node that has fallen behind.
 // If catchesUp is set, it serves linearizable reads from the newest state.
-func (w *World) LaggingNode(catchesUp bool) http.HandlerFunc {
+func (w *World) LaggingNodeFault(catchesUp bool) http.HandlerFunc {
 	newest := func() http.Handler {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -214,16 +214,18 @@ func (w *World) LaggingNode(catchesUp bool) http.HandlerFunc {
 	}
 }
 
-// RegistryDown is a fault for World.SetFault: the registry reports that it is unavailable.
-func RegistryDown(w http.ResponseWriter, _ *http.Request) {
+// RespondUnavailable is a fault for World.SetFault: the registry reports that it is unavailable.
+func RespondUnavailable(w http.ResponseWriter, _ *http.Request) {
 	rogue.WriteProblem(w, registry.Unavailable)
 }
 
-// RegistryLying is a fault for World.SetFault: the registry claims, without proof, that the record does not exist.
-func RegistryLying(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.NotFound) }
+// RespondFalseNotFound is a fault for World.SetFault: the registry claims, without proof, that the record does not exist.
+func RespondFalseNotFound(w http.ResponseWriter, _ *http.Request) {
+	rogue.WriteProblem(w, registry.NotFound)
+}
 
-// Lookups returns how many requests the registry has received for a record.
-func (w *World) Lookups(id registry.ID) int {
+// LookupCount returns how many requests the registry has received for a record.
+func (w *World) LookupCount(id registry.ID) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.lookups[id]
@@ -262,7 +264,7 @@ func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
 
 // AddKey generates a key, adds it to the record, and publishes the record.
 func (r *Record) AddKey(id string, use registry.Use, alg jws.Algorithm) grant.Signer {
-	key := testkit.KeyOf(alg)
+	key := testkit.NewKeyWithAlgorithm(alg)
 	r.Keys = append(r.Keys, registry.Key{ID: id, Key: key.Public().Multikey(), Use: []registry.Use{use}})
 	r.Update()
 	return grant.Signer{ID: r.ID, KeyID: id, Key: key}
@@ -285,10 +287,12 @@ func (w *World) organisation(content registry.Record) Organisation {
 
 // Company registers a company with the domain shop.example. The argument sets the bounds of the company's accredited use, and may
 // be nil.
-func (w *World) Company(most *registry.Bounds) Organisation { return w.CompanyAt("shop.example", most) }
+func (w *World) Company(most *registry.Bounds) Organisation {
+	return w.CompanyWithDomain("shop.example", most)
+}
 
-// CompanyAt is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.
-func (w *World) CompanyAt(domain string, most *registry.Bounds) Organisation {
+// CompanyWithDomain is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.
+func (w *World) CompanyWithDomain(domain string, most *registry.Bounds) Organisation {
 	return w.organisation(registry.Record{Name: "Shop", Domain: domain, Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: most}}})
 }

@@ -16,14 +16,14 @@ import (
 
 // Check tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
 // Finding with an error.
-func (v *Client) Check(ctx context.Context) []Finding {
+func (v *Client) Check(ctx context.Context) []CheckResult {
 	if err := v.Ping(ctx); err != nil {
 		err = folder{Client: v}.failure("PROPFIND and HEAD", "", "405 and 200, or WebDAV's 207", err)
-		return []Finding{{Test: "root", Err: err}}
+		return []CheckResult{{Test: "root", Err: err}}
 	}
 	t, err := v.beginTrial(ctx, "")
 	if err != nil {
-		return []Finding{{Test: "root", Err: err}}
+		return []CheckResult{{Test: "root", Err: err}}
 	}
 
 	quirks := []test{
@@ -39,7 +39,7 @@ func (v *Client) Check(ctx context.Context) []Finding {
 		{"names", t.checkNames},
 		{"case", t.checkCase},
 	}
-	return append([]Finding{{Test: "root"}}, t.run(ctx, append(t.contractTests(FullPagingFiles), quirks...))...)
+	return append([]CheckResult{{Test: "root"}}, t.run(ctx, append(t.contractTests(FullPagingFiles), quirks...))...)
 }
 
 func quirkIf(has bool, quirk string) string {

@@ -39,10 +39,10 @@ const (
 	FullPagingFiles  = 1001
 )
 
-// PagingTestSize returns how many files the paging test needs in order to show that dir is listed completely. If the tree has
+// FilesNeededToTestPaging returns how many files the paging test needs in order to show that dir is listed completely. If the tree has
 // fewer than QuickPagingFiles entries, the quick test is enough: a server that passes it cannot have truncated such short
 // listings.
-func (v *Client) PagingTestSize(ctx context.Context, dir string) int {
+func (v *Client) FilesNeededToTestPaging(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
 	for i, dirs := 0, []string{dir}; i < len(dirs); i++ {
@@ -61,12 +61,12 @@ func (v *Client) PagingTestSize(ctx context.Context, dir string) int {
 	return QuickPagingFiles
 }
 
-// VerifyContract tests that the upstream returns complete listings and really deletes files. To test paging, it creates the given
+// VerifyListAndDelete tests that the upstream returns complete listings and really deletes files. To test paging, it creates the given
 // number of small files in a scratch folder, and removes them afterwards. The scratch folder is created in the root or, if the
 // gate may not write there, in fallback, which is a folder path that ends in a slash, or is empty.
 //
 // The error is ErrNoListing, ErrNoScratch, or an error that names the failed request.
-func (v *Client) VerifyContract(ctx context.Context, fallback string, paging int) error {
+func (v *Client) VerifyListAndDelete(ctx context.Context, fallback string, paging int) error {
 	t, err := v.beginTrial(ctx, "")
 	if err != nil && fallback != "" {
 		t, err = v.beginTrial(ctx, fallback)

@@ -11,22 +11,22 @@ import (
 // Has reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A plain
 // request for the name is not enough, because some servers ignore case or add an extension.
 func (v *Client) Has(ctx context.Context, dir, name string) (bool, error) {
-	return v.NewFinder().has(ctx, dir, name)
+	return v.NewExistenceCache().has(ctx, dir, name)
 }
 
-// Finder looks up many names, and checks or lists each shared parent folder only once. It caches errors too, and does not see
+// ExistenceCache looks up many names, and checks or lists each shared parent folder only once. It caches errors too, and does not see
 // later changes, so use it for one batch with one context. It is safe for concurrent use.
-type Finder struct {
+type ExistenceCache struct {
 	vault    *Client
 	opened   memo[folder]
 	exists   memo[bool]
 	listings memo[[]Item]
 }
 
-func (v *Client) NewFinder() *Finder { return &Finder{vault: v} }
+func (v *Client) NewExistenceCache() *ExistenceCache { return &ExistenceCache{vault: v} }
 
 // Has is like Client.Has, but takes a path relative to the root.
-func (x *Finder) Has(ctx context.Context, path string) (bool, error) {
+func (x *ExistenceCache) Has(ctx context.Context, path string) (bool, error) {
 	found, err := x.has(ctx, "", path)
 	if found || err != nil {
 		return found, err
@@ -34,7 +34,7 @@ func (x *Finder) Has(ctx context.Context, path string) (bool, error) {
 	return false, x.vault.Ping(ctx) // the root folder may have disappeared since it was cached
 }
 
-func (x *Finder) has(ctx context.Context, dir, name string) (bool, error) {
+func (x *ExistenceCache) has(ctx context.Context, dir, name string) (bool, error) {
 	if err := CheckPath(dir + name); err != nil {
 		return false, err
 	}
@@ -58,7 +58,7 @@ func (x *Finder) has(ctx context.Context, dir, name string) (bool, error) {
 }
 
 // hasChild looks up one segment of a path.
-func (x *Finder) hasChild(ctx context.Context, f folder, dir, name string) (bool, error) {
+func (x *ExistenceCache) hasChild(ctx context.Context, f folder, dir, name string) (bool, error) {
 	bare := strings.TrimSuffix(name, "/")
 	kind, err := f.kindOf(ctx, dir+bare)
 	if err != nil || kind == kindAbsent || (kind == kindFolder) != isFolder(name) {
@@ -69,7 +69,7 @@ func (x *Finder) hasChild(ctx context.Context, f folder, dir, name string) (bool
 	return actual == bare, err
 }
 
-func (x *Finder) list(ctx context.Context, dir string) ([]Item, error) {
+func (x *ExistenceCache) list(ctx context.Context, dir string) ([]Item, error) {
 	return x.listings.get(dir, func() ([]Item, error) { return x.vault.list(ctx, dir) })
 }
 

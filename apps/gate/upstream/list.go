@@ -36,8 +36,8 @@ var errListingType = errors.New("the Content-Type of a listing must be applicati
 // errNoFolder means that the upstream is up, and responds with 404 for a folder.
 var errNoFolder = errors.New("the upstream has no such folder")
 
-// ErrLostFolder means that the upstream responds with 404 for a folder that appears in its parent's listing.
-var ErrLostFolder = errors.New("the upstream lists a folder, but answers 404 for it")
+// ErrListedFolderMissing means that the upstream responds with 404 for a folder that appears in its parent's listing.
+var ErrListedFolderMissing = errors.New("the upstream lists a folder, but answers 404 for it")
 
 // entry is an item as the upstream lists it: its Name is a URL, which may be relative.
 type entry struct {
@@ -62,7 +62,7 @@ func (v *Client) ListAll(ctx context.Context, dir string) ([]Item, error) {
 }
 
 // ListSubfolder is like ListAll, but lists the named subfolder of dir, or dir itself if name is empty. Both dir and name end in a
-// slash. A missing subfolder is reported as empty only if its parent does not list it. Otherwise the error is ErrLostFolder.
+// slash. A missing subfolder is reported as empty only if its parent does not list it. Otherwise the error is ErrListedFolderMissing.
 func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
 	if err := CheckPath(dir); err != nil {
@@ -77,7 +77,7 @@ func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, e
 		above := parent(dir)
 		siblings, err := v.list(ctx, above)
 		if slices.ContainsFunc(siblings, func(i Item) bool { return above+i.Name == dir }) {
-			return nil, ErrLostFolder
+			return nil, ErrListedFolderMissing
 		}
 		return nil, err
 	}
@@ -112,7 +112,7 @@ const maxSearched = 3
 func (v *Client) HasFiles(ctx context.Context, dir string) (bool, error) {
 	for i, folders := 0, []string{""}; i < min(len(folders), maxSearched); i++ {
 		items, err := v.ListSubfolder(ctx, dir, folders[i])
-		if errors.Is(err, ErrLostFolder) {
+		if errors.Is(err, ErrListedFolderMissing) {
 			return true, nil
 		}
 		if err != nil {

@@ -89,7 +89,7 @@ func (v *Client) cleanUp(ctx context.Context, path string) {
 }
 
 // RemoveAll removes a folder with its contents. A missing folder is not an error, but a folder that still lists children
-// afterwards is. The result is only as reliable as the upstream's listings: see VerifyContract.
+// afterwards is. The result is only as reliable as the upstream's listings: see VerifyListAndDelete.
 func (v *Client) RemoveAll(ctx context.Context, dir string) error {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {

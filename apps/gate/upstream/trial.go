@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Finding is the result of one test of an upstream. Quirk and Err are both zero if the upstream behaves as it should.
-type Finding struct {
+// CheckResult is the result of one test of an upstream. Quirk and Err are both zero if the upstream behaves as it should.
+type CheckResult struct {
 	Test  string
 	Quirk string // non-standard behaviour, and what it means for the gate's customers
 	Err   error  // the gate cannot work with this upstream
@@ -125,11 +125,11 @@ func (t *trial) note(path string) {
 }
 
 // run runs tests until one fails, and then removes the scratch folder.
-func (t *trial) run(ctx context.Context, tests []test) (findings []Finding) {
+func (t *trial) run(ctx context.Context, tests []test) (findings []CheckResult) {
 	failed := false
 	for _, test := range tests {
 		quirk, err := test.run(ctx)
-		findings = append(findings, Finding{Test: test.name, Quirk: quirk, Err: err})
+		findings = append(findings, CheckResult{Test: test.name, Quirk: quirk, Err: err})
 		if err != nil {
 			failed = true
 			break
@@ -155,7 +155,7 @@ func (t *trial) run(ctx context.Context, tests []test) (findings []Finding) {
 	if t.slowed.Load() {
 		timeutil.Sleep(ctx, busyRest)
 	}
-	return append(findings, Finding{Test: "cleaning up", Err: err})
+	return append(findings, CheckResult{Test: "cleaning up", Err: err})
 }
 
 // removeWritten deletes each file and folder in t.written with a separate request, children first.

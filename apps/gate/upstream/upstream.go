@@ -3,7 +3,7 @@
 //
 // The gate decides who may do what. This package makes sure that the upstream learns nothing about the gate's client except the
 // request itself, and that the client learns nothing about the upstream except the file. Put and Delete verify what the upstream
-// does, VerifyContract tests its listings and deletions, and Check also reports its quirks.
+// does, VerifyListAndDelete tests its listings and deletions, and Check also reports its quirks.
 //
 // A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.
 package upstream
@@ -67,7 +67,7 @@ type Options struct {
 type Client struct {
 	base       url.URL // its path ends in a slash
 	options    Options
-	credential *pemfile.Watched[string]
+	credential *pemfile.WatchedFile[string]
 	writes     *writeState
 	trial      *trial // set only in the copy of the Client that a trial uses
 }
@@ -109,7 +109,7 @@ func New(base string, o Options) (*Client, error) {
 
 // watchCredential loads the credential file, and reloads it when it changes. The file may be empty from the start. A file that
 // becomes empty is an error, because it is probably being rewritten.
-func (o Options) watchCredential() (*pemfile.Watched[string], error) {
+func (o Options) watchCredential() (*pemfile.WatchedFile[string], error) {
 	hadCredential := false
 	return pemfile.Watch(o.AuthorizationFile, func() (string, error) {
 		credential, err := o.readCredential()
@@ -218,7 +218,7 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		r.header["Idempotency-Key"] = nil
 	}
 
-	transport := stall.Idle{Next: v.options.Transport, Limit: v.options.Timeout, StallError: ErrTimeout}
+	transport := stall.IdleTimeoutTransport{Next: v.options.Transport, Limit: v.options.Timeout, StallError: ErrTimeout}
 	resp, err := transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(body.end(), err))

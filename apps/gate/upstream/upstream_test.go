@@ -318,7 +318,7 @@ func FuzzListing(f *testing.F) {
 }
 
 // A move leaves a tree of empty folders behind. Here the tree is infinite, so HasFiles must give up.
-func TestHasFilesListsBoundedNumberOfFolders(t *testing.T) {
+func TestHasFilesGivesUpOnEndlessFolderTree(t *testing.T) {
 	var requests atomic.Int64
 	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)

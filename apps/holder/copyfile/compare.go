@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// Difference describes something that is in an older copy but missing from a newer one. The zero value means that nothing is
+// MissingData describes something that is in an older copy but missing from a newer one. The zero value means that nothing is
 // missing.
-type Difference struct {
+type MissingData struct {
 	What string
 	Lost bool // there is evidence of data loss; if false, the holder may have deleted the item without a trace
 }
 
 // worse returns the more serious of two differences, preferring l in a tie. Data loss is the most serious.
-func (l Difference) worse(other Difference) Difference {
+func (l MissingData) worse(other MissingData) MissingData {
 	if other.Lost && !l.Lost {
 		return other
 	}
@@ -24,19 +24,19 @@ func (l Difference) worse(other Difference) Difference {
 // MissingFrom compares x with an older copy, and returns the most serious omission in x (FORMAT.md, "The holder's copy"). The
 // callback deleted reports whether the holder is known to have deleted or overwritten a file of the older copy. A missing strand
 // always counts as a loss, since the holder may have removed it because its vault is gone.
-func (x *Index) MissingFrom(older *Index, deleted func(*Strand, File) bool) (lack Difference) {
+func (x *Index) MissingFrom(older *Index, deleted func(*Strand, File) bool) (lack MissingData) {
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
 			lack = lack.worse(now.lacks(old, deleted))
 		} else if len(old.Files) > 0 {
-			return Difference{"strand " + old.ID, true}
+			return MissingData{"strand " + old.ID, true}
 		}
 	}
 
 	grants := setOf(x.Grants)
 	for _, name := range older.Grants {
 		if !grants[name] {
-			return lack.worse(Difference{"grant " + string(name), true})
+			return lack.worse(MissingData{"grant " + string(name), true})
 		}
 	}
 	return lack
@@ -54,7 +54,7 @@ func (s *Strand) filesByName() map[string]File {
 	return files
 }
 
-func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Difference) {
+func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack MissingData) {
 	files := s.filesByName()
 	missing := setOf(s.Missing)
 	sameFolder := s.sameFolder(old) // timestamps from different vault folders are not comparable
@@ -66,14 +66,14 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Diff
 		switch {
 		case now.SHA256 == was.SHA256:
 		case !present && (missing[was.Name] || s.Incomplete != ""):
-			return Difference{name, true}
+			return MissingData{name, true}
 		case sameHistory && now.succeeds(was), deleted(old, was):
 		case !present:
-			lack = lack.worse(Difference{name, s.Lossy || len(files) == 0})
+			lack = lack.worse(MissingData{name, s.Lossy || len(files) == 0})
 		case sameFolder && compareAge(now, was) < 0:
-			return Difference{"a newer version of " + name, true}
+			return MissingData{"a newer version of " + name, true}
 		default:
-			lack = lack.worse(Difference{What: "another version of " + name})
+			lack = lack.worse(MissingData{What: "another version of " + name})
 		}
 	}
 	return lack
@@ -104,8 +104,8 @@ func compareAge(a, b File) int {
 }
 
 // MissingFrom is like Index.MissingFrom, but also compares the receipts.
-func (r *Reader) MissingFrom(older *Reader, deleted func(*Strand, File) bool) Difference {
-	if lack := r.Index.MissingFrom(&older.Index, deleted); lack != (Difference{}) {
+func (r *Reader) MissingFrom(older *Reader, deleted func(*Strand, File) bool) MissingData {
+	if lack := r.Index.MissingFrom(&older.Index, deleted); lack != (MissingData{}) {
 		return lack
 	}
 	for _, name := range older.Grants {
@@ -113,10 +113,10 @@ func (r *Reader) MissingFrom(older *Reader, deleted func(*Strand, File) bool) Di
 		now, _ := r.Grant(name)
 		has := setOf(now.Receipts)
 		if slices.ContainsFunc(was.Receipts, func(receipt string) bool { return !has[receipt] }) {
-			return Difference{What: "receipts of grant " + string(name)}
+			return MissingData{What: "receipts of grant " + string(name)}
 		}
 	}
-	return Difference{}
+	return MissingData{}
 }
 
 // Contains reports whether r is undamaged, and has each file, grant and receipt of another copy. It may read all of r.
@@ -127,7 +127,7 @@ func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
 			return false // MissingFrom would accept a later version of the file
 		}
 	}
-	return r.MissingFrom(other, func(*Strand, File) bool { return false }) == Difference{} && r.verify(ctx) == nil
+	return r.MissingFrom(other, func(*Strand, File) bool { return false }) == MissingData{} && r.verify(ctx) == nil
 }
 
 func setOf[T comparable](list []T) map[T]bool {

@@ -37,7 +37,7 @@ func TestComparisonTrustsOnlyStoredTimeAndRevision(t *testing.T) {
 		"edited before the copy":   {was: revised("a", 1, "other"), now: revised("a", 2, "new"), succeeds: false},
 	} {
 		got := index(c.now, "new").MissingFrom(index(c.was, "old"), func(*Strand, File) bool { return false })
-		if (got == Difference{}) != c.succeeds {
+		if (got == MissingData{}) != c.succeeds {
 			t.Errorf("%s: Lacks = %+v, want nothing lacking: %t", name, got, c.succeeds)
 		}
 	}

@@ -50,7 +50,7 @@ func writeCopy(t *testing.T) string {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		must(0, w.AddFile(s, File{Name: name}, strings.NewReader(files[name])))
 	}
-	must(w.Commit(t.Context(), func(*Reader) (outfile.Verdict, error) { return outfile.Verdict{}, nil }))
+	must(w.Commit(t.Context(), func(*Reader) (outfile.CheckResult, error) { return outfile.CheckResult{}, nil }))
 	return path
 }
 

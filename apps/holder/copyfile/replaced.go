@@ -28,14 +28,14 @@ func (r *Reader) ReplacedFiles(older *Reader, deleted func(*Strand, File) bool) 
 		last.Files = append(last.Files, f)
 		return true
 	})
-	if rest != (Difference{}) {
+	if rest != (MissingData{}) {
 		return nil
 	}
 	return some
 }
 
-// SaveReplaced writes the given files of r to a separate, verified archive next to path, and returns its name.
-func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) (string, error) {
+// ArchiveReplacedFiles writes the given files of r to a separate, verified archive next to path, and returns its name.
+func (r *Reader) ArchiveReplacedFiles(ctx context.Context, path string, some []*Strand) (string, error) {
 	w, err := Create(strings.TrimSuffix(path, filepath.Ext(path))+".replaced.zip", r.Passport, r.Made)
 	if err != nil {
 		return "", err
@@ -65,7 +65,7 @@ func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) 
 		}
 	}
 
-	return w.Commit(ctx, func(*Reader) (outfile.Verdict, error) {
-		return outfile.Verdict{Existing: outfile.KeepBoth, Time: r.Made}, nil
+	return w.Commit(ctx, func(*Reader) (outfile.CheckResult, error) {
+		return outfile.CheckResult{Existing: outfile.KeepBoth, Time: r.Made}, nil
 	})
 }

@@ -113,19 +113,19 @@ func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 
 // Commit finishes the copy, and verifies it by reading it back. It then calls decide, which chooses what happens to an
 // existing file with the same name. The result is that of outfile.Draft.Commit.
-func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdict, error)) (dated string, _ error) {
+func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.CheckResult, error)) (dated string, _ error) {
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
 		return "", err
 	}
 
-	return w.file.Commit(func(path string) (outfile.Verdict, error) {
+	return w.file.Commit(func(path string) (outfile.CheckResult, error) {
 		r, err := Open(path)
 		if err == nil {
 			defer r.Close()
 			err = r.verify(ctx)
 		}
 		if err != nil {
-			return outfile.Verdict{}, fmt.Errorf("the copy failed verification after it was written: %w", err)
+			return outfile.CheckResult{}, fmt.Errorf("the copy failed verification after it was written: %w", err)
 		}
 
 		r.Index = w.Index // restores the fields that are not written to the file, such as Lossy

@@ -10,9 +10,9 @@ import (
 
 const day = 24 * 3600 // seconds
 
-// Owed returns the amount that a grant has earned, rounded to as many decimal places as the promised amount has, but at
+// AmountOwed returns the amount that a grant has earned, rounded to as many decimal places as the promised amount has, but at
 // least two.
-func Owed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
+func AmountOwed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	end, accesses := used(g, receipts, now)
 	amount, _ := new(big.Rat).SetString(g.Consideration.Amount) // grant.Parse has checked it
 	digits, _ := amount.FloatPrec()

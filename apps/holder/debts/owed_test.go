@@ -34,7 +34,7 @@ func TestOwedAmountFollowsPaymentTerms(t *testing.T) {
 	} {
 		g := grant.Content{Exp: 90 * day, Replaces: test.replaces}
 		g.Consideration = &grant.Consideration{Kind: "money", Amount: test.amount, Per: test.per}
-		if got := Owed(&g, test.receipts, time.Unix(test.today*day, 0)); got != test.want {
+		if got := AmountOwed(&g, test.receipts, time.Unix(test.today*day, 0)); got != test.want {
 			t.Errorf("%s per %s, on day %d: got %s, want %s", test.amount, test.per, test.today, got, test.want)
 		}
 	}

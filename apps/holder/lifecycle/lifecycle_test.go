@@ -39,7 +39,7 @@ type vectors struct {
 			Status  string
 			Content object
 		}
-		Step   Step
+		Step   ReplacementStep
 		Next   grant.Name
 		Strays []grant.Name
 	}
@@ -102,7 +102,7 @@ func TestEvaluateGrantStatus(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {
 		in := decodePatched[facts](t, all.Facts, v.Facts)
-		f := Facts{
+		f := GrantFacts{
 			Now:      time.Unix(in.Now, 0),
 			Held:     in.Held,
 			End:      in.End,
@@ -137,20 +137,20 @@ func TestSuccessorExpiry(t *testing.T) {
 	}
 }
 
-// While a grant is being replaced, NextStep chooses the next action from the grant's ending receipt, if any, and its existing
+// While a grant is being replaced, NextReplacementStep chooses the next action from the grant's ending receipt, if any, and its existing
 // successors.
-func TestNextStepAndStraySuccessors(t *testing.T) {
+func TestNextStepOfGrantReplacement(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Successions {
 		var successors []Successor
 		for _, s := range v.Successors {
 			successors = append(successors, Successor{s.Name, decodePatched[grant.Content](t, all.Successor, s.Content), s.Status})
 		}
-		step, next := NextStep(v.End, decodePatched[grant.Content](t, all.Successor, nil), successors)
+		step, next := NextReplacementStep(v.End, decodePatched[grant.Content](t, all.Successor, nil), successors)
 		if step != v.Step || next != v.Next {
 			t.Errorf("%s: Next = %s, %q; want %s, %q", v.Name, step, next, v.Step, v.Next)
 		}
-		if strays := StraySuccessors(v.End, successors); !slices.Equal(strays, v.Strays) {
+		if strays := SuccessorsToRevoke(v.End, successors); !slices.Equal(strays, v.Strays) {
 			t.Errorf("%s: Strays = %v, want %v", v.Name, strays, v.Strays)
 		}
 	}

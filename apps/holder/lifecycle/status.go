@@ -23,8 +23,8 @@ const (
 	Unconfirmed = "unconfirmed" // the vault lists the grant as ended, but provides no receipt
 )
 
-// Facts holds the inputs of Evaluate, other than the grant itself.
-type Facts struct {
+// GrantFacts holds the inputs of Evaluate, other than the grant itself.
+type GrantFacts struct {
 	Now     time.Time
 	Held    string      // the unsigned status that the grant's vault reports, or Unknown or Missing
 	End     grant.Event // the event in the verified receipt that ended the grant; empty if there is none
@@ -51,7 +51,7 @@ func IsFinal(status string) bool {
 }
 
 // Evaluate returns a grant's status. It reports an unexpired grant as ended by its vault only if there is a signed receipt.
-func Evaluate(g *grant.Content, f Facts) GrantStatus {
+func Evaluate(g *grant.Content, f GrantFacts) GrantStatus {
 	s := GrantStatus{Status: status(g, f)}
 	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
 	s.Disputed = f.End != "" && f.Now.Unix() < g.Exp && listed
@@ -63,7 +63,7 @@ func Evaluate(g *grant.Content, f Facts) GrantStatus {
 
 // status checks the evidence from strongest to weakest, so that a vault's unsigned claim never makes a grant look
 // ended.
-func status(g *grant.Content, f Facts) string {
+func status(g *grant.Content, f GrantFacts) string {
 	vaultClaimsEnd := !slices.Contains([]string{vault.Live, string(grant.Paused), Missing, Unknown}, f.Held)
 	isSigner := func(k registry.Key) bool { return k.Key == f.Key }
 
@@ -90,7 +90,7 @@ func status(g *grant.Content, f Facts) string {
 
 // atGate applies the gate's own rule, grant.Check. A grant is live if it allows access to at least one of its strands.
 // A provider or company without a proof is assumed to be accredited, because the gate may have a proof.
-func atGate(g grant.Content, f Facts) string {
+func atGate(g grant.Content, f GrantFacts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},
 			OrgStatus: registry.OrgActive}}

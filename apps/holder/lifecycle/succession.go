@@ -23,22 +23,22 @@ type Successor struct {
 	Status  string // as returned by Evaluate
 }
 
-// Step is the next action in replacing a grant.
-type Step string
+// ReplacementStep is the next action in replacing a grant.
+type ReplacementStep string
 
 // The steps of replacing a grant. The successor is deposited first, so that the company always has a grant. If several devices
 // race, the old grant's gate decides: the first ending receipt that it signs wins.
 const (
-	Deposit Step = "deposit" // sign the successor, and deposit it
-	Replace Step = "replace" // mark the old grant as replaced by the successor that NextStep returns
-	Done    Step = "done"    // the successor that NextStep returns is in force
-	Stop    Step = "stop"    // the holder made a conflicting change on another device: revoke the old grant, unless it has ended
+	Deposit ReplacementStep = "deposit" // sign the successor, and deposit it
+	Replace ReplacementStep = "replace" // mark the old grant as replaced by the successor that NextReplacementStep returns
+	Done    ReplacementStep = "done"    // the successor that NextReplacementStep returns is in force
+	Stop    ReplacementStep = "stop"    // the holder made a conflicting change on another device: revoke the old grant, unless it has ended
 )
 
-// NextStep returns the next step in replacing a grant with a successor whose content is want. end is the receipt that ended the
+// NextReplacementStep returns the next step in replacing a grant with a successor whose content is want. end is the receipt that ended the
 // old grant, or nil. successors lists the successors that already exist, from an interrupted attempt or another device. After
-// Done or Stop, revoke the grants that StraySuccessors returns.
-func NextStep(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (Step, grant.Name) {
+// Done or Stop, revoke the grants that SuccessorsToRevoke returns.
+func NextReplacementStep(end *grant.ReceiptContent, want *grant.Content, successors []Successor) (ReplacementStep, grant.Name) {
 	if end != nil {
 		if slices.ContainsFunc(successors, func(s Successor) bool { return s.Name == end.Successor && s.is(want) }) {
 			return Done, end.Successor
@@ -66,9 +66,9 @@ func (s Successor) is(want *grant.Content) bool {
 	return sameAccess && sameLife
 }
 
-// StraySuccessors returns the successors that the old grant's ending receipt does not name. The caller must revoke them and their
+// SuccessorsToRevoke returns the successors that the old grant's ending receipt does not name. The caller must revoke them and their
 // own successors, or access would continue after the revocation. The result is nil if the old grant has not ended.
-func StraySuccessors(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
+func SuccessorsToRevoke(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
 		mayLiveOn := !IsFinal(s.Status) || s.Status == string(grant.Replaced)
 		if end != nil && s.Name != end.Successor && mayLiveOn {

@@ -121,7 +121,7 @@ var (
 // Parse parses a saved, typed or scanned sheet. It does not verify the words' checksum, which Key does. The error's
 // kind is Invalid.
 func Parse(text []byte) (Sheet, error) {
-	plain, err := input.Text(text, "the sheet")
+	plain, err := input.DecodeText(text, "the sheet")
 	if err != nil {
 		return Sheet{}, invalid("%v", err)
 	}
@@ -246,9 +246,9 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 		invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport))
 }
 
-// UnlistedKey is like Key, but does not require that the passport lists the key. It verifies only the BIP-39 checksum. The
+// KeyWithoutPassportCheck is like Key, but does not require that the passport lists the key. It verifies only the BIP-39 checksum. The
 // error's kind is Invalid.
-func (s Sheet) UnlistedKey() (jws.PrivateKey, error) {
+func (s Sheet) KeyWithoutPassportCheck() (jws.PrivateKey, error) {
 	key, err := keyOf(s.Words)
 	if err != nil {
 		return key, invalid("a word is wrong, or the words are out of order: compare each with the sheet")

@@ -96,7 +96,7 @@ func TestParseAcceptsCommonEncodingsAndLayouts(t *testing.T) {
 }
 
 // The error says which word is wrong, but reveals no correct word. The printed sheet numbers its words, as in " 3 thank".
-func TestInvalidSheetErrorNamesTheMistake(t *testing.T) {
+func TestErrorForInvalidSheetExplainsMistake(t *testing.T) {
 	t.Parallel()
 	text := exampleText(t)
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(text) }

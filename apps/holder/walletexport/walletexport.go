@@ -60,7 +60,7 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 			return err
 		case name == "resolver" && e.IsDir():
 			return fs.SkipDir
-		case hostfs.IsMetadata(e):
+		case hostfs.IsOSMetadataFile(e):
 			return nil
 		case e.IsDir() || name == markerFile || strings.HasPrefix(e.Name(), ".new-"):
 			return nil

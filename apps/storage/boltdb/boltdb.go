@@ -191,5 +191,5 @@ func (s *Store) Close() error {
 	return s.db.Close()
 }
 
-// Exclusive implements storage.Exclusive: Open locks the file.
+// Exclusive implements storage.SingleProcessStore: Open locks the file.
 func (*Store) Exclusive() {}

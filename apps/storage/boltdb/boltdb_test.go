@@ -29,7 +29,7 @@ func open(t testing.TB, dir string) *Store {
 
 // TestStoreSatisfiesRowsContract runs the checks that every implementation of storage.Rows must pass.
 func TestStoreSatisfiesRowsContract(t *testing.T) {
-	storagetest.RunRowsContract(t, func(t *testing.T) (a, b storage.Rows) {
+	storagetest.RunRowsConformanceTests(t, func(t *testing.T) (a, b storage.Rows) {
 		s := open(t, t.TempDir())
 		return s, s
 	})

@@ -21,7 +21,7 @@ import (
 // On a full disk, writes fail with ErrFull and leave nothing behind. The filler of 17 MiB is larger than the test's
 // disk.
 func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
-	dir := storagetest.SmallDisk(t)
+	dir := storagetest.MountSmallDisk(t)
 	s := open(t, dir)
 	filler := filepath.Join(dir, "filler")
 	must(t, storagetest.Put(t.Context(), s, "kept", "1"))
@@ -57,7 +57,7 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 
 // The free pages are scattered, so writing the freelist would require growing the file. The commits must succeed by omitting it.
 func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
-	dir := storagetest.SmallDisk(t)
+	dir := storagetest.MountSmallDisk(t)
 	s := open(t, dir)
 	const leaves = 2400
 	const rowsPerLeaf = 2

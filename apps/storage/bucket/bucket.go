@@ -101,7 +101,7 @@ func asStorageError(err error) error {
 
 // Open sends the GET request for the blob, so reading it from the start needs no further request.
 func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error) {
-	if err := storage.CheckName(name); err != nil {
+	if err := storage.CheckBlobName(name); err != nil {
 		return nil, err
 	}
 
@@ -123,7 +123,7 @@ func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error
 
 // Delete removes the object. If the bucket has versioning, the content remains as a noncurrent version.
 func (s *Store) Delete(ctx context.Context, name string) error {
-	if err := storage.CheckName(name); err != nil {
+	if err := storage.CheckBlobName(name); err != nil {
 		return err
 	}
 
@@ -147,7 +147,7 @@ func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, pos
 		if object.Err != nil {
 			return wrapError("list", "names", object.Err)
 		}
-		if name := strings.TrimPrefix(object.Key, prefix); storage.CheckName(name) == nil {
+		if name := strings.TrimPrefix(object.Key, prefix); storage.CheckBlobName(name) == nil {
 			if err := fn(name, name); err != nil {
 				return err
 			}

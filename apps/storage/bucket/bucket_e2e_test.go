@@ -17,13 +17,13 @@ import (
 
 // TestStoreOnRealS3Server tests the store against a real S3 server.
 func TestStoreOnRealS3Server(t *testing.T) {
-	o := Options{Endpoint: storagetest.S3(t)}
+	o := Options{Endpoint: storagetest.StartS3(t)}
 	s, err := Open(t.Context(), "s3://vault/some/prefix/", o)
 	must(t, err)
 	defer s.Close()
 
 	t.Run("contract", func(t *testing.T) {
-		storagetest.RunBlobsContract(t, s, partSize)
+		storagetest.RunBlobsConformanceTests(t, s, partSize)
 		left, err := s.client.ListMultipartUploads(t.Context(), "vault", "", "", "", "", 10)
 		if err != nil || len(left.Uploads) > 0 {
 			t.Errorf("unfinished multipart uploads: got %v, %v; want none", left.Uploads, err)
@@ -35,7 +35,7 @@ func TestStoreOnRealS3Server(t *testing.T) {
 		busy := *s
 		busy.memory = nil
 		busy.tempDir = t.TempDir()
-		storagetest.RunBlobsContract(t, &busy, partSize)
+		storagetest.RunBlobsConformanceTests(t, &busy, partSize)
 	})
 
 	t.Run("versioning", func(t *testing.T) {

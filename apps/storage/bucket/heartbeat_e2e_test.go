@@ -13,7 +13,7 @@ import (
 
 // openWithPolicy opens the bucket with temporary credentials of the test's MinIO server, limited by a policy's statements.
 func openWithPolicy(t *testing.T, endpoint, statements string) *Store {
-	storagetest.LimitCredentials(t, endpoint, statements)
+	storagetest.UseRestrictedS3Credentials(t, endpoint, statements)
 	s, err := Open(t.Context(), "s3://vault/files", Options{Endpoint: endpoint, Region: "us-east-1"})
 	must(t, err)
 	t.Cleanup(func() { s.Close() })

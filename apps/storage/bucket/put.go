@@ -28,7 +28,7 @@ const (
 // Put uploads the blob with checksums, as a multipart upload if it is large. It splits the parts itself, because the S3
 // client allocates a large buffer for each upload, and rejects an unknown size at Google Cloud Storage.
 func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
-	if err := storage.CheckName(name); err != nil {
+	if err := storage.CheckBlobName(name); err != nil {
 		return err
 	}
 	return s.put(ctx, name, r)

@@ -182,7 +182,7 @@ func (s *Store) ID(ctx context.Context) (string, error) {
 
 // Put writes the blob to uploads/, and renames it to its final path once it is on disk.
 func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
-	if err := storage.CheckName(name); err != nil {
+	if err := storage.CheckBlobName(name); err != nil {
 		return err
 	}
 
@@ -249,7 +249,7 @@ func fill(ctx context.Context, f *os.File, r io.Reader) error {
 
 // Open returns an *os.File, so that net/http can use sendfile.
 func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) {
-	if err := storage.CheckName(name); err != nil {
+	if err := storage.CheckBlobName(name); err != nil {
 		return nil, err
 	}
 
@@ -265,7 +265,7 @@ func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) 
 
 // Delete removes the blob permanently. Readers that have it open can continue.
 func (s *Store) Delete(_ context.Context, name string) error {
-	if err := storage.CheckName(name); err != nil {
+	if err := storage.CheckBlobName(name); err != nil {
 		return err
 	}
 
@@ -307,7 +307,7 @@ func (s *Store) listFolder(ctx context.Context, first string, fn func(name strin
 			return fmt.Errorf("list blobs: %w", err)
 		}
 		for _, name := range names {
-			if storage.CheckName(name) != nil || name[:1] != first {
+			if storage.CheckBlobName(name) != nil || name[:1] != first {
 				continue
 			}
 			if err := fn(name); err != nil {

@@ -22,7 +22,7 @@ func open(t testing.TB, dir string) *Store {
 
 // TestStoreSatisfiesBlobsContract runs the checks that every implementation of storage.Blobs must pass.
 func TestStoreSatisfiesBlobsContract(t *testing.T) {
-	storagetest.RunBlobsContract(t, open(t, t.TempDir()), 256<<10)
+	storagetest.RunBlobsConformanceTests(t, open(t, t.TempDir()), 256<<10)
 }
 
 func TestOpenReturnsOSFileForSendfile(t *testing.T) {

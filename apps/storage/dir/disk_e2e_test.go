@@ -15,7 +15,7 @@ import (
 
 // An upload that does not fit fails with ErrFull, and leaves no temporary file.
 func TestUploadOnFullDiskFailsWithErrFull(t *testing.T) {
-	dir := storagetest.SmallDisk(t) // less than 17 MiB
+	dir := storagetest.MountSmallDisk(t) // less than 17 MiB
 	s := open(t, dir)
 	filler := filepath.Join(dir, "filler")
 	put := func(size int) error {

@@ -113,7 +113,7 @@ func checkSilentConnections(t *testing.T, url string) {
 // When a standby replaces the primary, the store finds it and increases its generation, both directly and through PgBouncer.
 // While no writable server exists, the store returns ErrUnavailable.
 func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
-	pair := storagetest.PostgresPair(t)
+	pair := storagetest.StartPrimaryAndStandby(t)
 	address := newRelay(t, pair.Primary.URL())
 	direct := open(t, pair.URL)
 	pooled := open(t, storagetest.PgBouncer(t, address.url))
@@ -147,7 +147,7 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 
 	// Check warns if a synchronous standby is required but none is connected.
 	storagetest.SetParameter(t, pair.Primary.URL(), "synchronous_standby_names", "*")
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		warnings, err := plain.Check(t.Context())
 		if len(warnings) != 1 || !strings.Contains(warnings[0], "none is connected") {
 			return fmt.Errorf("Check = %q, %v; want a warning that no standby is connected", warnings, err)
@@ -165,7 +165,7 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	// The connection to the pooler stays open while the server behind it changes.
 	address.routeTo(t, pair.Standby.URL())
 	pair.Primary.Crash()
-	testkit.Until(t, func() error { return get(t, pooled, "kept") })
+	testkit.RetryUntilOK(t, func() error { return get(t, pooled, "kept") })
 
 	// Both stores report a new generation, which tells the gate to check for lost writes.
 	for s, before := range generations {

@@ -25,7 +25,7 @@ func TestStoreOnRealPostgres(t *testing.T) {
 	t.Run("contract", func(t *testing.T) {
 		// Defaults that an operator may have chosen, and that the store must not depend on.
 		url := database(t) + "&default_transaction_isolation=serializable&synchronous_commit=off"
-		storagetest.RunRowsContract(t, func(t *testing.T) (a, b storage.Rows) {
+		storagetest.RunRowsConformanceTests(t, func(t *testing.T) (a, b storage.Rows) {
 			must(t, storagetest.ExecSQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
 			return open(t, url), open(t, url)
 		})
@@ -41,7 +41,7 @@ func TestStoreOnRealPostgres(t *testing.T) {
 
 	t.Run("contract behind PgBouncer", func(t *testing.T) {
 		url := storagetest.PgBouncer(t, database(t))
-		storagetest.RunRowsContract(t, func(t *testing.T) (a, b storage.Rows) {
+		storagetest.RunRowsConformanceTests(t, func(t *testing.T) (a, b storage.Rows) {
 			must(t, storagetest.ExecSQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))
 			return open(t, url), open(t, url)
 		})

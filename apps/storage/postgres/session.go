@@ -119,7 +119,7 @@ func endOf(prefix string) []byte {
 			return end
 		}
 	}
-	return bytes.Repeat([]byte{0xff}, storage.MaxKey+1)
+	return bytes.Repeat([]byte{0xff}, storage.MaxKeyLength+1)
 }
 
 // Lock takes an advisory lock on 64 bits of the name's hash. A collision only makes two transactions wait for each other.

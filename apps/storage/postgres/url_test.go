@@ -88,7 +88,7 @@ func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 }
 
 // Without sslrootcert, pgx checks the host name even with sslmode=verify-ca.
-func TestHostNameMismatchErrorSuggestsSSLRootCert(t *testing.T) {
+func TestWrongHostNameErrorSuggestsRootCertificate(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.crt")
 	pemtest.WriteCertificate(t, file, file+".key", 1)
 	pair, err := tls.LoadX509KeyPair(file, file+".key")

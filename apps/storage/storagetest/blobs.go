@@ -16,8 +16,8 @@ import (
 // NewBlobName returns a random, valid blob name.
 func NewBlobName() string { return strings.ToLower(rand.Text())[:26] }
 
-// RunBlobsContract runs the conformance tests for storage.Blobs. part is the number of bytes that the store writes at once.
-func RunBlobsContract(t *testing.T, blobs storage.Blobs, part int) {
+// RunBlobsConformanceTests runs the conformance tests for storage.Blobs. part is the number of bytes that the store writes at once.
+func RunBlobsConformanceTests(t *testing.T, blobs storage.Blobs, part int) {
 	content := make([]byte, 2*part+3)
 	rand.Read(content)
 

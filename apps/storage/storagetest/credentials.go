@@ -8,9 +8,9 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// LimitCredentials gets temporary credentials from the test's MinIO server, and sets them in the environment. statements is a
+// UseRestrictedS3Credentials gets temporary credentials from the test's MinIO server, and sets them in the environment. statements is a
 // comma-separated list of IAM policy statements that restricts them.
-func LimitCredentials(t testing.TB, endpoint, statements string) {
+func UseRestrictedS3Credentials(t testing.TB, endpoint, statements string) {
 	t.Helper()
 	role, err := credentials.NewSTSAssumeRole(endpoint, credentials.STSAssumeRoleOptions{
 		AccessKey: "gate", SecretKey: Password,

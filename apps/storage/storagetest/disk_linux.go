@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// SmallDisk returns a directory on a 16 MiB tmpfs. Only the calling goroutine can see that file system, because it is mounted in
+// MountSmallDisk returns a directory on a 16 MiB tmpfs. Only the calling goroutine can see that file system, because it is mounted in
 // a private mount namespace of the goroutine's thread.
-func SmallDisk(t testing.TB) string {
+func MountSmallDisk(t testing.TB) string {
 	t.Helper()
 	testkit.NeedRoot(t)
 	dir := t.TempDir()

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// Proxy is a reverse proxy in front of an S3 server. It injects faults, to imitate other S3 services. It is safe for concurrent
+// S3FaultProxy is a reverse proxy in front of an S3 server. It injects faults, to imitate other S3 services. It is safe for concurrent
 // use.
-type Proxy struct {
+type S3FaultProxy struct {
 	URL   string
 	fault atomic.Pointer[Fault]
 }
@@ -20,13 +20,13 @@ type Proxy struct {
 // Fault handles a request in place of the S3 server. It may call next to forward the request to the server.
 type Fault func(w http.ResponseWriter, r *http.Request, next http.Handler)
 
-// NewProxy starts a proxy for the S3 server at endpoint, initially without a fault.
-func NewProxy(t testing.TB, endpoint string) *Proxy {
+// NewS3FaultProxy starts a proxy for the S3 server at endpoint, initially without a fault.
+func NewS3FaultProxy(t testing.TB, endpoint string) *S3FaultProxy {
 	target, err := url.Parse(endpoint)
 	Must(t, err)
 	next := httputil.NewSingleHostReverseProxy(target)
 
-	p := new(Proxy)
+	p := new(S3FaultProxy)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if fault := p.fault.Load(); fault != nil {
 			(*fault)(w, r, next)
@@ -41,10 +41,10 @@ func NewProxy(t testing.TB, endpoint string) *Proxy {
 }
 
 // Inject replaces the proxy's fault.
-func (p *Proxy) Inject(fault Fault) { p.fault.Store(&fault) }
+func (p *S3FaultProxy) Inject(fault Fault) { p.fault.Store(&fault) }
 
 // ClearFault makes the proxy forward all requests unchanged again.
-func (p *Proxy) ClearFault() { p.fault.Store(nil) }
+func (p *S3FaultProxy) ClearFault() { p.fault.Store(nil) }
 
 // WriteS3Error writes an error response in S3's XML format.
 func WriteS3Error(w http.ResponseWriter, status int, code, message string) {

@@ -62,7 +62,7 @@ func newServer(t testing.TB) *PostgresServer {
 		initdb = found[len(found)-1]
 		err = nil
 	}
-	testkit.NeedTool(t, "PostgreSQL", err)
+	testkit.FailIfToolMissing(t, "PostgreSQL", err)
 	return &PostgresServer{programs: filepath.Dir(initdb), dir: sharedDir(t), port: testkit.FreePort(t)}
 }
 
@@ -95,8 +95,8 @@ func (s *PostgresServer) start(t testing.TB) {
 	s.process = start(t, cmd, os.Interrupt, func(ctx context.Context) error { return ExecSQL(ctx, s.URL(), "select 1") })
 }
 
-// Pair is a PostgreSQL primary with an asynchronous standby.
-type Pair struct {
+// PrimaryAndStandby is a PostgreSQL primary with an asynchronous standby.
+type PrimaryAndStandby struct {
 	Primary, Standby *PostgresServer
 	// URL names both servers, so a client finds whichever is the primary.
 	URL string
@@ -104,24 +104,24 @@ type Pair struct {
 	failedOver bool
 }
 
-// PostgresPair starts a primary and a standby for the rest of the test.
-func PostgresPair(t testing.TB) *Pair {
+// StartPrimaryAndStandby starts a primary and a standby for the rest of the test.
+func StartPrimaryAndStandby(t testing.TB) *PrimaryAndStandby {
 	t.Helper()
-	p := &Pair{Primary: newPrimary(t), Standby: newServer(t)}
+	p := &PrimaryAndStandby{Primary: newPrimary(t), Standby: newServer(t)}
 	p.URL = postgresURL("postgres", p.Primary.port, p.Standby.port)
 	p.startStandby(t)
 	return p
 }
 
-func (p *Pair) startStandby(t testing.TB) {
+func (p *PrimaryAndStandby) startStandby(t testing.TB) {
 	t.Helper()
 	p.Standby.run(t, "pg_basebackup", "-D", "data", "-d", p.Primary.URL(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
 	p.Standby.start(t)
 	p.WaitForStandby(t)
 }
 
-// Rejoin rebuilds the old primary as a standby of the new primary. It does nothing unless Failover was called.
-func (p *Pair) Rejoin(t testing.TB) {
+// RebuildOldPrimary rebuilds the old primary as a standby of the new primary. It does nothing unless Failover was called.
+func (p *PrimaryAndStandby) RebuildOldPrimary(t testing.TB) {
 	t.Helper()
 	if !p.failedOver {
 		return
@@ -133,7 +133,7 @@ func (p *Pair) Rejoin(t testing.TB) {
 
 // WaitForStandby waits until the standby has replayed everything that the primary has committed. Do not call it after
 // StopReplication.
-func (p *Pair) WaitForStandby(t testing.TB) {
+func (p *PrimaryAndStandby) WaitForStandby(t testing.TB) {
 	t.Helper()
 	var position string
 	Must(t, query(t.Context(), p.Primary.URL(), "select pg_current_wal_flush_lsn()::text", &position))
@@ -142,7 +142,7 @@ func (p *Pair) WaitForStandby(t testing.TB) {
 }
 
 // StopReplication waits for the standby to catch up, and then disconnects it, so that it misses all later commits.
-func (p *Pair) StopReplication(t testing.TB) {
+func (p *PrimaryAndStandby) StopReplication(t testing.TB) {
 	t.Helper()
 	p.WaitForStandby(t)
 	SetParameter(t, p.Standby.URL(), "primary_conninfo", "")
@@ -150,14 +150,14 @@ func (p *Pair) StopReplication(t testing.TB) {
 }
 
 // Promote promotes the standby to a primary. It does not stop the old primary.
-func (p *Pair) Promote(t testing.TB) {
+func (p *PrimaryAndStandby) Promote(t testing.TB) {
 	t.Helper()
 	Must(t, ExecSQL(t.Context(), p.Standby.URL(), "select pg_promote(false)"))
 	AwaitSQLCondition(t, p.Standby.URL(), "not pg_is_in_recovery()")
 }
 
 // Failover crashes the primary, and promotes the standby.
-func (p *Pair) Failover(t testing.TB) {
+func (p *PrimaryAndStandby) Failover(t testing.TB) {
 	t.Helper()
 	p.Primary.Crash()
 	p.Promote(t)
@@ -186,7 +186,7 @@ server_round_robin = 1
 server_login_retry = 0
 `), 0o644))
 
-	cmd := exec.Command(testkit.Tool(t, "pgbouncer"), "ini")
+	cmd := exec.Command(testkit.ToolPath(t, "pgbouncer"), "ini")
 	cmd.Dir = dir
 	url = postgresURL("gate", port)
 	Must(t, dropRoot(cmd))

@@ -17,7 +17,7 @@ import (
 // listen on address. It returns the path of the error log.
 func NginxProxy(t testing.TB, address, directives string) (log string) {
 	t.Helper()
-	program := testkit.Tool(t, "nginx")
+	program := testkit.ToolPath(t, "nginx")
 	dir := t.TempDir()
 	Must(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`daemon off; master_process off; pid pid;
 		error_log errors; events {}

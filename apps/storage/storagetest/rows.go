@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// RunRowsContract runs the conformance tests for storage.Rows. open returns two handles to one empty store, as two gates would
+// RunRowsConformanceTests runs the conformance tests for storage.Rows. open returns two handles to one empty store, as two gates would
 // have. If the store cannot be shared, open returns the same handle twice.
-func RunRowsContract(t *testing.T, open func(*testing.T) (a, b storage.Rows)) {
+func RunRowsConformanceTests(t *testing.T, open func(*testing.T) (a, b storage.Rows)) {
 	for name, test := range map[string]func(*testing.T, storage.Rows, storage.Rows){
 		"agrees with a map": agreesWithMap, "limits": limits, "long scan": longScan, "lock": lock,
 		"panic": survivesPanic, "snapshot": snapshot, "ended context": endedContext,
@@ -135,7 +135,7 @@ func compare(t *testing.T, rng *rand.Rand, r storage.Reader, model map[string]st
 }
 
 func limits(t *testing.T, a, b storage.Rows) {
-	longest := make([]byte, storage.MaxKey)
+	longest := make([]byte, storage.MaxKeyLength)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(longest) // random, so that no store can compress it
 	large := strings.Repeat(string(longest), 128)
 	Must(t, Put(t.Context(), a, string(longest), large))

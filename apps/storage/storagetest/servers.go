@@ -25,11 +25,11 @@ import (
 // Password is the PostgreSQL user's password, and the S3 server's secret key.
 const Password = "only-for-this-test"
 
-// S3 starts SeaweedFS on loopback for the rest of the test, with the empty bucket "vault", and returns its URL. It
+// StartS3 starts SeaweedFS on loopback for the rest of the test, with the empty bucket "vault", and returns its URL. It
 // sets the credentials in the environment, so the test cannot be parallel.
-func S3(t testing.TB) (endpoint string) {
+func StartS3(t testing.TB) (endpoint string) {
 	t.Helper()
-	weed := testkit.Tool(t, "weed")
+	weed := testkit.ToolPath(t, "weed")
 	dir := t.TempDir()
 	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + Password + `"}],
 		"actions":["Admin","Read","Write","List"]}]}`
@@ -57,7 +57,7 @@ func S3(t testing.TB) (endpoint string) {
 func MinIO(t testing.TB) (endpoint string) {
 	t.Helper()
 	host := "127.0.0.1:" + testkit.FreePort(t)
-	cmd := exec.Command(testkit.Tool(t, "minio"), "server", "--quiet", "--certs-dir", "certs", "--address", host, "objects")
+	cmd := exec.Command(testkit.ToolPath(t, "minio"), "server", "--quiet", "--certs-dir", "certs", "--address", host, "objects")
 	cmd.Dir = t.TempDir()
 	cmd.Env = []string{"HOME=" + cmd.Dir, "MINIO_ROOT_USER=gate", "MINIO_ROOT_PASSWORD=" + Password,
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off"}
@@ -85,9 +85,9 @@ func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
 	return "http://" + host
 }
 
-// Solid starts the Community Solid Server on loopback for the rest of the test, with file-based storage. It returns the URL of
+// StartSolidServer starts the Community Solid Server on loopback for the rest of the test, with file-based storage. It returns the URL of
 // the root container, which anybody may write to.
-func Solid(t testing.TB) (base string) {
+func StartSolidServer(t testing.TB) (base string) {
 	t.Helper()
 	const program = "apps/storage/storagetest/solid/node_modules/@solid/community-server/bin/server.js"
 	root := proc.Output(t, exec.Command("go", "list", "-m", "-f", "{{.Dir}}"))
@@ -104,12 +104,12 @@ func Solid(t testing.TB) (base string) {
 	base = "http://" + front.Addr().String() + "/"
 	forward(t, front, socket)
 
-	cmd := exec.Command(testkit.Tool(t, "node"), server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
+	cmd := exec.Command(testkit.ToolPath(t, "node"), server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
 		"--config", "@css:config/file-root.json", "--rootFilePath", "files")
 	cmd.Dir = filepath.Dir(socket)
 	proc.Start(t, cmd)
 	// On a busy machine, the server needs longer to start than the timeout of Process.Await allows.
-	testkit.Within(t, 4*testkit.WaitTimeout, func() error { return answers(http.MethodHead, base)(t.Context()) })
+	testkit.RetryWithin(t, 4*testkit.WaitTimeout, func() error { return answers(http.MethodHead, base)(t.Context()) })
 	return base
 }
 

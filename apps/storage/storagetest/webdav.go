@@ -102,7 +102,7 @@ func newDAV(t testing.TB, needed ...string) *dav {
 	d := &dav{t: t}
 	for _, path := range needed {
 		_, err := os.Stat(path)
-		testkit.NeedTool(t, path, err)
+		testkit.FailIfToolMissing(t, path, err)
 	}
 
 	dir := sharedDir(t)
@@ -126,7 +126,7 @@ func (d *dav) file(name, text string) string {
 
 func (d *dav) command(name string, args ...string) *exec.Cmd {
 	d.t.Helper()
-	cmd := exec.Command(testkit.Tool(d.t, name), args...)
+	cmd := exec.Command(testkit.ToolPath(d.t, name), args...)
 	cmd.Dir = d.dir
 	cmd.Env = []string{"HOME=" + d.dir, "TMPDIR=" + d.dir}
 	Must(d.t, dropRoot(cmd))

@@ -39,7 +39,7 @@ func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	for _, flag := range flags {
 		name, value, _ := strings.Cut(flag, "=")
 		f.Lookup(name).Changed = true
-		if err := program.Set(f.Lookup(name), value); err != nil {
+		if err := program.SetFlag(f.Lookup(name), value); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -57,7 +57,7 @@ func TestLinkFlagKeepsTrailingClaimOptional(t *testing.T) {
 	}
 }
 
-func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
+func TestRequestValidatesCurrencyAndParsesDiscount(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{"EUR": "!WARNING", "CHF": "!WARNING", "EUO": "did you mean EUR?"} {
 		// The empty key file makes the command fail, but only after it has printed the currency warning.
@@ -99,7 +99,7 @@ func checkSettings(t *testing.T, role, own string) commandResult {
 }
 
 // An attestor accepts a dcann key or an RSA key of at least 2048 bits, in a file that only its owner can read.
-func TestAttestorRejectsWeakOrWorldReadableOIDCClientKey(t *testing.T) {
+func TestAttestorRejectsWeakOrExposedClientKey(t *testing.T) {
 	t.Parallel()
 	rsaKey := func(bits int) string {
 		der := rogue.Must(x509.MarshalPKCS8PrivateKey(rogue.Must(rsa.GenerateKey(rand.Reader, bits))))
@@ -136,7 +136,7 @@ func TestAttestorRejectsWeakOrWorldReadableOIDCClientKey(t *testing.T) {
 
 // An unknown JSON member in a coalition's questions file is reported as a typo if the file has format version 1. If it has a
 // later version, the error suggests an upgrade.
-func TestConfigCheckRejectsUnknownMemberInQuestionsFile(t *testing.T) {
+func TestQuestionsFileWithUnknownFieldIsRejected(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`{"v":1,"edge":[0]}`: `line 1: unknown member "edge"`,
@@ -160,7 +160,7 @@ func runAgainstCoalition(t *testing.T, command string, answer any) commandResult
 	return r
 }
 
-func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
+func TestCoalitionShowsMemberCountAndLastPoll(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)
 	for want, s := range map[string]coalition.Status{
@@ -175,6 +175,6 @@ func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 	// Publishing warns if fewer than 200 members were counted.
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
 		runAgainstCoalition(t, "publish",
-			coalition.CountResult{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
+			coalition.CountResult{Outcomes: map[coalition.GrantOutcome]int{coalition.Counted: members}}).expect(program.ExitOK, want)
 	}
 }

@@ -29,7 +29,7 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
 			" --data "+f.file(name))...)
 		stop = func() { connector.Stop(os.Kill) }
-		testkit.Until(t, func() error { return checkResponse("http://"+address+"/keys", `^200 .*"kid"`, 0) })
+		testkit.RetryUntilOK(t, func() error { return checkResponse("http://"+address+"/keys", `^200 .*"kid"`, 0) })
 
 		answer, err := http.Get("http://" + address + "/keys")
 		if err != nil {

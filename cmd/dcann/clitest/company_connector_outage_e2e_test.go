@@ -9,7 +9,7 @@ import (
 )
 
 // This test needs the e2e build tag, because simulating an hour with three servers takes over ten seconds.
-func TestConnectorServesReadsForOneHourOfRegistryOutage(t *testing.T) {
+func TestConnectorToleratesRegistryOutageForOneHour(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newOutageFixture(t)
 		f.down.Store(true)

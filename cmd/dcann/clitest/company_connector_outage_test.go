@@ -22,7 +22,7 @@ func (c *runningConnector) startLogin() (status int, location string) {
 	return page.StatusCode, page.Header.Get("Location")
 }
 
-func TestConnectorAllowsReadsButNotSignInsDuringRegistryOutage(t *testing.T) {
+func TestRegistryOutageBlocksConnectorSignInsButNotReads(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newOutageFixture(t)
 		f.down.Store(true)

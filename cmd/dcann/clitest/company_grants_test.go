@@ -19,7 +19,7 @@ import (
 // The test follows one grant from the company's side. The company requests the grant, reads, appends, follows a move to another
 // vault, and gives the grant up. addHolder stores "shoes" in 2026.json, and fetchArgs builds the shop's command line for a
 // subcommand of "dcann fetch".
-func TestCompanyRequestsGrantReadsAndFollowsVaultMove(t *testing.T) {
+func TestGrantLifecycleFromCompanySide(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")
@@ -152,7 +152,7 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 }
 
 // Each command must refuse to connect to a vault on loopback. The map's value is true if the error must suggest --allow-private.
-func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
+func TestErrorForPrivateAddressSuggestsAllowPrivate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))
 		defer site.Close()

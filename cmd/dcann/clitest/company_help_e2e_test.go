@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// TestCommandsInCompanyHelpWorkInNonTestCountry runs the commands that "dcann help companies" shows, in a shell. The test adds
+// TestCompanyHelpExamplesWorkInProduction runs the commands that "dcann help companies" shows, in a shell. The test adds
 // only the registry's URL, and the steps of the operator and a customer.
-func TestCommandsInCompanyHelpWorkInNonTestCountry(t *testing.T) {
+func TestCompanyHelpExamplesWorkInProduction(t *testing.T) {
 	t.Parallel()
 	if !runInNetworkNamespace(t, "127.0.0.1 localhost org.example\n") {
 		return

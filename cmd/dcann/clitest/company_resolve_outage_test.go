@@ -28,7 +28,7 @@ type outageList struct {
 // true if it has handled the request.
 func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *http.Request) bool) (l outageList) {
 	home := rogue.New()
-	foreign := rogue.NewIn("xa")
+	foreign := rogue.NewForCountry("xa")
 	for i := range 60 {
 		id := home.AddCustomer(home)
 		l.own += fmt.Sprintln(id)
@@ -79,7 +79,7 @@ func (l outageList) want(t *testing.T, list string, code, rows int, limit time.D
 }
 
 // The node never responds to request 1 or to request 3. Request 1 is the one that waits for the next checkpoint.
-func TestResolveListSurvivesLostRequest(t *testing.T) {
+func TestBulkResolveSurvivesLostRequest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for _, lost := range []int64{1, 3} {
 			l := newOutageList(t, func(n int64, _ http.ResponseWriter, r *http.Request) bool { return n == lost && neverRespond(r) })
@@ -88,7 +88,7 @@ func TestResolveListSurvivesLostRequest(t *testing.T) {
 	})
 }
 
-func TestResolveListRetriesThroughShortOutage(t *testing.T) {
+func TestBulkResolveSurvivesShortOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for _, keepGoing := range []string{"--keep-going=false", "--keep-going"} {
 			end := time.Now().Add(9 * time.Second)
@@ -104,7 +104,7 @@ func TestResolveListRetriesThroughShortOutage(t *testing.T) {
 	})
 }
 
-func TestResolveListWaitsOnlyOnceForUnreachableCountry(t *testing.T) {
+func TestBulkResolveWaitsOnlyOnceForUnreachableCountry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		l := newOutageList(t, func(int64, http.ResponseWriter, *http.Request) bool { return false })
 		l.want(t, l.mixed, program.ExitUnavailable, 60, 50*time.Second, "--keep-going", "--timeout", "5s", "--retry", "20s")

@@ -62,7 +62,7 @@ func TestUnaccreditedOrganisationIsNeverShownAsActive(t *testing.T) {
 }
 
 // Even with --unverified, "dcann resolve" must pass on a resolver's warnings: for one identifier, for several, and in CSV.
-func TestResolveUnverifiedShowsResolverWarnings(t *testing.T) {
+func TestUnverifiedLookupShowsResolverWarnings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "key.pem")

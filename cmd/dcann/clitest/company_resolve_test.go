@@ -45,9 +45,9 @@ func TestResolveAcceptsKid(t *testing.T) {
 	})
 }
 
-// TestResolveListContinuesAfterInvalidLines checks that every line of a long list gets its own numbered result, even if other
+// TestBulkResolveContinuesAfterInvalidLines checks that every line of a long list gets its own numbered result, even if other
 // lines are invalid.
-func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
+func TestBulkResolveContinuesAfterInvalidLines(t *testing.T) {
 	t.Parallel()
 	const lines = wire.MaxResolve + 2500
 
@@ -92,8 +92,8 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 	}
 }
 
-// TestResolveListSummarisesFailures checks that the final error counts the unresolved lines by reason.
-func TestResolveListSummarisesFailures(t *testing.T) {
+// TestBulkResolveSummarisesFailures checks that the final error counts the unresolved lines by reason.
+func TestBulkResolveSummarisesFailures(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		kinds []registry.Kind

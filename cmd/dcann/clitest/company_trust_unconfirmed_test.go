@@ -38,7 +38,7 @@ func describedNode(t *testing.T, description func() string, reads http.HandlerFu
 
 // The fake nodes report which log they serve, but no leader confirms it. "dcann trust" and "dcann zone entry" may print that log
 // only if no node has a pending restore. trust_after_restore.txtar tests this on a real cluster.
-func TestTrustWithoutLeaderFailsIfRestoreIsPending(t *testing.T) {
+func TestTrustCommandFailsWhileRestoreIsPending(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		response := rogue.Must(http.Get(e.urls["xa"] + wire.PathRegistry))
@@ -104,7 +104,7 @@ func TestTrustWithoutLeaderFailsIfRestoreIsPending(t *testing.T) {
 
 // "dcann trust --from FILE" queries the URL in FILE, unless --registry or DCANN_REGISTRY names another. In that case it still
 // checks the file's URL, and warns if that URL does not serve the log.
-func TestTrustFromFlagDefaultsToURLInTrustFile(t *testing.T) {
+func TestTrustCommandDefaultsToURLInTrustFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)

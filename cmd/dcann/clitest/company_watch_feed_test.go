@@ -34,7 +34,7 @@ type watchedCountry struct {
 }
 
 func newWatchedCountry(t *testing.T, code registry.Country) *watchedCountry {
-	c := &watchedCountry{Registry: rogue.NewIn(code)}
+	c := &watchedCountry{Registry: rogue.NewForCountry(code)}
 	node := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == wire.PathBundles || strings.HasPrefix(r.URL.Path, wire.PathRecords) {
 			c.lookups.Add(1)
@@ -198,7 +198,7 @@ func (s *watchScene) expectPrinted(text string, want bool) {
 	}
 }
 
-func TestWatchFollowingLogLooksUpOnlyChangedRecords(t *testing.T) {
+func TestWatchLooksUpOnlyChangedRecordsWhenFollowingLog(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 0)
 
@@ -206,7 +206,7 @@ func TestWatchFollowingLogLooksUpOnlyChangedRecords(t *testing.T) {
 		// minutes. This needs a new registry, because a registry's clock cannot go back.
 		s.home.Registry = rogue.New()
 		s.home.Skew = 2*time.Minute - 72*time.Hour
-		undoable := s.home.Create(rogue.PassportOf())
+		undoable := s.home.Create(rogue.PassportWithKeys())
 		for range 2 {
 			record := *s.home.Head(s.home.Alice).Record
 			record.Rotation = []jws.Multikey{testkit.Key().Public().Multikey(), record.Rotation[0]}
@@ -274,7 +274,7 @@ func TestWatchTableHandlesOutagesRestoresAndListEdits(t *testing.T) {
 		"a restore starts a new log": func(s *watchScene) {
 			s.home.Registry = s.home.Restore(s.home.Registry)
 			s.removeKey(s.customers[0])
-			s.home.Grow(300) // so that following the new log starts after that change, and misses it
+			s.home.AppendFillerLeaves(300) // so that following the new log starts after that change, and misses it
 			s.publish()
 			s.writeTrust()
 			s.pass(14 * time.Second)
@@ -312,7 +312,7 @@ func TestWatchTableHandlesOutagesRestoresAndListEdits(t *testing.T) {
 	}
 }
 
-func TestWatchPollsInsteadOfFollowingLogForFewCustomers(t *testing.T) {
+func TestWatchUsesPollingIfCustomersAreFew(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 10)
 		s.startTable()

@@ -80,7 +80,7 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 // "dcann watch DID" prints the same entries as a read of the whole log, but fetches only the record's entries and their
 // neighbours. That reveals the identifiers to the registry, so the command takes this shortcut only for a few identifiers and a
 // long log.
-func TestWatchOfFewRecordsDoesNotReadWholeLongLog(t *testing.T) {
+func TestWatchingFewRecordsDoesNotReadWholeLog(t *testing.T) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
 	create := func() string {

@@ -106,7 +106,7 @@ func (p *person) serveLine(format string, args ...any) (restart func()) {
 	start := func() {
 		ready := p.t.TempDir() + "/ready"
 		server = startCommand(p.t, nil, append(p.words(format, args...), "--ready-file", ready)...)
-		testkit.Until(p.t, func() error { return readJSON(ready, new(any)) })
+		testkit.RetryUntilOK(p.t, func() error { return readJSON(ready, new(any)) })
 	}
 
 	start()

@@ -91,7 +91,7 @@ func (f *gateFixture) check(err error) {
 // until repeats a step until it succeeds.
 func (f *gateFixture) until(step func() error) {
 	f.t.Helper()
-	testkit.Until(f.t, step)
+	testkit.RetryUntilOK(f.t, step)
 }
 
 // start runs the gate, and waits until it is ready.

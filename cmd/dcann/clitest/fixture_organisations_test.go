@@ -93,7 +93,7 @@ func startClerkPage(t testing.TB, registry, dir, address string, flags ...string
 	})
 	t.Cleanup(stop)
 
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		text, _ := os.ReadFile(dir + "/link.txt")
 		link = strings.TrimSpace(string(text))
 		res, err := http.Get(link + "desk.css")

@@ -117,7 +117,7 @@ func (f *writerFixture) startServers() {
 		ready := f.alice.file(name + ".ready")
 		startCommand(f.t, nil, append(f.expand(line), "--http", "127.0.0.1:0", "--registry", f.address, "--ready-file", ready,
 			"--admin", "unix:"+sockets+"/"+name)...)
-		testkit.Until(f.t, func() error { return readJSON(ready, new(any)) })
+		testkit.RetryUntilOK(f.t, func() error { return readJSON(ready, new(any)) })
 	}
 
 	for _, name := range []string{"node", "gate", "connector"} {

@@ -174,7 +174,7 @@ func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) s
 		return "" // untouched
 	case existed && content != was && !tr.row.replaces:
 		return "is written over"
-	case strings.Contains(path, ".new") || strings.Contains(path, backups.PartialInfix):
+	case strings.Contains(path, ".new") || strings.Contains(path, backups.PartialFileInfix):
 		return "is left behind"
 	case existed && tr.row.preserves != nil && !tr.row.preserves(tr.writerFixture, was, content):
 		return "has lost what it had"

@@ -83,7 +83,7 @@ func awaitFirstCheckpoint(t testing.TB, address string) {
 	}
 	defer c.Close()
 
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		_, err := c.CheckpointKey(t.Context())
 		return err
 	})

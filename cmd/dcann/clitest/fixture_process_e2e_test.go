@@ -86,7 +86,7 @@ func writePassport(ctx context.Context, c *client.Client, changes int, each func
 	content := registry.Content{Act: registry.Create, Country: "xz"}
 	for range 1 + changes {
 		content.Iat = time.Now().Unix()
-		content.Record = rogue.PassportOf(key)
+		content.Record = rogue.PassportWithKeys(key)
 		op, err := content.Sign(key)
 		if err != nil {
 			return err

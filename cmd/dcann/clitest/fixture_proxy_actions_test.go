@@ -98,7 +98,7 @@ var holderActions = actionTable{
 		before := c.liveGrants(f.first)
 
 		// An approval has taken effect, but its response was lost. "grant deny" must end that grant.
-		f.try(c.action("grant", "approve", "--yes", link), faultproxy.Rule{Fault: faultproxy.Named("lost"), Match: isDeposit})
+		f.try(c.action("grant", "approve", "--yes", link), faultproxy.Rule{Fault: faultproxy.FaultByName("lost"), Match: isDeposit})
 		return c.action("grant", "deny", link).verifiedBy(func() bool { return slices.Equal(c.liveGrants(f.first), before) })
 	},
 	"grant open": func(f *proxyFixture) action {

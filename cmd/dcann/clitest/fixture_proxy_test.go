@@ -121,7 +121,7 @@ func (f *proxyFixture) serve(args ...string) {
 	data := f.orgAdmin.file(f.uniqueName())
 	args = append(args, "--registry", f.address, "--trust", f.trust, "--data", data, "--ready-file", data+".ready")
 	startCommand(f.t, nil, args...)
-	testkit.Until(f.t, func() error { return readJSON(data+".ready", new(server.Addresses)) })
+	testkit.RetryUntilOK(f.t, func() error { return readJSON(data+".ready", new(server.Addresses)) })
 }
 
 func (f *proxyFixture) uniqueName() string {
@@ -172,7 +172,7 @@ func (f *proxyFixture) coalition() *club {
 		host:   "http://dcann-wallet." + onLocalhost(host),
 	}
 
-	testkit.Until(f.t, func() error {
+	testkit.RetryUntilOK(f.t, func() error {
 		code, _, stderr := f.orgAdmin.run(f.t.Context(), "offer", "show", f.club.offer, "--wallet-url", f.club.host)
 		if code != 0 {
 			return errors.New(stderr)
@@ -211,7 +211,7 @@ func (f *proxyFixture) telecom() string {
 	f.telecomID = string(f.addOrganisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
 
 	startCommand(f.t, nil, "demo", "login", "--http", login)
-	testkit.Until(f.t, func() error {
+	testkit.RetryUntilOK(f.t, func() error {
 		answer, err := http.Get("http://" + login)
 		if err == nil {
 			answer.Body.Close()

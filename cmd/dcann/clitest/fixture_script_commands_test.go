@@ -233,7 +233,7 @@ func scriptCertificate(ts *testscript.TestScript, neg bool, args []string) {
 func scriptAddresses(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) > 0, "addresses VAR …")
 	for _, name := range args {
-		ts.Setenv(name, scriptAddress(ts, testkit.Loopback()))
+		ts.Setenv(name, scriptAddress(ts, testkit.LoopbackHost()))
 	}
 }
 

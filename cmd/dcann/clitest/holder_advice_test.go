@@ -52,7 +52,7 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 
 // If a provider's endpoint serves an HTML page, the error must say that the provider may not run a gate. Status 502 is reported
 // as an ordinary outage.
-func TestVaultAddReportsMissingGate(t *testing.T) {
+func TestAddingVaultFailsIfProviderHasNoGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		plain := d.addVault("Plain Vault")
@@ -79,7 +79,7 @@ func TestVaultAddReportsMissingGate(t *testing.T) {
 }
 
 // If "wallet init" fails after it has created the passport, it must say that the recovery sheet is still missing.
-func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
+func TestFailedWalletInitWarnsThatSheetIsMissing(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)

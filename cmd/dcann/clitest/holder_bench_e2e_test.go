@@ -171,7 +171,7 @@ func BenchmarkGrantList(b *testing.B) {
 // BenchmarkFolder uploads and downloads b.N files of 10 KB (use -benchtime 5000x). The baseline is "rclone copy" against "rclone
 // serve webdav". The upload's baseline adds one fsync per file, because rclone does none. Both ratios should be at most 1.
 func BenchmarkFolder(b *testing.B) {
-	testkit.Tool(b, "rclone")
+	testkit.ToolPath(b, "rclone")
 	h := newHolderBench(b)
 	h.holder("wallet", 0)
 	h.check(os.Mkdir(h.file("in"), 0o700))

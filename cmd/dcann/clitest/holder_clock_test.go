@@ -52,7 +52,7 @@ func TestLargeClockOffsetBlocksSignInButNotRevocation(t *testing.T) {
 
 // If a fast clock makes a grant seem expired, the wallet must still not report it as revoked until the gate confirms the
 // revocation.
-func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
+func TestRevocationWithWrongClockNeedsGateConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

@@ -92,7 +92,7 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 
 // The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse to transfer that grant's
 // successor.
-func TestSecondMoveFromCopyDoesNotReviveRevokedGrant(t *testing.T) {
+func TestMoveBackDoesNotReviveGrantRevokedElsewhere(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
@@ -175,7 +175,7 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 }
 
 // Even with --abandon, "passport close" must delete nothing while a reachable vault fails to list or send a file.
-func TestPassportCloseDeletesNothingOnTransientVaultError(t *testing.T) {
+func TestClosingPassportDeletesNothingWhileVaultFails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.interruptMoveWhileCopying(d.newVault)
@@ -224,7 +224,7 @@ func TestMoveFromDeactivatedProvider(t *testing.T) {
 	})
 }
 
-func TestCompanyCanSwitchToSuccessorGrantAfterMoveFromCopy(t *testing.T) {
+func TestCompanyCanUseSuccessorAfterMoveFromExport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		shop := d.orgAdmin

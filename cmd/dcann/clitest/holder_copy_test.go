@@ -72,7 +72,7 @@ func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 }
 
 // "passport close" must save every file in an export before it deletes the holder's folders at all vaults.
-func TestPassportCloseExportsAndDeletesAllFolders(t *testing.T) {
+func TestClosingPassportExportsAndDeletesAllFolders(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.expectShopReads(d.grant, "shoes")
@@ -125,7 +125,7 @@ func TestPassportCloseExportsAndDeletesAllFolders(t *testing.T) {
 
 // A gate does not delete folders while its upstream fails the gate's safety test. With --abandon, the holder must still be able
 // to close the passport.
-func TestPassportCloseAbandonsFolderAtUnsafeUpstream(t *testing.T) {
+func TestClosingPassportCanAbandonUndeletableFolder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useUpstream(d.newVault, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {

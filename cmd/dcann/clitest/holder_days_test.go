@@ -63,7 +63,7 @@ func TestMoveAbroadCompletesOnlyAfterRecoveryWindow(t *testing.T) {
 		e.do("xa", replacePhone)
 		move := e.in("xa", "move --yes --key ./next --to xb")
 		expectFound := func(country string) { // retries, because a node's last checkpoint is stale just after a restart
-			testkit.Until(t, func() error { return e.tryLine("resolve --wallet %s %s", t.TempDir(), e.id) })
+			testkit.RetryUntilOK(t, func() error { return e.tryLine("resolve --wallet %s %s", t.TempDir(), e.id) })
 			e.expectFound(country)
 		}
 

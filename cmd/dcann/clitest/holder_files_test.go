@@ -19,7 +19,7 @@ import (
 // addHolder creates a holder with "shoes" in purchases/2026.json.
 
 // A move must not start if the old vault cannot list all files, because it would leave those behind.
-func TestStrandMoveFailsIfOldVaultListingIsIncomplete(t *testing.T) {
+func TestMoveFailsIfOldVaultCannotListAllFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")

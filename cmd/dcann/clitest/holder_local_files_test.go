@@ -143,7 +143,7 @@ func TestWalletIgnoresOSMetadataFiles(t *testing.T) {
 	})
 }
 
-func TestVaultPutNeedsReplaceFlagToDropStoredRecords(t *testing.T) {
+func TestUploadThatDropsRecordsRequiresReplaceFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

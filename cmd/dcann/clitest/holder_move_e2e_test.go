@@ -29,7 +29,7 @@ import (
 
 // An upload that arrives just before the move deletes the old folder would be lost. The gate must reject it, because the folder
 // is frozen.
-func TestMoveRejectsUploadJustBeforeOldFolderIsDeleted(t *testing.T) {
+func TestLateUploadToOldFolderIsRejectedDuringMove(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		session := d.laptop.session(d, d.oldVault)
 		var refused error
@@ -47,7 +47,7 @@ func TestMoveRejectsUploadJustBeforeOldFolderIsDeleted(t *testing.T) {
 }
 
 // A move makes the old folder read-only. Cancelling the move must make it writable again, even if the new vault stays down.
-func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
+func TestCancellingMoveUnfreezesStrandIfNewVaultIsDown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -72,7 +72,7 @@ func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 	})
 }
 
-func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
+func TestMoveEnforcesQuotaAndKeepsModificationTimes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
@@ -170,7 +170,7 @@ func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 
 // The new vault has no versions from before the move. Given an earlier time, "vault undelete --at" therefore restores each file's
 // oldest version.
-func TestUndeleteToTimeBeforeMoveRestoresOldestVersions(t *testing.T) {
+func TestUndeleteRestoresOldestVersionsIfTimePredatesMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		var clockOffset atomic.Int64

@@ -61,7 +61,7 @@ func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 }
 
 // After its rollback, the new vault has the folder, but only the files that the move had copied before the snapshot.
-func TestUndeleteReturnsToOldVaultAfterNewVaultRollsBack(t *testing.T) {
+func TestUndeleteUsesOldVaultIfNewOneRollsBack(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		snapshot, restore := d.withSnapshots(d.newVault)
@@ -98,7 +98,7 @@ func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 }
 
 // A move to a third vault is refused while the first move is unfinished. --abandon allows it, and keeps the old folder.
-func TestSecondMoveNeedsAbandonFlagIfFirstIsUnfinished(t *testing.T) {
+func TestUnfinishedMoveMustBeAbandonedBeforeNextMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.interruptAfterDeposit(d.moveArgs()...)
@@ -161,7 +161,7 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 
 // A gate without digests responds with 500 both for a damaged file and for an outage. If every read fails, the move assumes an
 // outage. If only one read fails, the move reports that file as damaged.
-func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
+func TestMoveSkipsUnreadableFileIfGateLacksDigests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.hideFeature(vault.FeatureDigests)
@@ -196,7 +196,7 @@ func TestMoveContinuesPastUnreadableFileAtGateWithoutDigests(t *testing.T) {
 }
 
 // Subtest n rolls the new vault back to just before the move's nth write. The loop ends after the last write.
-func TestUndeleteRepairsRollbackToAnyStepOfMove(t *testing.T) {
+func TestUndeleteRecoversFilesAfterRollbackAtAnyStep(t *testing.T) {
 	t.Parallel()
 	for n := int32(1); ; n++ {
 		reached := false

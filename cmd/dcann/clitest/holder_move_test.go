@@ -90,7 +90,7 @@ func TestMoveIsRefusedIfEitherGateLacksMoveSupport(t *testing.T) {
 
 // The upstream lists a file or a directory, but always responds with 404 for it. The move must name it in the error, and skip it
 // with --abandon.
-func TestMoveReportsUnreadableUpstreamPathAndAbandonSkipsIt(t *testing.T) {
+func TestUnreadablePathBlocksMoveUnlessAbandoned(t *testing.T) {
 	for unserved, wantText := range map[string]string{
 		"/2025/":       "cannot list all of purchases/2025/",
 		"/2025/a.json": "damaged or missing at the old vault First Vault: 2025/a.json",

@@ -30,7 +30,7 @@ func (p *person) sheetKey(name string) jws.Multikey {
 	if err != nil {
 		return ""
 	}
-	return rogue.Must(rogue.Must(sheet.Parse(text)).UnlistedKey()).Public().Multikey()
+	return rogue.Must(rogue.Must(sheet.Parse(text)).KeyWithoutPassportCheck()).Public().Multikey()
 }
 
 // history returns the verified history of a passport.
@@ -214,7 +214,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 	return true
 }
 
-func TestSheetReplacementOverQuotaWarnsToKeepBothSheets(t *testing.T) {
+func TestReplacingSheetOverQuotaAdvisesKeepingBoth(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -237,7 +237,7 @@ func TestSheetReplacementOverQuotaWarnsToKeepBothSheets(t *testing.T) {
 	})
 }
 
-func TestLostRecoverySheetCanUndoItsReplacementByDevice(t *testing.T) {
+func TestReplacedRecoverySheetCanUndoItsReplacement(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -285,7 +285,7 @@ func TestLostRecoverySheetCanUndoItsReplacementByDevice(t *testing.T) {
 	})
 }
 
-func TestWalletRecoverWarnsOfKeyStrongerThanRecoverySheet(t *testing.T) {
+func TestRecoveryWarnsIfKeyOutranksRecoverySheet(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -306,7 +306,7 @@ func TestWalletRecoverWarnsOfKeyStrongerThanRecoverySheet(t *testing.T) {
 	})
 }
 
-func TestNonInteractiveWalletRecoverRequiresUndoFlag(t *testing.T) {
+func TestNonInteractiveRecoveryRequiresUndoFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		thief, id := d.addHolder(d.addVault("Vault"))

@@ -152,7 +152,7 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 
 // Setting an organisation's status repeatedly must not block the next status change. If a repeat were timestamped ahead of the
 // clock, the registry would reject the next status as older.
-func TestRapidOrgStatusChangesAreAllAccepted(t *testing.T) {
+func TestRapidStatusChangesAreAllAccepted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "vault", "sign")
@@ -265,7 +265,7 @@ func testExpiredEntry(t *testing.T, p *person) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, err := wallet.Create("xz", rogue.PassportOf(key)).Letter(key, time.Now().Add(-time.Hour))
+	old, err := wallet.Create("xz", rogue.PassportWithKeys(key)).Letter(key, time.Now().Add(-time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-func TestMoveCanBeRepeatedAfterOldCountryRestore(t *testing.T) {
+func TestMoveIsRepeatableAfterOldCountryIsRestored(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "update --key ./phone --grant-key ./online") // makes the lost history longer than the repeated one
@@ -36,7 +36,7 @@ func TestMoveCanBeRepeatedAfterOldCountryRestore(t *testing.T) {
 	})
 }
 
-func TestMoveCanBeRepeatedAfterOldCountryRestoreAndKeyTheft(t *testing.T) {
+func TestMoveIsRepeatableAfterRestoreAndKeyTheft(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -57,7 +57,7 @@ func TestMoveCanBeRepeatedAfterOldCountryRestoreAndKeyTheft(t *testing.T) {
 	})
 }
 
-func TestMoveCanBeRepeatedAfterNewCountryRestore(t *testing.T) {
+func TestMoveIsRepeatableAfterNewCountryIsRestored(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -73,7 +73,7 @@ func TestMoveCanBeRepeatedAfterNewCountryRestore(t *testing.T) {
 	})
 }
 
-func TestMoveCanBeRepeatedAfterBothCountriesRestore(t *testing.T) {
+func TestMoveIsRepeatableAfterBothCountriesAreRestored(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -91,7 +91,7 @@ func TestMoveCanBeRepeatedAfterBothCountriesRestore(t *testing.T) {
 
 // The recovery sheet must be enough to repeat the move. A holder has nothing else if the keys are in a browser, or on a device
 // that was added after the backup.
-func TestRecoverySheetCanRepeatMoveAfterOldCountryRestore(t *testing.T) {
+func TestRecoverySheetCanRepeatMoveLostInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		id := e.runLine("wallet init --sheet ./sheet")
@@ -123,7 +123,7 @@ func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
 
 // The backup contains the transfer but not its closing, so the restored country closes the passport a second time, with a
 // different salt.
-func TestMoveBackIsRefusedIfRestoredCountryClosedTransferAgain(t *testing.T) {
+func TestMovingBackFailsIfPassportWasClosedTwice(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./phone --to xb --wait 0")...)
@@ -164,7 +164,7 @@ func TestMoveBackToErasedRecordIsRefused(t *testing.T) {
 	})
 }
 
-func TestPassportResolvesAgainAfterRepairOfLostMoveBack(t *testing.T) {
+func TestPassportResolvesAfterLostReturnIsRepaired(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -186,7 +186,7 @@ func TestPassportResolvesAgainAfterRepairOfLostMoveBack(t *testing.T) {
 	})
 }
 
-func TestWeakerKeyCanRepairMoveBackLostInRestore(t *testing.T) {
+func TestWeakerKeyCanRepairLostReturnOfPassport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.do("xa", "move --key ./phone --to xb")
@@ -204,7 +204,7 @@ func TestWeakerKeyCanRepairMoveBackLostInRestore(t *testing.T) {
 
 // A restore of xa loses the passport's move back to xa, and so revives a removed key. A thief uses that key to move the passport
 // to xc, which was never restored. A resolver that saw the lost history must still reject the record.
-func TestResolverRejectsMoveSignedByKeyRevivedInRestore(t *testing.T) {
+func TestResolverRejectsMoveSignedByRevivedKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")

@@ -17,7 +17,7 @@ func TestMovesSurviveRestoresInManyRuns(t *testing.T) {
 
 // This test needs the real clock. In virtual time, a restored leader's first two entries fall into the same millisecond. The new
 // log then gets a random timeline number in the future, which resolvers do not compare with the time of a closing.
-func TestPassportMoveSurvivesRestoreOfBackupTakenMidTransfer(t *testing.T) {
+func TestPassportMoveSurvivesRestoreToMidTransfer(t *testing.T) {
 	t.Parallel()
 	j := newJourney(t)
 	j.backUpDuringTransfer("xb")

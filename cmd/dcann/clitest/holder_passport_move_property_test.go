@@ -12,7 +12,7 @@ import "testing"
 //   - A restore falls between a transfer and its arrival.
 //   - A country loses the closing of a transfer, and also the passport's return.
 //   - A country loses an arrival, and the previous country has since purged the passport, or the passport has returned there.
-//   - A second restore loses a change made before the first was repaired. TestMoveCanBeRepeatedAfterBothCountriesRestore covers one case.
+//   - A second restore loses a change made before the first was repaired. TestMoveIsRepeatableAfterBothCountriesAreRestored covers one case.
 //   - The holder has replaced the strongest key since the backup, or uses a wallet that has not seen the last change.
 //   - The holder repairs with a weaker key. That works only for readers who last saw the backup's keys or the current keys.
 func TestMovesSurviveRestores(t *testing.T) { runJourney(t, 0) }

@@ -73,7 +73,7 @@ func TestStrandWithoutGateCanBeMadePrivate(t *testing.T) {
 	})
 }
 
-func TestMoveAbroadPublishesPrivateStrandAcceptanceOnlyOnRequest(t *testing.T) {
+func TestMoveAbroadRevealsPrivateAcceptanceOnlyOnRequest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		host := e.runLine("org create --rotation ./next --sign-key ./online --name Host --role provider --endpoint https://host.example/")

@@ -46,7 +46,7 @@ func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 		command := proc.Start(t, exec.Command("dcann", append(args, "--wallet", p.file("wallet"))...))
 		pid.Store(int64(command.Pid()))
 		if command.Wait() != 0 {
-			t.Fatal(command.Report())
+			t.Fatal(command.Describe())
 		}
 
 		t.Logf("dcann %s: %d requests; %d kB at the first break, %d kB at the last", args[:2], line.requests.Load(),

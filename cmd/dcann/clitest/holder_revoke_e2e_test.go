@@ -25,7 +25,7 @@ import (
 
 // Looking up a company would reveal to the registry which companies the holder deals with. Listing and renewing grants must
 // therefore make no such lookup, except with --check.
-func TestGrantListAndRenewDoNotRevealCompaniesToRegistry(t *testing.T) {
+func TestRegistryDoesNotLearnWhichCompaniesHaveGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

@@ -141,7 +141,7 @@ func TestExpiredGrantCannotBeRenewed(t *testing.T) {
 			c.Data = filepath.Dir(accreditation)
 			c.HTTP = strings.TrimPrefix(address, "http://")
 		})
-		testkit.Until(t, func() error { return p.tryLine("org check %s", d.shop.ID) }) // wait for a fresh checkpoint
+		testkit.RetryUntilOK(t, func() error { return p.tryLine("org check %s", d.shop.ID) }) // wait for a fresh checkpoint
 		d.start(v)
 
 		p.expectExit(program.ExitRefused, "start at the company's site", "grant", "renew", "--yes", string(g.name))

@@ -91,7 +91,7 @@ func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 }
 
 // If a file was edited directly at the upstream, the extra archive holds only that file's old version, and no other files.
-func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
+func TestExportArchivesOnlyFilesReplacedAtUpstream(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.useWebDAVUpstream(d.newVault)
@@ -116,7 +116,7 @@ func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 }
 
 // An upload during "passport close" must either be refused, or be in the final export.
-func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
+func TestClosingPassportLosesNoConcurrentUpload(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		closeArgs := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
 		put := []string{"vault", "put", "purchases", d.phone.writeFile("late", "late")}
@@ -171,7 +171,7 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 
 // At a gate that keeps no old versions, "vault undelete" would destroy the current file, so the holder must delete that file
 // first.
-func TestUndeleteDoesNotOverwriteFileAtGateWithoutTrash(t *testing.T) {
+func TestUndeleteNeverOverwritesIfGateHasNoTrash(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useWebDAVUpstream(d.newVault)

@@ -57,7 +57,7 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 
 // The response to a new private strand is lost, and the user deletes the outbox. The registry may have the strand, so
 // the wallet must have saved its disclosure before sending.
-func TestPrivateStrandIsSavedInWalletBeforeItIsSent(t *testing.T) {
+func TestWalletSavesPrivateStrandBeforeSendingIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "bob", "vault")

@@ -74,7 +74,7 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 
 // If a vault has lost a grant that has a successor elsewhere, confirming must not revive it, and revoking must end the
 // successor.
-func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
+func TestCommandsUseSuccessorIfVaultLostGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		old := d.addVault("Old Vault")

@@ -52,7 +52,7 @@ func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 
 // If the gate has revoked a grant but cannot sign the receipt, the wallet must report that the grant has ended. It must not print
 // the advice meant for a grant that is still live.
-func TestRevocationIsReportedAsDoneWhenGateCannotSignReceipt(t *testing.T) {
+func TestRevocationSucceedsIfGateCannotSignReceipt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -107,7 +107,7 @@ func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
 
 // The wallet treats a provider's 404 as "no gate, so no grants" only if there is no sign that the provider ever had a gate.
 // Otherwise the grant list might be incomplete, and the command must fail.
-func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
+func TestProviderIsSkippedOnlyIfItNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

@@ -9,7 +9,7 @@ import (
 )
 
 // "passport recover" picks the operation to undo by itself if there is exactly one. If there are several, it lists them.
-func TestPassportRecoverPicksOperationToUndoOnlyIfUnambiguous(t *testing.T) {
+func TestRecoveryPicksOperationOnlyIfUnambiguous(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		safe := keyFileOf(t, testkit.Key())

@@ -111,7 +111,7 @@ func TestEveryUndoCommandRemovesKeysOfStolenDevice(t *testing.T) {
 	}
 }
 
-func TestEveryUndoCommandKeepsDevicesAfterHoldersOwnMistake(t *testing.T) {
+func TestUndoingOwnMistakeKeepsAllDevices(t *testing.T) {
 	t.Parallel()
 	for _, way := range undoWays {
 		t.Run(way.name, func(t *testing.T) {
@@ -126,7 +126,7 @@ func TestEveryUndoCommandKeepsDevicesAfterHoldersOwnMistake(t *testing.T) {
 }
 
 // A passport has at most five rotation keys, so an undo on a device whose key is already listed must not add another key.
-func TestUndoOfOwnMistakeOnTheSameDeviceAddsNoKey(t *testing.T) {
+func TestUndoOnSameDeviceAddsNoKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		laptop, id := d.addHolder(d.addVault("Vault"))
@@ -155,7 +155,7 @@ func TestUndoOfOwnMistakeOnTheSameDeviceAddsNoKey(t *testing.T) {
 
 // After a restore, the key "phone" changes the record. The repair undoes that change, but the lost operations still list the key,
 // so the repair must ask whether to keep it.
-func TestRepairAsksWhetherToKeepKeyThatSignedUndoneChange(t *testing.T) {
+func TestRepairAsksWhetherToKeepSuspectKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		type record struct {
@@ -191,7 +191,7 @@ func TestRepairAsksWhetherToKeepKeyThatSignedUndoneChange(t *testing.T) {
 	})
 }
 
-func TestUndoTestsCoverEverySourceFileThatUndoesOperations(t *testing.T) {
+func TestEverySourceFileWithUndoLogicIsTested(t *testing.T) {
 	t.Parallel()
 	const root = "../../.."
 	drafts := regexp.MustCompile(`wallet\.Recover\(|Loss\.Repair\(`)
@@ -207,7 +207,7 @@ func TestUndoTestsCoverEverySourceFileThatUndoesOperations(t *testing.T) {
 	}
 }
 
-func TestRotateAsksWhichKeysToKeepOnlyIfDeviceMayBeLost(t *testing.T) {
+func TestRotationPromptsOnlyIfDeviceMayBeLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "next", "last", "grant", "auth")
@@ -224,7 +224,7 @@ func TestRotateAsksWhichKeysToKeepOnlyIfDeviceMayBeLost(t *testing.T) {
 	})
 }
 
-func TestUndoOfStrandRemovalOrMoveRestoresAccessToFilesAndGrants(t *testing.T) {
+func TestUndoingStrandChangeRestoresFilesAndGrants(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		theft  func(*twoDevices) []string

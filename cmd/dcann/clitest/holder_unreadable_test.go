@@ -69,7 +69,7 @@ func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
 
 // A grant from a newer release can be listed, exported and revoked, but not renewed or moved, since the wallet cannot tell
 // what it allows.
-func TestGrantWithUnknownJSONMemberCanBeRevokedButNotRenewed(t *testing.T) {
+func TestGrantWithUnknownFieldIsRevocableButNotRenewable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		next := d.addVault("Next Vault")

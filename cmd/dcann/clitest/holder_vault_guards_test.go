@@ -34,7 +34,7 @@ func TestUndeleteAsksBeforeReplacingNewerFile(t *testing.T) {
 	})
 }
 
-func TestVaultGetWithTrustFlagWorksDuringRegistryOutage(t *testing.T) {
+func TestDownloadWithTrustFileWorksDuringRegistryOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))
@@ -63,7 +63,7 @@ func TestVaultGetWithTrustFlagWorksDuringRegistryOutage(t *testing.T) {
 }
 
 // A gate keeps no trace of an erased customer, so the error must name erasure as a possible cause, and not assume data loss.
-func TestVaultGetErrorMentionsErasureForErasedCustomer(t *testing.T) {
+func TestErasedCustomerIsToldOfPossibleErasure(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -75,7 +75,7 @@ func TestVaultGetErrorMentionsErasureForErasedCustomer(t *testing.T) {
 	})
 }
 
-func TestStrandListShowsUsablePrivateStrandAsPrivate(t *testing.T) {
+func TestUsablePrivateStrandIsListedAsPrivate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		alice, _ := d.addHolder(d.addVault("First"))

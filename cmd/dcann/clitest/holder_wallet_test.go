@@ -326,7 +326,7 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 		old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1",
 			Visibility: registry.Granted})
 		m.check(err)
-		d := wallet.Create("xz", rogue.PassportOf(key))
+		d := wallet.Create("xz", rogue.PassportWithKeys(key))
 		for len(d.Record.Strands) < registry.MaxStrands-1 {
 			d.Record.Strands = append(d.Record.Strands, registry.NewDecoy())
 		}

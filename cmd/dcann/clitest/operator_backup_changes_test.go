@@ -22,7 +22,7 @@ import (
 
 // Every retained backup, plus the change files after it, must restore to the same state. The test runs three rounds of an
 // encrypted full backup and a change file, with --keep 2.
-func TestEncryptedChangeFilesReplayFromEveryRetainedBackup(t *testing.T) {
+func TestEveryRetainedBackupRestoresToSameState(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		//lint:ignore SA1019 X25519 keys are supported
@@ -45,7 +45,7 @@ func TestEncryptedChangeFilesReplayFromEveryRetainedBackup(t *testing.T) {
 		if !bytes.HasPrefix(n.read(changeFiles[2]), []byte("age-encryption")) {
 			t.Errorf("%s is not encrypted", changeFiles[2])
 		}
-		if last := lastbackup.OpenChanges(n.data).Seconds(); int64(last) != time.Now().Unix() {
+		if last := lastbackup.OpenForChangeFiles(n.data).UnixSeconds(); int64(last) != time.Now().Unix() {
 			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
 		}
 
@@ -63,7 +63,7 @@ func TestEncryptedChangeFilesReplayFromEveryRetainedBackup(t *testing.T) {
 }
 
 // "restore --until" may stop in the middle of a change file, and must produce the state that the node had at that time.
-func TestRestoreUntilCanStopInsideChangeFile(t *testing.T) {
+func TestPointInTimeRestoreCanStopInsideChangeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
@@ -168,7 +168,7 @@ func TestRestoreRequiresLastCheckpointKeyToBeTrusted(t *testing.T) {
 	})
 }
 
-func TestRecoveryPointOfTestRestoreIsSameInAllOutputs(t *testing.T) {
+func TestAllOutputsShowSameRecoveryPoint(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		n.backup()
@@ -207,7 +207,7 @@ func TestRecoveryPointOfTestRestoreIsSameInAllOutputs(t *testing.T) {
 	})
 }
 
-func TestRestoreInterruptedDuringReplayLeavesNoDataAndCanBeRepeated(t *testing.T) {
+func TestInterruptedReplayLeavesNoDataAndIsRepeatable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
@@ -252,7 +252,7 @@ func TestRestoreInterruptedDuringReplayLeavesNoDataAndCanBeRepeated(t *testing.T
 	})
 }
 
-func TestBackupRefetchesChangesOfDeletedChangeFile(t *testing.T) {
+func TestBackupReplacesDeletedChangeFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()
@@ -268,7 +268,7 @@ func TestBackupRefetchesChangesOfDeletedChangeFile(t *testing.T) {
 }
 
 // A gap in the chain of changes triggers an extra full backup, at most three times between regular backups.
-func TestGapsInChangeFilesTriggerAtMostThreeExtraBackups(t *testing.T) {
+func TestMissingChangesCauseAtMostThreeExtraBackups(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()

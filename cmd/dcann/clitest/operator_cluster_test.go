@@ -180,8 +180,8 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 			return f
 		}
 
-		killed := file("a" + backups.PartialInfix + "1")
-		written := file("b" + backups.PartialInfix + "2")
+		killed := file("a" + backups.PartialFileInfix + "1")
+		written := file("b" + backups.PartialFileInfix + "2")
 		if err := os.Chtimes(killed.Name(), time.Time{}, time.Unix(1, 0)); err != nil {
 			t.Fatal(err)
 		}
@@ -296,7 +296,7 @@ func TestRestoreCanBeInterruptedAndRepeated(t *testing.T) {
 	}
 }
 
-func TestClusterStatusTimeoutAdvisesAnotherNode(t *testing.T) {
+func TestStatusCommandSuggestsAnotherNodeAfterTimeout(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		stopped := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 		defer stopped.Close()

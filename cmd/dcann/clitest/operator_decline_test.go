@@ -45,7 +45,7 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 	})
 }
 
-func TestOrgCreateAndIndexPageShowRegistryContact(t *testing.T) {
+func TestRegistryContactIsShownToApplicants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t, func(c *node.Config) { c.Contact = "Registry <apply@xz.example>" })
 		a := &applicants{person: newPerson(t, address, "org.pem")}
@@ -86,7 +86,7 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 	})
 }
 
-func TestOrgCheckExplainsHowToUndoChangeByStolenKey(t *testing.T) {
+func TestOrgCheckExplainsHowToUndoTheft(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		a.runLine("key new --out ./safe.pem")
@@ -113,7 +113,7 @@ func TestOrgCheckExplainsHowToUndoChangeByStolenKey(t *testing.T) {
 	})
 }
 
-func TestOrgQueueReportsMalformedContactLineInDomainFile(t *testing.T) {
+func TestQueueWarnsOfMalformedContactLine(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		a.domainFile.Store(new("email: anna@firm.example"))

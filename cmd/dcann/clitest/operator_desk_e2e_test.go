@@ -10,7 +10,7 @@ import (
 )
 
 // The applicants' site listens on port 443 in the test's own network namespace, with a certificate for private.example.
-func TestClerkPageChecksApplicantDomainOverHTTPS(t *testing.T) {
+func TestClerkPageVerifiesDomainOverHTTPS(t *testing.T) {
 	t.Parallel()
 	if !runInNetworkNamespace(t, "127.0.0.1 localhost private.example uncertified.example\n") {
 		return

@@ -81,7 +81,7 @@ func TestNodeOnFullDiskServesReadsAndResumesWrites(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Until(t, func() error { return writes(node, 1) })
+	testkit.RetryUntilOK(t, func() error { return writes(node, 1) })
 	if err := writes(node, 20); err != nil {
 		t.Fatalf("after the disk had space again: %v", err)
 	}
@@ -105,7 +105,7 @@ func awaitRefusal(t *testing.T, try func() error) (err error) {
 func expectUnavailable(t *testing.T, node *nodeProcess) {
 	t.Helper()
 	key := testkit.Key()
-	content := registry.Content{Act: registry.Create, Country: "xz", Iat: time.Now().Unix(), Record: rogue.PassportOf(key)}
+	content := registry.Content{Act: registry.Create, Country: "xz", Iat: time.Now().Unix(), Record: rogue.PassportWithKeys(key)}
 	op, err := content.Sign(key)
 	if err != nil {
 		t.Fatal(err)

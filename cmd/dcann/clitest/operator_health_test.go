@@ -55,7 +55,7 @@ func TestHealthSucceedsOnlyIfServerIsReady(t *testing.T) {
 
 // Given several URLs, as arguments or in DCANN_REGISTRY, "dcann health" prints a row for each node, and fails if any node is not
 // ready.
-func TestHealthPrintsRowPerNodeAndFailsIfAnyIsUnready(t *testing.T) {
+func TestHealthCommandFailsIfAnyNodeIsUnready(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		answering := func(status int, text string) string {
 			server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

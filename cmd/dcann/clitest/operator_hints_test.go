@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func TestClusterInitDisablesDeadVoterRemovalByDefault(t *testing.T) {
+func TestNewClusterKeepsDeadVotersByDefault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		p.runLine("cluster init --dir ./B --country xa %s", nodeFlagsFor("--node", "12345"))
@@ -29,7 +29,7 @@ func TestClusterInitDisablesDeadVoterRemovalByDefault(t *testing.T) {
 	})
 }
 
-func TestClusterRenewListsWrittenFilesInJSON(t *testing.T) {
+func TestClusterRenewPrintsWrittenFilesAsJSON(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		p.runLine("cluster init --dir ./D --country xa %s", nodeFlagsFor("--node", "1"))
@@ -39,6 +39,6 @@ func TestClusterRenewListsWrittenFilesInJSON(t *testing.T) {
 	})
 }
 
-func TestOrgStatusWithoutStatusFlagSuggestsOrgShow(t *testing.T) {
+func TestOrgStatusSuggestsOrgShowIfFlagIsMissing(t *testing.T) {
 	expectOutput(t, nil, "org status DID", program.ExitUsage, "dcann org show DID")
 }

@@ -46,7 +46,7 @@ func (p accreditedProvider) expectShown(parts ...string) {
 	p.runLine("org show DID").expect(program.ExitOK, parts...)
 }
 
-func TestHandedInOrgUpdateIsSubmittedTogetherWithItsApproval(t *testing.T) {
+func TestPresignedUpdateIsSubmittedWithItsApproval(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org create --rotation ./new.pem --name Harbour --role recipient").expect(program.ExitOK)
@@ -74,7 +74,7 @@ func TestHandedInOrgUpdateIsSubmittedTogetherWithItsApproval(t *testing.T) {
 
 // Another machine signed the update, and the operator submitted it. The organisation's wallet therefore does not recognise the
 // update, and "org check" must print the command that confirms it.
-func TestOrgCheckExplainsHowToConfirmUpdateSubmittedByOperator(t *testing.T) {
+func TestOrgCheckExplainsHowToConfirmUnrecognisedUpdate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org check DID").expect(program.ExitOK)
@@ -92,7 +92,7 @@ func TestOrgCheckExplainsHowToConfirmUpdateSubmittedByOperator(t *testing.T) {
 	})
 }
 
-func TestInvalidOrExpiredHandedInOrgUpdateIsRejected(t *testing.T) {
+func TestInvalidOrExpiredPresignedUpdateIsRejected(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("domain", "0", "--domain "+localDomain(t, http.NotFound))
@@ -118,7 +118,7 @@ func TestInvalidOrExpiredHandedInOrgUpdateIsRejected(t *testing.T) {
 
 // The approval of a handed-in update gets that update's time, and ignores --send-in. An approval dated further ahead would block
 // a later suspension.
-func TestApprovalOfHandedInOrgUpdateIgnoresSendInFlag(t *testing.T) {
+func TestApprovalUsesTimeOfPresignedUpdate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "1m", "--name Other")
@@ -130,7 +130,7 @@ func TestApprovalOfHandedInOrgUpdateIgnoresSendInFlag(t *testing.T) {
 	})
 }
 
-func TestAccreditOnlyWarnsIfUnchangedDomainFailsItsCheck(t *testing.T) {
+func TestFailedCheckOfUnchangedDomainIsOnlyWarning(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org update DID --yes --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)

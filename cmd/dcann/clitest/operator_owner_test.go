@@ -8,7 +8,7 @@ import (
 
 // A company with a new name or LEI may have been sold. No command may keep or end its grants until the operator has said whether
 // the owner is the same.
-func TestAccreditingRenamedCompanyNeedsSameOwnerOrEpochFlag(t *testing.T) {
+func TestAccreditingRenamedCompanyRequiresOwnershipDecision(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		id := a.apply("Seller")

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestPolicyNextReportsWhenItRestrictsOrPromotesKey(t *testing.T) {
+func TestNextPolicyWarnsIfKeyIsRestrictedOrPromoted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		e.nodes["xa"].Stop(os.Interrupt)
@@ -34,7 +34,7 @@ func TestPolicyNextReportsWhenItRestrictsOrPromotesKey(t *testing.T) {
 
 // Each refusal suggests two commands. The first leaves the existing keys unchanged. The second drops or promotes them, as the
 // given flags imply.
-func TestPolicyNextDropsAndPromotesOnlyNamedKeys(t *testing.T) {
+func TestNextPolicyDropsOrPromotesOnlyGivenKeys(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address := freeAddress(t)
 		p := newPerson(t, "http://"+address, "main", "spare", "daily", "second")

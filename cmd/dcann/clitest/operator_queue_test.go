@@ -11,7 +11,7 @@ import (
 )
 
 // "org queue" lists everything that awaits accreditation, each with its warnings: new companies, changed names and new uses.
-func TestOrgQueueListsPendingApplicationsWithWarnings(t *testing.T) {
+func TestQueueShowsPendingApplicationsWithWarnings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		used := a.apply("Firm 1")

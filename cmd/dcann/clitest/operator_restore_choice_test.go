@@ -136,7 +136,7 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 
 // A backup's timestamp is later than its last entry, so the --until time that the error suggests is before that timestamp.
 // Restoring to the suggested time must still use that backup.
-func TestRestoreToSuggestedUntilTimeIncludesNewestBackup(t *testing.T) {
+func TestSuggestedRestoreTimeIncludesNewestBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		for range 2 { // in round 2, an older backup exists, but its change files have a gap

@@ -13,7 +13,7 @@ import (
 
 // The job that copies backups off the server stopped early, so backup-dir has later writes than the copies. No matter how the
 // command line names the copies, the restore must fail until the operator chooses to include or ignore those writes.
-func TestRestoreFromCopiesFailsIfBackupDirHasLaterWrites(t *testing.T) {
+func TestRestoreFromOutdatedCopiesFails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		full := n.backup()

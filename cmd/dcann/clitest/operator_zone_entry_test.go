@@ -38,7 +38,7 @@ func (b zoneBoard) decide(entry string, says ...string) *federation.Country {
 	b.runLine("zone sign --dir ./zone --zone-root ./zone/1.root.json --key ./board ./%d.json", b.decisions)
 	b.runLine("zone publish --dir ./zone --key ./online ./%d.json", b.decisions)
 	time.Sleep(5 * time.Second) // let the node refresh the zone
-	return rogue.Must(board.OpenPublished(federation.Dir(b.file("zone")), nil)).Find("xa")
+	return rogue.Must(board.OpenPublishedZone(federation.Dir(b.file("zone")), nil)).Find("xa")
 }
 
 func (b zoneBoard) changePolicy(flags string) {
@@ -93,7 +93,7 @@ func TestZoneEntryLeavesUnmentionedKeysAndFieldsUnchanged(t *testing.T) {
 
 // The first policy lists no checkpoint key, so the key that the second policy replaces appears in no policy. The zone entry must
 // still retire that key.
-func TestZoneEntryRetiresCheckpointKeyAbsentFromAllPolicies(t *testing.T) {
+func TestZoneEntryRetiresKeyThatNoPolicyLists(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}
 		c := b.decide(b.writeEntry("add", "--add-checkpoint-key ./next"))

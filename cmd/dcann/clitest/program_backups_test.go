@@ -86,7 +86,7 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 		}
 
 		// The time of the last backup is also on disk. "g" is the gate's data directory.
-		if stored := lastbackup.Open(f.alice.file("g")).Seconds(); int64(stored) != f.lastBackup("gate") {
+		if stored := lastbackup.Open(f.alice.file("g")).UnixSeconds(); int64(stored) != f.lastBackup("gate") {
 			t.Errorf("after a restart, the gate's last backup would be of %.0f: expected %d", stored, f.lastBackup("gate"))
 		}
 	})

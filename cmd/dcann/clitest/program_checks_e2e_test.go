@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/root"
 )
 
-// TestEveryServerListsItsChecks compares each server's metric dcann_check with the table in the manual.
-func TestEveryServerListsItsChecks(t *testing.T) {
+// TestChecksOfEveryServerAreDocumented compares each server's metric dcann_check with the table in the manual.
+func TestChecksOfEveryServerAreDocumented(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)
 	servers := append(serverCases(t, f), serverCase{name: "node", command: "serve", settings: "dev: true\nmin-free: 1MiB"})

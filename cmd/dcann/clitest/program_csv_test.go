@@ -72,7 +72,7 @@ func requireNoFormula(t *testing.T, writer, text string) {
 // csvCommands returns the commands that can print CSV.
 func csvCommands() (names []string) {
 	for _, c := range documentedCommands() {
-		if c.Annotations[cli.PrintsCSV] != "" || strings.Contains(c.Long, " is CSV") {
+		if c.Annotations[cli.CSVOutputAnnotation] != "" || strings.Contains(c.Long, " is CSV") {
 			names = append(names, c.CommandPath())
 		}
 	}

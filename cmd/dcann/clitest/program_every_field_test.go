@@ -31,7 +31,7 @@ import (
 // This test fills every field, and passes the result through a real node, resolver and client. Each failure names the functions
 // that may have missed the field. If validation rejects the value generated for a new field, add two valid values to fieldValues
 // below.
-func TestEveryRecordAndStrandFieldIsCopiedAndCompared(t *testing.T) {
+func TestCopyingAndComparingOmitNoRecordField(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newFieldTest(t)
 
@@ -270,10 +270,10 @@ func (f *fieldTest) publish(r registry.Record, strands ...registry.Disclosure) r
 	return created.ID
 }
 
-func (f *fieldTest) inventory(id registry.ID) *walletdir.Inventory {
+func (f *fieldTest) inventory(id registry.ID) *walletdir.StrandInventory {
 	history, _, err := f.node.Replay(f.t.Context(), id)
 	f.check(err)
-	inv, err := walletdir.NewInventory(history, "")
+	inv, err := walletdir.NewStrandInventory(history, "")
 	f.check(err)
 	return inv
 }

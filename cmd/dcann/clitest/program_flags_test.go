@@ -28,7 +28,7 @@ func TestEveryCommandHasEffectAnnotation(t *testing.T) {
 	t.Parallel()
 	effects := []string{cli.Reads, cli.Adds, cli.Commits, cli.Loses, cli.Emergency, cli.Serves}
 	for name, c := range workingCommands() {
-		if !slices.Contains(effects, c.Annotations[cli.Effect]) {
+		if !slices.Contains(effects, c.Annotations[cli.EffectAnnotation]) {
 			t.Errorf("dcann %s declares no effect: give it the annotation cli.Effect", name)
 		}
 		if hasYes := c.Flags().Lookup("yes") != nil; hasYes != cli.MayPrompt(c) {
@@ -83,7 +83,7 @@ func TestOptionsVariableOverridesSystemdUnitFlags(t *testing.T) {
 				t.Errorf("dcann %s has no --%s", name, flag)
 			}
 			s := &program.Session{Args: []string{"--" + flag + "=1", "--" + flag + "=0"}}
-			if err := cli.CheckFlags(s, c, c.Flags()); err != nil {
+			if err := cli.RejectIneffectiveFlags(s, c, c.Flags()); err != nil {
 				t.Errorf("dcann %s: %v", name, err)
 			}
 		}
@@ -103,14 +103,14 @@ func TestBackupServiceAcceptsEveryFlagTwice(t *testing.T) {
 
 		c.Flags().VisitAll(func(f *pflag.Flag) {
 			s := &program.Session{Args: []string{"--" + f.Name + "=1", "--" + f.Name + "=0"}}
-			if err := cli.CheckFlags(s, c, c.Flags()); err != nil {
+			if err := cli.RejectIneffectiveFlags(s, c, c.Flags()); err != nil {
 				t.Errorf("dcann %s: %v", name, err)
 			}
 		})
 	}
 }
 
-func TestListFlagSplitsAtNewlinesAndCommas(t *testing.T) {
+func TestListFlagIsSplitAtNewlinesAndCommas(t *testing.T) {
 	t.Parallel()
 	for _, typed := range []string{"a\nb,c", "a\r\nb\r\nc\r\n", "a,\n\nb, c\n"} {
 		flags := new(cobra.Command).Flags()
@@ -122,7 +122,7 @@ func TestListFlagSplitsAtNewlinesAndCommas(t *testing.T) {
 	}
 }
 
-func TestSystemdUnitIsJSONWithOutputFlagButNotEnvVar(t *testing.T) {
+func TestSystemdUnitIsPrintedAsJSONOnlyWithFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://"+freeAddress(t), "online.pem")
 		p.env = []string{"DCANN_OUTPUT=json"}
@@ -132,7 +132,7 @@ func TestSystemdUnitIsJSONWithOutputFlagButNotEnvVar(t *testing.T) {
 	})
 }
 
-func TestEveryCommandWithTrustTimeoutOrRetryFlagIsTested(t *testing.T) {
+func TestNetworkFlagsAreTestedForEveryCommand(t *testing.T) {
 	t.Parallel()
 	for name := range guardedCommands() {
 		if guardLines[name] == "" && guardAction(name) == nil {

@@ -100,7 +100,7 @@ func TestListAndRemoveCommandsHaveLsAndRmAliases(t *testing.T) {
 	}
 }
 
-func TestHelpShowsOnlyGlobalFlagsThatCommandReads(t *testing.T) {
+func TestHelpOmitsGlobalFlagsThatCommandIgnores(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ command, shown, hidden string }{
 		{"version", "output", "registry"},

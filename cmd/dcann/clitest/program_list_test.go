@@ -23,7 +23,7 @@ import (
 )
 
 // A strand is replaced after the registry's last published proof. "strand accept" must accept the new strand, not the old one.
-func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
+func TestBulkAcceptUsesCurrentStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := &deployment{t: t}
 		d.address, d.accreditation = devNode(t)
@@ -55,9 +55,9 @@ func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 	})
 }
 
-// TestInterruptedResolveListResumes checks that a second run looks up only the remaining rows, and produces the same file as an
+// TestBulkResolveResumesAfterInterruption checks that a second run looks up only the remaining rows, and produces the same file as an
 // uninterrupted run.
-func TestInterruptedResolveListResumes(t *testing.T) {
+func TestBulkResolveResumesAfterInterruption(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// The connection breaks in the second batch. The fake registry's n counts lookups across both runs.
 		const rows, brokenAt = lists.MaxBatchItems + 200, lists.MaxBatchItems + 50
@@ -98,7 +98,7 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 }
 
 // The second run has already read some rows when it detects that the list has changed. It must resolve those rows too.
-func TestResumedResolveListStartsOverIfInputChanged(t *testing.T) {
+func TestBulkResolveStartsOverIfInputChanged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		withID := strings.NewReplacer("$A", string(registry.NewID("xz", registry.OpIDOf([32]byte{})))).Replace
@@ -137,7 +137,7 @@ func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 }
 
 // A list in a legacy code page keeps its bytes in the output, and gets no UTF-8 byte order mark.
-func TestResolveListPreservesNonASCIICellsInEachEncoding(t *testing.T) {
+func TestBulkResolvePreservesNonASCIIText(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		list := "Straße;passport\r\nKövér;" + unregisteredID + "\u00a0\r\n"
@@ -161,7 +161,7 @@ func TestResolveListPreservesNonASCIICellsInEachEncoding(t *testing.T) {
 	})
 }
 
-func TestResolveListWritesBOMWhenUTF8FollowsLongASCIIPrefix(t *testing.T) {
+func TestBulkResolveDetectsUTF8LateInFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		ascii := "name,passport\n" + strings.Repeat(strings.Repeat("x", 9000)+","+unregisteredID+"\n", 30)
@@ -174,7 +174,7 @@ func TestResolveListWritesBOMWhenUTF8FollowsLongASCIIPrefix(t *testing.T) {
 	})
 }
 
-func TestResolveListCSVEscapesOnlyControlCharacters(t *testing.T) {
+func TestBulkResolveEscapesOnlyControlCharacters(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		list := p.writeFile("list.csv", "name,passport\n\"Ann\u00a0Lee\nParis\x1b[2J\","+unregisteredID+"\n")
@@ -184,7 +184,7 @@ func TestResolveListCSVEscapesOnlyControlCharacters(t *testing.T) {
 	})
 }
 
-func TestResumedResolveListRetriesUnavailableRows(t *testing.T) {
+func TestBulkResolveRetriesUnavailableRowsWhenResumed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		var ids []string
 		for n := range 3 {

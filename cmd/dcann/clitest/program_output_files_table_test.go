@@ -108,13 +108,13 @@ func expectNoDirectWrites(t *testing.T, root, dir string, exceptions map[string]
 }
 
 // targetsOf returns the kind of each output path of c, keyed by flag name. The key "" stands for the last positional argument.
-func targetsOf(c *cobra.Command) map[string]program.Target {
-	targets := map[string]program.Target{}
-	if kind := c.Annotations[cli.TargetArgument]; kind != "" {
-		targets[""] = program.Target(kind)
+func targetsOf(c *cobra.Command) map[string]program.OutputKind {
+	targets := map[string]program.OutputKind{}
+	if kind := c.Annotations[cli.OutputArgAnnotation]; kind != "" {
+		targets[""] = program.OutputKind(kind)
 	}
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if kind := program.TargetOf(f); kind != "" {
+		if kind := program.OutputKindOf(f); kind != "" {
 			targets[f.Name] = kind
 		}
 	})
@@ -122,7 +122,7 @@ func targetsOf(c *cobra.Command) map[string]program.Target {
 }
 
 // Each command with an output path must be in writers, so that a new one cannot escape the tests.
-func TestEveryCommandWithOutputFileIsInWritersTable(t *testing.T) {
+func TestEveryCommandThatWritesFileIsTested(t *testing.T) {
 	t.Parallel()
 	commands := documentedCommands()
 	var known []*cobra.Command

@@ -125,7 +125,7 @@ func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 
 // Whichever request the proxy fails, a command must either really succeed, or exit as unavailable and succeed on a retry.
 // actionTrial.validate in fixture_proxy_trial_test.go checks that.
-func TestCommandsReportNoFalseSuccessWhenAnyRequestFails(t *testing.T) {
+func TestFailedRequestNeverCausesFalseSuccess(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name appears in paths, which some flags split at commas
@@ -137,7 +137,7 @@ func TestCommandsReportNoFalseSuccessWhenAnyRequestFails(t *testing.T) {
 
 // If a proxy strips the headers that identify a gate, the wallet must check the form of each response, and read its
 // writes back.
-func TestCommandsReportNoFalseSuccessWhenProxyStripsHeaders(t *testing.T) {
+func TestStrippedHeadersNeverCauseFalseSuccess(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newProxyFixture(t, func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -162,7 +162,7 @@ func TestCommandsReportNoFalseSuccessWhenProxyStripsHeaders(t *testing.T) {
 	})
 }
 
-func TestCommandsReportNoFalseSuccessBehindFaultyNginx(t *testing.T) {
+func TestFaultyNginxNeverCausesFalseSuccess(t *testing.T) {
 	t.Parallel()
 	f := newProxyFixture(t, nginxFrontend(t))
 	f.runActions(oneFault(), holderActions, companyActions)

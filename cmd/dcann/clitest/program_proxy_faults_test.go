@@ -30,7 +30,7 @@ var withoutActions = map[string]string{
 
 // Every command that can call a gate must be in an action table or in withoutActions. The test recognises such commands by their
 // flags.
-func TestEveryCommandThatCallsGateHasProxyFaultTest(t *testing.T) {
+func TestEveryGateCallerIsTestedWithFaultyProxy(t *testing.T) {
 	t.Parallel()
 	unused := map[string]bool{}
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
@@ -61,7 +61,7 @@ func TestEveryCommandThatCallsGateHasProxyFaultTest(t *testing.T) {
 
 // This test injects one fault into each command: at its first write, or else at its last request. The e2e version injects faults
 // at every request.
-func TestCommandsReportNoFalseSuccessAfterOneProxyFault(t *testing.T) {
+func TestSingleProxyFaultNeverCausesFalseSuccess(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newProxyFixture(t, nil)
 		turn := 0

@@ -40,7 +40,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	orgAdmin, alice := newUser(), newUser()
 	runUntilOK := func(p *person, args ...string) (stdout string) {
 		t.Helper()
-		testkit.Until(t, func() error {
+		testkit.RetryUntilOK(t, func() error {
 			code, out, output := p.run(t.Context(), args...)
 			stdout = out
 			if code != program.ExitOK {

@@ -15,7 +15,7 @@ import (
 )
 
 // The command to retry must be the last line of the error, with nothing after it, so that the user can copy it.
-func TestPassportMoveWithoutResponsePrintsRetryCommandLast(t *testing.T) {
+func TestUnansweredMovePrintsRetryCommandLast(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 

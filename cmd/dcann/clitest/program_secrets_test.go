@@ -44,7 +44,7 @@ var secrets = map[string]struct {
 	"the zone's online key":           {start: leakOnlineKey},
 }
 
-func TestEveryDocumentedSecretIsInReplacementTestTable(t *testing.T) {
+func TestReplacementOfEveryDocumentedSecretIsTested(t *testing.T) {
 	_, table, _ := strings.Cut(textOf("../../../docs/reference/security.md"), "\n| secret |")
 	table, _, _ = strings.Cut(table, "\n\n")
 

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
-// TestEveryServerSharesSettingsProbesAndSignals checks the behaviour that docs/reference/configuration.md promises for all
+// TestAllServersHandleSettingsProbesAndSignalsAlike checks the behaviour that docs/reference/configuration.md promises for all
 // servers.
-func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
+func TestAllServersHandleSettingsProbesAndSignalsAlike(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)
 	for _, s := range serverCases(t, f) {

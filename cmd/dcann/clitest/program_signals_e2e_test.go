@@ -19,10 +19,10 @@ import (
 func TestDuplicateSIGTERMStillShutsDownGracefully(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, t.TempDir(), "--shutdown-delay", "2s")
-	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
+	testkit.RetryUntilOK(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
 
 	node.Signal(syscall.SIGTERM)
-	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^503", 0) })
+	testkit.RetryUntilOK(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^503", 0) })
 	if code := node.stop(syscall.SIGTERM); code != 0 {
 		t.Errorf("the exit code is %d, want 0", code)
 	}
@@ -31,7 +31,7 @@ func TestDuplicateSIGTERMStillShutsDownGracefully(t *testing.T) {
 func TestLaterSIGTERMAbortsGracefulShutdown(t *testing.T) {
 	t.Parallel()
 	node := startNode(t, t.TempDir(), "--shutdown-delay", "1m")
-	testkit.Until(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
+	testkit.RetryUntilOK(t, func() error { return checkResponse(node.client.Base()+"/readyz", "^200", 0) })
 
 	testkit.Eventually(t, "the node has ended", func() bool {
 		node.Signal(syscall.SIGTERM)

@@ -16,7 +16,7 @@ import (
 )
 
 // If a flag's help says that it can be switched off, the flag must accept the value "never".
-func TestFlagsAcceptValueNeverIfHelpMentionsIt(t *testing.T) {
+func TestFlagCanBeDisabledIfHelpSaysSo(t *testing.T) {
 	checked := 0
 	var visit func(c *cobra.Command)
 	visit = func(c *cobra.Command) {
@@ -26,7 +26,7 @@ func TestFlagsAcceptValueNeverIfHelpMentionsIt(t *testing.T) {
 				return
 			}
 			checked++
-			if err := program.Set(f, "never"); err != nil {
+			if err := program.SetFlag(f, "never"); err != nil {
 				t.Errorf("%s --%s never: %v", c.CommandPath(), f.Name, err)
 			}
 		})
@@ -41,7 +41,7 @@ func TestFlagsAcceptValueNeverIfHelpMentionsIt(t *testing.T) {
 	}
 }
 
-func TestZeroSettingThatMeansDefaultWarnsOnce(t *testing.T) {
+func TestWarnsOnceIfZeroSelectsDefault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		for setting, want := range map[string]string{

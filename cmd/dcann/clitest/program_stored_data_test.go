@@ -452,7 +452,7 @@ func checkLoginKeysAreNew(t *testing.T, _ string) {
 	c.check(c.verifyIDToken(t.Context(), c.signIn(customer, "openid")))
 }
 
-func TestConnectorInitCreatesBackupKeyForProductionRegistry(t *testing.T) {
+func TestConnectorInitCreatesBackupKeyInProduction(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
 		s := c.server("connector")

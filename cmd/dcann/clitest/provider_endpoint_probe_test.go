@@ -12,7 +12,7 @@ import (
 
 const noResponse = "WARNING: no HTTP response from the new endpoint"
 
-func TestOrgUpdateProbesNewFirstEndpoint(t *testing.T) {
+func TestNewPrimaryEndpointIsProbed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		var requests atomic.Int32

@@ -89,12 +89,12 @@ func TestGateResponsesMatchOpenAPIContract(t *testing.T) {
 		_, err = f.client().Redeem(ctx, vault.Redemption{Invitation: code})
 		f.check(err)
 
-		f.contract.CheckAllSeen()
+		f.contract.CheckAllResponsesTested()
 	})
 }
 
 // The error reasons in the OpenAPI file, and their HTTP statuses, must match those in the code.
-func TestGateOpenAPIListsEveryErrorReason(t *testing.T) {
+func TestEveryGateErrorReasonIsInOpenAPI(t *testing.T) {
 	t.Parallel()
 
 	// want and got both map an error reason to its HTTP status. want comes from the constants in the source, and got from the

@@ -219,7 +219,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 // The erase command lists orphaned files to decide whether to prompt. If the listing fails, the command must prompt, because the
 // erasure may still find and delete some.
-func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
+func TestErasingAsksForConfirmationIfOrphansAreUnknown(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"

@@ -61,7 +61,7 @@ func TestGateIsRestoredFromBucketAlone(t *testing.T) {
 	c.expectShopRead(kept, "")
 	c.expectShopRead(revoked, grant.Revoked)
 
-	storagetest.LimitCredentials(t, endpoint, `{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::*"]},
+	storagetest.UseRestrictedS3Credentials(t, endpoint, `{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::*"]},
 		{"Effect":"Deny","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::vault/gate/changes-*"]}`)
 	f.expectGate(program.ExitRefused, "s3:GetObject", "restore", "--identity", f.file("backup-key.txt"), "--data", f.file("other"))
 }

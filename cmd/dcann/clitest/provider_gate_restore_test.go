@@ -187,7 +187,7 @@ func (c *gateClient) mustRevoke(name grant.Name) {
 	c.fixture.check(err)
 }
 
-func TestGateRestoreCanSkipTimelineOfStoppedTestGate(t *testing.T) {
+func TestGateRestoreCanSkipAbandonedTimeline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -261,7 +261,7 @@ func TestGateRestoreKeepsRevocationLostInDiskRollback(t *testing.T) {
 	})
 }
 
-func TestUnattendedGateTestRestoreNeedsRecentJournal(t *testing.T) {
+func TestUnattendedTestRestoreFailsIfJournalIsOld(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()
@@ -297,7 +297,7 @@ func TestUnattendedGateTestRestoreNeedsRecentJournal(t *testing.T) {
 
 // A gate restored for a test has erased Alice, and has copied its journal into production's backup directory. Production has
 // revoked one of her grants. A restore must replay only production's journal.
-func TestGateRestoreOfCustomNamedBackupDoesNotGuessTimeline(t *testing.T) {
+func TestGateRestoreDoesNotGuessTimelineOfRenamedBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()

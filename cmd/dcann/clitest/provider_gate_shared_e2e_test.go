@@ -16,7 +16,7 @@ import (
 // TestGateMovesToSharedStores restores the backup of one gate into PostgreSQL and a bucket, and runs two gates on
 // them. It is not parallel, because the secrets are in the environment.
 func TestGateMovesToSharedStores(t *testing.T) {
-	endpoint := storagetest.S3(t)
+	endpoint := storagetest.StartS3(t)
 	database := storagetest.Postgres(t)(t)
 	t.Setenv("PGPASSWORD", storagetest.Password)
 	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",

@@ -81,7 +81,7 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	// A strand resolves to one endpoint while the provider's acceptance holds, and to none otherwise.
 	awaitEndpoints := func(id string, want int) {
 		t.Helper()
-		testkit.Until(t, func() error {
+		testkit.RetryUntilOK(t, func() error {
 			found, err := lookups.Resolve(t.Context(), id)
 			if err == nil && (len(found.Strands) != 1 || len(found.Strands[0].Endpoint) != want) {
 				return fmt.Errorf("%s has the strands %+v: want %d endpoints", id, found.Strands, want)
@@ -107,7 +107,7 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	// later.
 	v.config.Resolver.Now = func() time.Time { return time.Now().Add(time.Minute) }
 	f.start(v)
-	f.check(v.gate.Load().Sweep(t.Context()))
+	f.check(v.gate.Load().RunMaintenance(t.Context()))
 	f.check(v.gate.Load().Close())
 	v.config.Resolver.Now = nil
 
@@ -135,7 +135,7 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 
 	// Once xb is reachable, the gate accepts the strand abroad too.
 	zone.down.Store(false)
-	testkit.Within(t, time.Minute+testkit.WaitTimeout, testkit.Condition("the gate stops warning", func() bool {
+	testkit.RetryWithin(t, time.Minute+testkit.WaitTimeout, testkit.Condition("the gate stops warning", func() bool {
 		return warnings() == ""
 	}))
 	awaitEndpoints(abroad, 1)

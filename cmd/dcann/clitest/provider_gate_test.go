@@ -18,7 +18,7 @@ import (
 
 // The test follows a customer through the provider's commands: invitation, quota, bill and erasure. expectGate runs a
 // subcommand of dcann gate, and expects an exit code and a text, which may be empty.
-func TestGateBillsAndErasesCustomer(t *testing.T) {
+func TestCustomerCanBeBilledAndErased(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
 		alice := string(f.alice)

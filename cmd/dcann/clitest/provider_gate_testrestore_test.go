@@ -10,7 +10,7 @@ import (
 
 // A test restore (--rehearse) restores a backup into a scratch directory. From there, the provider can copy the good version of a
 // damaged file.
-func TestDamagedGateFileIsRecoveredFromTestRestore(t *testing.T) {
+func TestDamagedGateFileCanBeRecoveredFromBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory
 		f.start()

@@ -29,7 +29,7 @@ func expectFolder(holder *person, code, strand, folder string) {
 	holder.expectStdout(folder, "vault", "get", strand+"/old.txt")
 }
 
-func TestGateInviteCreatesCodesForFiveHundredAccounts(t *testing.T) {
+func TestGateCanInviteFiveHundredAccounts(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)
 		listAccounts(p.person, p.storage, 500)
@@ -286,7 +286,7 @@ func TestGateReloadsItsSigningKey(t *testing.T) {
 
 // This test runs the example commands that "dcann help providers" prints. It uses a real country code, because some rules for
 // journals and backups do not apply in a test country.
-func TestProviderHelpStepsWorkWithProductionRegistry(t *testing.T) {
+func TestProviderHelpExamplesWorkInProduction(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newRealCountry(t)
 		files := newStorage(t)

@@ -54,7 +54,7 @@ func (v *gatelessVault) expectAcceptances(want int) {
 	}
 }
 
-func TestStrandAcceptChecksPath(t *testing.T) {
+func TestAcceptingStrandValidatesPath(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		v := newGatelessVault(t)
 		public := v.customer("public", "s/1")
@@ -86,7 +86,7 @@ func TestStrandAcceptChecksPath(t *testing.T) {
 	})
 }
 
-func TestStrandAcceptListChecksPaths(t *testing.T) {
+func TestBulkAcceptValidatesPaths(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		v := newGatelessVault(t)
 		public := v.customer("public", "s/1")
@@ -122,7 +122,7 @@ func TestStrandAcceptListChecksPaths(t *testing.T) {
 	})
 }
 
-func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
+func TestBulkAcceptSkipsUnchangedRows(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		v := newGatelessVault(t)
 		byName := v.customer("public", "s/1")
@@ -152,7 +152,7 @@ func TestStrandAcceptListSkipsUnchangedRows(t *testing.T) {
 	})
 }
 
-func TestStrandAcceptListFailsOnlyRowThatExceedsQuota(t *testing.T) {
+func TestBulkAcceptRejectsOnlyRowOverQuota(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		v := newGatelessVault(t)
 		repeated := v.customer("granted", "s/1")

@@ -11,7 +11,7 @@ import (
 )
 
 // The alert DcannAuditFindsLostEntries depends on this series and its labels.
-func TestAuditorExportsLostEntriesMetricAfterRestore(t *testing.T) {
+func TestAuditorMetricShowsEntriesLostInRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
 		address := freeAddress(t)

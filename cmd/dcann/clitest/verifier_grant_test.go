@@ -57,7 +57,7 @@ func TestVerifyGrantOffline(t *testing.T) {
 		verify(bundle, sign("grant.pem", began.Add(time.Hour))).expect(program.ExitRefused, "not yet valid")
 		verify(bundle, p.writeFile("cut.grant", good[:strings.LastIndex(good, ".")+9])).expect(program.ExitRefused, "not a valid grant")
 		verify(p.writeFile("notes.txt", "hello")).expect(program.ExitRefused, "expected a bundle of dcann prove")
-		huge := p.writeFile("huge.grant", good+strings.Repeat("A", program.MaxGrantFile))
+		huge := p.writeFile("huge.grant", good+strings.Repeat("A", program.MaxGrantFileSize))
 		verify(huge).expect(program.ExitUsage, "huge.grant is too long for a grant", "!huge.grant: ")
 		verify(p.file("missing.json")).expect(program.ExitUsage, "missing.json", "!missing.json: open")
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestMovedPassportPassesOfflineVerifyAndClusterCheck(t *testing.T) {
+func TestMovedPassportIsStillVerifiable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		verifyIn := func(country string) {

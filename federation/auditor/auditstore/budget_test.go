@@ -59,7 +59,7 @@ func addSubject(t *testing.T, s *Store) {
 	head.Size++
 	key := merkle.Key{byte(head.Size)}
 
-	update := must(s.Begin([]merkle.Key{key}))
+	update := must(s.BeginUpdate([]merkle.Key{key}))
 	opening, _ := update.Edit(key)
 	opening.Count = 1
 	if err := s.Commit(update, head, nil); err != nil {
@@ -80,7 +80,7 @@ func memTableBytes(s *Store) (size int64) {
 }
 
 // A small memtable makes Pebble rewrite a large state more often. The test changes the memory limit, so it does not run in parallel.
-func TestLargeStoreGetsMaxMemTablesWhenOthersAreEmpty(t *testing.T) {
+func TestLargeStoreGetsMaximumMemoryIfOthersAreEmpty(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 << 30))
 	stores := openStores(t, new(MemoryBudget), 27)
 	defer closeStores(t, stores)
@@ -163,7 +163,7 @@ func TestMemTableResizeRecoversFromDiskError(t *testing.T) {
 
 			s.head.Subjects = 1_000_000
 			failing.Store(true)
-			if _, err := s.Begin(nil); !errors.Is(err, fault) || errors.Is(err, ErrDamaged) {
+			if _, err := s.BeginUpdate(nil); !errors.Is(err, fault) || errors.Is(err, ErrDamaged) {
 				t.Errorf("got %v, want %v, and no damage", err, fault)
 			}
 

@@ -45,7 +45,7 @@ func (d *database) start(call func() error) {
 func (d *database) wait() error {
 	for {
 		failing, diskErr := d.disk.State()
-		if damage := d.disk.Damage(); damage != nil {
+		if damage := d.disk.CorruptionError(); damage != nil {
 			return damaged("%v", damage)
 		}
 		if diskErr != nil {
@@ -77,14 +77,14 @@ func (d *database) open() error {
 func (d *database) openPebble() error {
 	// Pebble would take the lock itself, but its error could then be mistaken for damage.
 	if err := d.fs.MkdirAll(d.dir, 0o700); err != nil {
-		return pebbledisk.PlainError(err)
+		return pebbledisk.WrapFileError(err)
 	}
 	lock, err := pebble.LockDirectory(d.dir, d.fs)
 	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem { // closeAfterRecovery holds the lock
 		return fmt.Errorf("the auditor's state in %s still waits for a write that has failed: check the disk and its free space", d.dir)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot lock the auditor's state in %s: %w", d.dir, pebbledisk.PlainError(err))
+		return fmt.Errorf("cannot lock the auditor's state in %s: %w", d.dir, pebbledisk.WrapFileError(err))
 	}
 
 	return d.openLocked(lock)
@@ -150,7 +150,7 @@ func (d *database) classify(err error) error {
 		return err
 	}
 
-	err = pebbledisk.PlainError(err)
+	err = pebbledisk.WrapFileError(err)
 	_, ofSystem := errors.AsType[syscall.Errno](err)
 	if ofSystem && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cannot use the auditor's state in %s: %w", d.dir, err)
@@ -205,7 +205,7 @@ func (d *database) closeNow() error {
 	unlockErr := d.lock.Close()
 	d.db = nil
 	d.budget.release(d)
-	return pebbledisk.PlainError(errors.Join(closeErr, unlockErr))
+	return pebbledisk.WrapFileError(errors.Join(closeErr, unlockErr))
 }
 
 // quietLogger discards Pebble's log messages. The store detects problems through Pebble's events and errors instead.

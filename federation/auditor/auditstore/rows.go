@@ -3,7 +3,7 @@ package auditstore
 // This file defines the row format. Integers are big-endian.
 //
 //	key                          value
-//	b ‖ name of a bucket         hash of the bucket (see merkle.SaveBucket)
+//	b ‖ name of a bucket         hash of the bucket (see merkle.SaveBucketFunc)
 //	h                            the head: version 1 ‖ fixedHead ‖ commitments of the policies, 32 bytes each
 //	r                            RecheckProgress
 //	s ‖ subject 32               opening 41 ‖ note 14

@@ -150,7 +150,7 @@ func (s *Store) SetRecheckProgress(r RecheckProgress) error {
 func (s *Store) apply(batch *pebble.Batch) {
 	s.db.start(func() error {
 		defer batch.Close()
-		return pebbledisk.PlainError(batch.Commit(pebble.NoSync))
+		return pebbledisk.WrapFileError(batch.Commit(pebble.NoSync))
 	})
 }
 
@@ -187,7 +187,7 @@ func (s *Store) CopyTo(dir string) error {
 	if err := s.Flush(); err != nil {
 		return err
 	}
-	return pebbledisk.PlainError(s.db.db.Checkpoint(dir))
+	return pebbledisk.WrapFileError(s.db.db.Checkpoint(dir))
 }
 
 // Discard deletes the state. Open then creates an empty one.
@@ -200,7 +200,7 @@ func (s *Store) Discard() error {
 
 	old := s.db
 	*s = *New(old.fs, old.dir, old.budget)
-	return pebbledisk.PlainError(old.fs.RemoveAll(old.dir))
+	return pebbledisk.WrapFileError(old.fs.RemoveAll(old.dir))
 }
 
 // Close flushes and closes the store. If the disk is failing, Close returns the disk's error, and finishes in the background once

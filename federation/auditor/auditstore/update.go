@@ -17,9 +17,9 @@ type Update struct {
 	batch  *pebble.Batch // holds the new hashes of changed buckets
 }
 
-// Begin starts an update that may edit the subjects in keys, and sorts keys in place. The update uses about 2 KB of memory per
+// BeginUpdate starts an update that may edit the subjects in keys, and sorts keys in place. The update uses about 2 KB of memory per
 // key. Any earlier update must have been committed or abandoned.
-func (s *Store) Begin(keys []merkle.Key) (*Update, error) {
+func (s *Store) BeginUpdate(keys []merkle.Key) (*Update, error) {
 	if err := s.db.resize(s.head.Subjects); err != nil {
 		return nil, err
 	}

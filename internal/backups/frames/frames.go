@@ -13,8 +13,8 @@ import (
 	"io"
 )
 
-// End is the kind of the last frame.
-const End = 'E'
+// KindEnd is the kind of the last frame.
+const KindEnd = 'E'
 
 const (
 	buffer  = 256 << 10
@@ -39,7 +39,7 @@ func NewWriter(w io.Writer, magic string) *Writer {
 	return f
 }
 
-func (f *Writer) Frame(kind byte, key string, value []byte) {
+func (f *Writer) WriteFrame(kind byte, key string, value []byte) {
 	for _, part := range [][]byte{head(kind, key, value), value} {
 		f.sum.Write(part)
 		if f.Err == nil {
@@ -54,7 +54,7 @@ func head(kind byte, key string, value []byte) []byte {
 
 // End writes the last frame and flushes the output. It returns the first error of any write.
 func (f *Writer) End() error {
-	f.Frame(End, "", f.sum.Sum(nil))
+	f.WriteFrame(KindEnd, "", f.sum.Sum(nil))
 	if f.Err != nil {
 		return f.Err
 	}
@@ -103,7 +103,7 @@ func (r *Reader) Next() (err error) {
 
 	r.Key = string(parts[0])
 	r.Value = parts[1]
-	if r.Kind == End && !bytes.Equal(r.Value, r.sum.Sum(nil)) {
+	if r.Kind == KindEnd && !bytes.Equal(r.Value, r.sum.Sum(nil)) {
 		return ErrDamaged
 	}
 	r.sum.Write(head(r.Kind, r.Key, r.Value))

@@ -16,44 +16,44 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// The name and the help text of the gauge whose value is Record.Seconds.
+// The name and the help text of the gauge whose value is Record.UnixSeconds.
 const (
 	Metric = "dcann_backup_last_success_timestamp_seconds"
 	Help   = "When the last good backup of this server was finished; 0 if there was none."
 )
 
-// The name and the help text of the gauge for a registry's last change file (OpenChanges).
+// The name and the help text of the gauge for a registry's last change file (OpenForChangeFiles).
 const (
 	ChangesMetric = "dcann_backup_changes_last_success_timestamp_seconds"
 	ChangesHelp   = "When this node's changes were last backed up; 0 if they never were."
 )
 
-// The name and the help text of the gauge for the last backup of a gate's revocation journal (OpenJournal).
+// The name and the help text of the gauge for the last backup of a gate's revocation journal (OpenForJournal).
 const (
 	JournalMetric = "dcann_backup_journal_last_success_timestamp_seconds"
 	JournalHelp   = "When this gate's journal was last backed up; 0 if it never was."
 )
 
-// ReportPath is appended to the path of a server's backup route. The backup command posts there to report a successful backup.
-const ReportPath = "/done"
+// ReportSuccessPath is appended to the path of a server's backup route. The backup command posts there to report a successful backup.
+const ReportSuccessPath = "/done"
 
-// Record is the time of the last good backup. It is safe for concurrent use.
-type Record struct {
+// Timestamp is the time of the last good backup. It is safe for concurrent use.
+type Timestamp struct {
 	path    string
 	seconds atomic.Int64
 }
 
 // Open reads the record in a data directory. A missing or damaged file is treated as "no backup", which raises an alert.
-func Open(data string) *Record { return open(filepath.Join(data, "last-backup")) }
+func Open(data string) *Timestamp { return open(filepath.Join(data, "last-backup")) }
 
-// OpenChanges is like Open, but reads the time of a registry's last change file.
-func OpenChanges(data string) *Record { return open(filepath.Join(data, "last-changes")) }
+// OpenForChangeFiles is like Open, but reads the time of a registry's last change file.
+func OpenForChangeFiles(data string) *Timestamp { return open(filepath.Join(data, "last-changes")) }
 
-// OpenJournal is like Open, but reads the time at which a gate's revocation journal was last backed up.
-func OpenJournal(data string) *Record { return open(filepath.Join(data, "last-journal")) }
+// OpenForJournal is like Open, but reads the time at which a gate's revocation journal was last backed up.
+func OpenForJournal(data string) *Timestamp { return open(filepath.Join(data, "last-journal")) }
 
-func open(path string) *Record {
-	r := &Record{path: path}
+func open(path string) *Timestamp {
+	r := &Timestamp{path: path}
 
 	text, _ := os.ReadFile(r.path)
 	if last, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text))); err == nil {
@@ -63,7 +63,7 @@ func open(path string) *Record {
 }
 
 // Set records that a good backup was finished at t. The record survives a restart.
-func (r *Record) Set(t time.Time) error {
+func (r *Timestamp) Set(t time.Time) error {
 	line := t.UTC().Format(time.RFC3339) + "\n"
 	if err := durable.Replace(r.path, []byte(line), 0o600); err != nil {
 		return fmt.Errorf("cannot record the time of the backup: %w", err)
@@ -73,9 +73,9 @@ func (r *Record) Set(t time.Time) error {
 	return nil
 }
 
-// Seconds returns the Unix time of the last successful backup, or 0 if there is none. It does no I/O. It also returns 0 for a
+// UnixSeconds returns the Unix time of the last successful backup, or 0 if there is none. It does no I/O. It also returns 0 for a
 // time in the future, which a wrong clock must have recorded and which would silence the alert.
-func (r *Record) Seconds() float64 {
+func (r *Timestamp) UnixSeconds() float64 {
 	seconds := r.seconds.Load()
 	if InFuture(time.Unix(seconds, 0), time.Now()) {
 		return 0

@@ -77,8 +77,8 @@ func (m *Manifest) Text() ([]byte, error) {
 	return text, err
 }
 
-// Unlisted returns the names that are not in the manifest. It returns nil if the manifest cannot be read.
-func (m *Manifest) Unlisted(names []string) []string {
+// UnlistedNames returns the names that are not in the manifest. It returns nil if the manifest cannot be read.
+func (m *Manifest) UnlistedNames(names []string) []string {
 	if len(names) == 0 {
 		return nil
 	}
@@ -91,12 +91,12 @@ func (m *Manifest) Unlisted(names []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return known[name] != nil })
 }
 
-// Sizes maps a file name to its recorded sizes. There can be several, because files at two backup destinations can share a name.
-type Sizes map[string][]int64
+// FileSizes maps a file name to its recorded sizes. There can be several, because files at two backup destinations can share a name.
+type FileSizes map[string][]int64
 
 // ParseManifest parses a manifest, skipping malformed lines.
-func ParseManifest(text []byte) Sizes {
-	sizes := Sizes{}
+func ParseManifest(text []byte) FileSizes {
+	sizes := FileSizes{}
 	for line := range strings.SplitSeq(string(text), "\n") {
 		name, number, _ := strings.Cut(line, " ")
 		if size, err := strconv.ParseInt(number, 10, 64); err == nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestRunsCoverOnlyBackupsMadeWhileServerRan(t *testing.T) {
+func TestRunHistoryIncludesOnlyBackupsMadeWhileRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		data := t.TempDir()
 		later := func() time.Time {
@@ -16,19 +16,19 @@ func TestRunsCoverOnlyBackupsMadeWhileServerRan(t *testing.T) {
 		}
 
 		before := later()
-		first := OpenRuns(data)
+		first := OpenUptimeHistory(data)
 		first.Update("timeline", 10)
 		during := later()
 		first.Close()
 		stopped := later()
 
-		second := OpenRuns(data)
+		second := OpenUptimeHistory(data)
 		second.Update("timeline", 10)
 		present := later()
 		expect := func(want bool, times map[string]time.Time) {
 			t.Helper()
 			for name, made := range times {
-				if got := second.Covers(made); got != want {
+				if got := second.IsExpectedBackupTime(made); got != want {
 					t.Errorf("Excuses(%s) = %v, want %v", name, got, want)
 				}
 			}
@@ -40,26 +40,26 @@ func TestRunsCoverOnlyBackupsMadeWhileServerRan(t *testing.T) {
 		second.Update("timeline", 9)
 		expect(false, map[string]time.Time{"the first run": during, "this run": present})
 
-		second.Accept(stopped)
-		second = OpenRuns(data)
+		second.AcceptLossUntil(stopped)
+		second = OpenUptimeHistory(data)
 		expect(true, map[string]time.Time{"before": before, "between the runs": stopped})
 	})
 }
 
-func TestRunsCoverBackupsMadeByEarlierRelease(t *testing.T) {
+func TestRunHistoryIncludesBackupsOfEarlierRelease(t *testing.T) {
 	for _, inherited := range []bool{false, true} {
 		data := t.TempDir()
 		made := time.Now().Add(-time.Hour).Truncate(time.Second)
 		if !inherited {
-			OpenRuns(data).Update("timeline", 1) // the current release does this before each backup
+			OpenUptimeHistory(data).Update("timeline", 1) // the current release does this before each backup
 		}
-		if err := OpenJournal(data).Set(made); err != nil {
+		if err := OpenForJournal(data).Set(made); err != nil {
 			t.Fatal(err)
 		}
 
-		OpenRuns(data).Update("timeline", 1)
-		runs := OpenRuns(data)
-		if runs.Covers(made) != inherited || runs.Covers(made.Add(time.Second)) {
+		OpenUptimeHistory(data).Update("timeline", 1)
+		runs := OpenUptimeHistory(data)
+		if runs.IsExpectedBackupTime(made) != inherited || runs.IsExpectedBackupTime(made.Add(time.Second)) {
 			t.Errorf("inherited is %v, but the record is %+v", inherited, runs.stored)
 		}
 	}

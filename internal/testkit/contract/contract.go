@@ -148,8 +148,8 @@ func (c *File) validate(schema string, v any) error {
 	return compiled.Validate(v)
 }
 
-// CheckAllSeen fails the test for each non-error response in the file that was never passed to Check.
-func (c *File) CheckAllSeen() {
+// CheckAllResponsesTested fails the test for each non-error response in the file that was never passed to Check.
+func (c *File) CheckAllResponsesTested() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 

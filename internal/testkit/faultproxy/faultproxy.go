@@ -34,8 +34,8 @@ var Faults = []Fault{
 	{Name: "cut", Lost: true},
 }
 
-// Named returns the fault with this name. It panics if there is none.
-func Named(name string) Fault {
+// FaultByName returns the fault with this name. It panics if there is none.
+func FaultByName(name string) Fault {
 	for _, f := range Faults {
 		if f.Name == name {
 			return f

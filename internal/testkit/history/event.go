@@ -76,15 +76,15 @@ func (e *Event) shows() bool {
 // reaches reports whether the event observed a state that includes the operation with this seq.
 func (e *Event) reaches(seq uint64) bool { return e.Outcome == OK && e.Seq >= seq }
 
-// Subject is a passport and all calls about it, in any order.
-type Subject struct {
+// PassportHistory is a passport and all calls about it, in any order.
+type PassportHistory struct {
 	ID     registry.ID
 	Events []Event
 }
 
-// Acked returns the operations of the subject that some node acknowledged, each with its first
+// AckedOperations returns the operations of the subject that some node acknowledged, each with its first
 // acknowledgement.
-func (s *Subject) Acked() map[registry.OpID]Event {
+func (s *PassportHistory) AckedOperations() map[registry.OpID]Event {
 	acked := map[registry.OpID]Event{}
 	for _, e := range s.Events {
 		if e.Action != Submit || e.Outcome != OK {

@@ -10,14 +10,14 @@ import (
 
 // freshness checks the guarantees that hold at every consistency level. A response with staleness s must include every write that
 // was acknowledged more than s before the call, and every write that min_index covers.
-func freshness(s *Subject) []Violation {
+func freshness(s *PassportHistory) []Violation {
 	var found []Violation
 	say := func(kind ViolationKind, e *Event, format string, args ...any) {
 		detail := fmt.Sprintf("%s read at %s by client %d, called %v: ", e.Level, e.Node, e.Client, e.Call)
 		found = append(found, Violation{kind, s.ID, detail + fmt.Sprintf(format, args...)})
 	}
 
-	acks := s.Acked()
+	acks := s.AckedOperations()
 	for i := range s.Events {
 		e := &s.Events[i]
 		if !e.shows() {

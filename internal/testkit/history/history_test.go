@@ -158,7 +158,7 @@ func TestCheckClassifiesViolations(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			s := &Subject{ID: "did:dcann:xa:b", Events: tc.events}
+			s := &PassportHistory{ID: "did:dcann:xa:b", Events: tc.events}
 			v := Check(s, time.Second)
 			if v.Undecided {
 				t.Fatal("Check is undecided, want a result")
@@ -210,7 +210,7 @@ func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 				read.Seq = 1
 			}
 
-			v := Check(&Subject{Events: append(events, read, with(read, func(e *Event) {
+			v := Check(&PassportHistory{Events: append(events, read, with(read, func(e *Event) {
 				e.Call = ms(902)
 				e.Return = ms(903)
 			}))}, 5*time.Second)
@@ -230,7 +230,7 @@ func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 // An operation has one position and a position has one operation, across all passports.
 func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	t.Parallel()
-	one := &Subject{ID: "one", Events: []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
+	one := &PassportHistory{ID: "one", Events: []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
 	tests := []struct {
 		name  string
 		other Event
@@ -245,11 +245,11 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			var l Ledger
+			var l PositionChecker
 			if found := l.Add(one); len(found) > 0 {
 				t.Fatalf("first passport: got the violations %v, want none", found)
 			}
-			if found := l.Add(&Subject{ID: "two", Events: []Event{tc.other}}); len(found) != tc.want {
+			if found := l.Add(&PassportHistory{ID: "two", Events: []Event{tc.other}}); len(found) != tc.want {
 				t.Errorf("got %v, want %d violations", found, tc.want)
 			}
 		})
@@ -263,7 +263,7 @@ func TestRegistryTimeMustLieBetweenSubmitAndAck(t *testing.T) {
 	start := time.UnixMilli(1_800_000_000_000)
 
 	// Operation 1 is first submitted at 10 s and first acknowledged at 13 s, so its time must lie between 5 s and 18 s.
-	s := &Subject{
+	s := &PassportHistory{
 		ID: "did:dcann:xa:b",
 		Events: []Event{
 			wrote(2, 19_000, 20_000, 1), lost(1, 10_000, 1), wrote(1, 12_000, 13_000, 1), lost(3, 1_000, 2),

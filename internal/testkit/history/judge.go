@@ -17,7 +17,7 @@ type Result struct {
 
 // Check checks the linearizability and freshness of one subject, whose calls have all ended. timeout limits the search for a
 // linearization; 0 means no limit.
-func Check(s *Subject, timeout time.Duration) Result {
+func Check(s *PassportHistory, timeout time.Duration) Result {
 	var v Result
 	ops := s.operations()
 	switch porcupine.CheckOperationsTimeout(model, ops, timeout) {
@@ -47,7 +47,7 @@ func classify(ops []porcupine.Operation, timeout time.Duration) ViolationKind {
 }
 
 // WriteHTML writes an HTML page that plots a subject's calls over time, with their longest partial linearizations.
-func WriteHTML(s *Subject, timeout time.Duration, w io.Writer) error {
+func WriteHTML(s *PassportHistory, timeout time.Duration, w io.Writer) error {
 	_, info := porcupine.CheckOperationsVerbose(model, s.operations(), timeout)
 	return porcupine.Visualize(model, info, w)
 }

@@ -6,16 +6,16 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Ledger records which operation the responses reported at each log position. The zero value is ready to use. It is not safe for
+// PositionChecker records which operation the responses reported at each log position. The zero value is ready to use. It is not safe for
 // concurrent use.
-type Ledger struct {
+type PositionChecker struct {
 	at map[uint64]registry.OpID
 	of map[registry.OpID]uint64
 }
 
 // Add records the positions that a subject's events report. It returns a violation for each position that contradicts an earlier
 // one.
-func (l *Ledger) Add(s *Subject) []Violation {
+func (l *PositionChecker) Add(s *PassportHistory) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}
 		l.of = map[registry.OpID]uint64{}
@@ -38,7 +38,7 @@ func (l *Ledger) Add(s *Subject) []Violation {
 	return found
 }
 
-func (l *Ledger) enter(op registry.OpID, position uint64) (string, bool) {
+func (l *PositionChecker) enter(op registry.OpID, position uint64) (string, bool) {
 	was, known := l.of[op]
 	other, taken := l.at[position]
 	switch {

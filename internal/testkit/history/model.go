@@ -103,7 +103,7 @@ func describe(i in, o out) string {
 
 // operations converts the events that the model checks into porcupine operations: the linearizable reads, and all writes that can
 // affect the result.
-func (s *Subject) operations() []porcupine.Operation {
+func (s *PassportHistory) operations() []porcupine.Operation {
 	number := map[registry.OpID]byte{"": none}
 	for _, e := range s.Events {
 		if _, seen := number[e.Op]; !seen && e.Action == Submit {
@@ -153,7 +153,7 @@ func (s *Subject) operations() []porcupine.Operation {
 //     them.
 //   - If no read, conflict or acknowledgement reveals an operation or one of its successors, the operation can only have taken
 //     effect after everything else, which makes no difference.
-func (s *Subject) open() map[int]bool {
+func (s *PassportHistory) open() map[int]bool {
 	prev := map[registry.OpID]registry.OpID{}
 	for _, e := range s.Events {
 		if e.Action == Submit {

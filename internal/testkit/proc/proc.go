@@ -126,7 +126,7 @@ func (p *Process) Await(ctx context.Context, ready func() error) error {
 		last = ready()
 	}
 	if last != nil {
-		return fmt.Errorf("%w\n%s", last, p.Report())
+		return fmt.Errorf("%w\n%s", last, p.Describe())
 	}
 	return nil
 }
@@ -134,8 +134,8 @@ func (p *Process) Await(ctx context.Context, ready func() error) error {
 // Log returns the process's captured output so far.
 func (p *Process) Log() string { return read(p.log) }
 
-// Report describes the process for a failure message: its command line, its state and the end of its output.
-func (p *Process) Report() string {
+// Describe describes the process for a failure message: its command line, its state and the end of its output.
+func (p *Process) Describe() string {
 	state := "still runs"
 	select {
 	case <-p.done:

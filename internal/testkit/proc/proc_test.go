@@ -89,7 +89,7 @@ func TestAtExitRunsAfterSIGKILL(t *testing.T) {
 	if r := Run(t, cmd); r.Code != -1 {
 		t.Fatalf("got %+v, want an end by a signal", r)
 	}
-	testkit.Until(t, func() error { return os.Remove(file) })
+	testkit.RetryUntilOK(t, func() error { return os.Remove(file) })
 }
 
 func TestRunKeepsStreamsAndExitCode(t *testing.T) {

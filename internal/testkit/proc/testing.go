@@ -17,7 +17,7 @@ func Start(t testing.TB, cmd *exec.Cmd) *Process {
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Log(p.Report())
+			t.Log(p.Describe())
 		}
 		p.Close()
 	})

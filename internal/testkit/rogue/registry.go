@@ -58,10 +58,10 @@ func Must[T any](v T, err error) T {
 }
 
 // New returns a registry whose entries are a week old.
-func New() *Registry { return NewIn(Country) }
+func New() *Registry { return NewForCountry(Country) }
 
-// NewIn is like New, for the given country.
-func NewIn(country registry.Country) *Registry {
+// NewForCountry is like New, for the given country.
+func NewForCountry(country registry.Country) *Registry {
 	r := &Registry{
 		country: country, customers: map[registry.ID]registry.Disclosure{},
 		Origin: proof.Origin("rogue.example", country, 0), TimelineNumber: 1, Skew: -7 * 24 * time.Hour,
@@ -121,8 +121,8 @@ func (r *Registry) vault(url string) *registry.Record {
 	}
 }
 
-// PassportOf returns the record of a passport with these rotation keys and no strands.
-func PassportOf(keys ...jws.PrivateKey) *registry.Record {
+// PassportWithKeys returns the record of a passport with these rotation keys and no strands.
+func PassportWithKeys(keys ...jws.PrivateKey) *registry.Record {
 	r := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands(nil)}
 	for _, k := range keys {
 		r.Rotation = append(r.Rotation, k.Public().Multikey())
@@ -224,13 +224,13 @@ func (r *Registry) AccreditationKeys() []jws.Multikey {
 	return []jws.Multikey{r.key.Public().Multikey()}
 }
 
-// FollowZone appends a version of the root zone to the log.
-func (r *Registry) FollowZone(z registry.ZoneVersion) {
+// AppendZoneVersion appends a version of the root zone to the log.
+func (r *Registry) AppendZoneVersion(z registry.ZoneVersion) {
 	r.enter(merkle.TypeZone, merkle.ZoneKey(), r.subjects[merkle.ZoneKey()].opening.Count, z.Text())
 }
 
-// Grow appends leaves for n filler passports, which no test looks up.
-func (r *Registry) Grow(n int) {
+// AppendFillerLeaves appends leaves for n filler passports, which no test looks up.
+func (r *Registry) AppendFillerLeaves(n int) {
 	for range n {
 		r.Append(merkle.TypeCreate, merkle.RecordKey(rand.Text()), 0, "")
 	}

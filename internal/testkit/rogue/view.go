@@ -44,11 +44,11 @@ func (r *Registry) Seal() View {
 func (v View) WithLeaves(leaves []merkle.Leaf) View {
 	v.log = merkle.Log{}
 	v.tiles = map[merkle.Tile][]byte{}
-	return v.GrownTo(leaves)
+	return v.WithExtendedLog(leaves)
 }
 
-// GrownTo is like WithLeaves, for leaves that extend v's log. It hashes only the new leaves.
-func (v View) GrownTo(leaves []merkle.Leaf) View {
+// WithExtendedLog is like WithLeaves, for leaves that extend v's log. It hashes only the new leaves.
+func (v View) WithExtendedLog(leaves []merkle.Leaf) View {
 	var pieces []merkle.TileSegment
 	v.log, pieces = v.log.Append(leaves[v.log.Size():]...)
 	v.Leaves = slices.Clip(leaves)
@@ -97,15 +97,15 @@ func (v *View) Cosign(ctx context.Context, url string) error {
 	return err
 }
 
-// Sealed returns the seal with its proof.
-func (v View) Sealed() proof.Sealed {
+// SealWithProof returns the seal with its proof.
+func (v View) SealWithProof() proof.Sealed {
 	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveLeaf(v.Size-1, v))), Seal: v.seal}
 }
 
 // Bundle returns a record's proof, without pagination. If id is empty, it proves only the policy.
 func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	r := v.of
-	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
+	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
 	if id == "" {
 		return b
 	}
@@ -131,7 +131,7 @@ func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 // ZoneBundle returns the proof of the root zone that the registry follows.
 func (v View) ZoneBundle() *proof.Bundle {
 	k := merkle.ZoneKey()
-	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
+	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
 	if s := v.of.subjects[k]; len(s.entries) > 0 {
 		b.Subject.Chain = new(proof.Bytes32(s.before.Chain))
 		b.Subject.Last = &s.entries[len(s.entries)-1]

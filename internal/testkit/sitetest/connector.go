@@ -47,9 +47,9 @@ func (s *Site) FormField(page, name string) string {
 	return m[1]
 }
 
-// RefuseWebhooks starts a fake application that rejects every webhook with 503, so that the connector keeps the events queued
+// StartFailingWebhookReceiver starts a fake application that rejects every webhook with 503, so that the connector keeps the events queued
 // whatever the date. The returned function waits for the next webhook, and returns its JSON values.
-func (s *Site) RefuseWebhooks(address string) (next func() []any) {
+func (s *Site) StartFailingWebhookReceiver(address string) (next func() []any) {
 	l, err := net.Listen("tcp", address)
 	s.Must(err)
 	bodies := make(chan string)
@@ -89,14 +89,14 @@ func (s *Site) StartConnector() Connector {
 	public := s.FreeAddressOn("127.0.0.1")
 	api := s.FreeAddressOn("127.0.0.1")
 	application := s.FreeAddressOn("127.0.0.1")
-	issuer := "http://" + Localhost(public)
-	callback := "http://" + Localhost(application) + "/callback"
+	issuer := "http://" + UseLocalhostName(public)
+	callback := "http://" + UseLocalhostName(application) + "/callback"
 	s.Run("connector init --dir connector --name Tea --url %s --scope purchases --redirect-uri %s --webhook http://%s/webhook",
-		issuer, callback, Localhost(application))
+		issuer, callback, UseLocalhostName(application))
 	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
 	s.Accredit(company)
 	s.Run("wallet init --wallet dora --sheet dora.txt") // waits for its own proof, which also covers the accreditation
-	webhook := s.RefuseWebhooks(application)
+	webhook := s.StartFailingWebhookReceiver(application)
 	s.Start("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
 	s.AwaitText(issuer+"/readyz", "")
 
@@ -119,8 +119,8 @@ func (s *Site) StartConnector() Connector {
 	return Connector{Company: company, Public: public, API: api, Application: application, Webhook: webhook()}
 }
 
-// Customers returns the response to GET /v1/customers from the connector's API at the address api.
-func (s *Site) Customers(api string) []any {
+// FetchCustomers returns the response to GET /v1/customers from the connector's API at the address api.
+func (s *Site) FetchCustomers(api string) []any {
 	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
 	s.Must(err)
 	r.Header.Set("Authorization", "Bearer "+s.Read("connector/app.secret"))

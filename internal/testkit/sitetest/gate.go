@@ -14,8 +14,10 @@ type Gate struct {
 	Revocable   string // ID of the grant in the file first.grant; a second grant is in second.grant
 }
 
-// Localhost replaces 127.0.0.1 in address with localhost, the form that a test country's records allow.
-func Localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
+// UseLocalhostName replaces 127.0.0.1 in address with localhost, the form that a test country's records allow.
+func UseLocalhostName(address string) string {
+	return strings.Replace(address, "127.0.0.1", "localhost", 1)
+}
 
 // StartGate starts a node and a gate with s.Program, and stores the files "kept" and "deleted" and two grants.
 func (s *Site) StartGate(flags ...string) Gate {
@@ -27,13 +29,13 @@ func (s *Site) StartGate(flags ...string) Gate {
 // AddGate is like StartGate, but uses the registry xa that is already running.
 func (s *Site) AddGate(flags ...string) (g Gate) {
 	s.T.Helper()
-	s.Save("trust.txt", s.Run("trust"))
+	s.WriteFile("trust.txt", s.Run("trust"))
 	s.Env = append(s.Env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+Timeout.String())
 
 	address := s.FreeAddressOn("127.0.0.1")
-	g.Vault = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://%s/", Localhost(address))
+	g.Vault = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://%s/", UseLocalhostName(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
-	g.Shop = s.NewShop()
+	g.Shop = s.RegisterCompany()
 	s.Run("wallet init --sheet sheet.txt") // waits for its own proof, which also covers the accreditations
 
 	g.Line = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --http %s --min-free 1MiB", g.Vault, address)
@@ -50,7 +52,7 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 
 	s.Run("vault add purchases --class PurchasesAndSpendingHabit --provider %s", g.Vault)
 	for _, name := range []string{"kept", "deleted"} {
-		s.Save(name, "the file "+name)
+		s.WriteFile(name, "the file "+name)
 		s.Run("vault put purchases %s", name)
 	}
 
@@ -58,7 +60,7 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 	for _, file := range []string{"second.grant", "first.grant"} {
 		link := s.Run("request --key shop-sign.pem %s --life P90D --redirect-uri https://shop.example/back %s", use, g.Shop)
 		back := s.Run("grant approve --yes %s", link)
-		s.Save(file, s.Run("fetch grant --key shop-sign.pem %s %s", link, back))
+		s.WriteFile(file, s.Run("fetch grant --key shop-sign.pem %s %s", link, back))
 		s.ExpectOutput("the file kept", "fetch get --key shop-sign.pem %s kept", file)
 		_, g.Revocable, _ = strings.Cut(back, "grant=")
 		g.Revocable, _, _ = strings.Cut(g.Revocable, "&")

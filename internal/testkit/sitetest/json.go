@@ -22,10 +22,10 @@ func (s *Site) JSONValues(text string) (values []any) {
 	return values
 }
 
-// ExpectPreserved fails the test unless the JSON value after contains everything in before. Objects may gain members. The JSON-LD
+// ExpectJSONSuperset fails the test unless the JSON value after contains everything in before. Objects may gain members. The JSON-LD
 // context is ignored, because it comes from the program and not from stored data. A strand's "endpoint" in a stored sample must
 // appear in "endpoints".
-func (s *Site) ExpectPreserved(path string, before, after any) {
+func (s *Site) ExpectJSONSuperset(path string, before, after any) {
 	s.T.Helper()
 	switch was := before.(type) {
 	case map[string]any:
@@ -34,9 +34,9 @@ func (s *Site) ExpectPreserved(path string, before, after any) {
 				switch {
 				case name == "@context":
 				case name == "endpoint" && is["endpoints"] != nil:
-					s.ExpectPreserved(path+" endpoints", asArray(was[name]), is["endpoints"])
+					s.ExpectJSONSuperset(path+" endpoints", asArray(was[name]), is["endpoints"])
 				default:
-					s.ExpectPreserved(path+" "+name, was[name], is[name])
+					s.ExpectJSONSuperset(path+" "+name, was[name], is[name])
 				}
 			}
 			return
@@ -44,7 +44,7 @@ func (s *Site) ExpectPreserved(path string, before, after any) {
 	case []any:
 		if is, ok := after.([]any); ok && len(is) == len(was) {
 			for i := range was {
-				s.ExpectPreserved(fmt.Sprint(path, " ", i), was[i], is[i])
+				s.ExpectJSONSuperset(fmt.Sprint(path, " ", i), was[i], is[i])
 			}
 			return
 		}

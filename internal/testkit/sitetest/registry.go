@@ -48,10 +48,10 @@ func (s *Site) StartDevNode() (node *Process, address string) {
 	s.T.Helper()
 	address = s.FreeAddressOn("127.0.0.1")
 	node = s.NewServer("registry", "serve --dev --country xz --data registry --min-free 1MiB --http %s", address)
-	s.Env = append(s.Env, "DCANN_REGISTRY="+node.StartReady())
+	s.Env = append(s.Env, "DCANN_REGISTRY="+node.StartAndAwaitReady())
 	s.Accreditation = "registry/accreditation.pem"
 
-	s.Save("trust.txt", s.Run("trust --retry %v", Timeout)) // a node is ready before its first checkpoint
+	s.WriteFile("trust.txt", s.Run("trust --retry %v", Timeout)) // a node is ready before its first checkpoint
 	s.Env = append(s.Env, "DCANN_TRUST="+s.Path("trust.txt"))
 	return node, address
 }
@@ -80,14 +80,14 @@ func (s *Site) Accredit(id string) {
 	s.Run("org status --accreditation-key %s --status active %s", s.Accreditation, id)
 }
 
-// NewVault registers and accredits a provider.
-func (s *Site) NewVault() (id string) {
+// RegisterProvider registers and accredits a provider.
+func (s *Site) RegisterProvider() (id string) {
 	s.T.Helper()
 	return s.RegisterOrg("vault", "--name Vault --role provider --endpoint https://vault.example/")
 }
 
-// NewShop registers and accredits a company with one use.
-func (s *Site) NewShop() (id string) {
+// RegisterCompany registers and accredits a company with one use.
+func (s *Site) RegisterCompany() (id string) {
 	s.T.Helper()
 	return s.RegisterOrg("shop", "--name Shop --role recipient --domain shop.example "+
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit")
@@ -106,7 +106,7 @@ func (s *Site) NewCustomer(node, name, vault string) (id string, strand registry
 
 // ClusterStatus returns the output of "dcann cluster status" on node n1.
 func (s *Site) ClusterStatus() (o wire.Overview, err error) {
-	out, err := s.Try("cluster status --admin unix:xa/n1/data/admin.sock -o json")
+	out, err := s.TryRun("cluster status --admin unix:xa/n1/data/admin.sock -o json")
 	return o, errors.Join(err, json.Unmarshal([]byte(out), &o))
 }
 
@@ -131,6 +131,6 @@ func (s *Site) EnsureLeader(name string) error {
 	if o, err := s.ClusterStatus(); err != nil || o.Leader == name {
 		return err
 	}
-	_, err := s.Try("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", name)
+	_, err := s.TryRun("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", name)
 	return errors.Join(fmt.Errorf("%s does not lead", name), err)
 }

@@ -22,11 +22,11 @@ type Scenario struct {
 	fail context.CancelCauseFunc
 }
 
-// RunScenario calls play with a site from NewPlain that keeps its logs, and waits for Work. It then fails t with the first
+// RunScenario calls play with a site from NewWithDefaultSettings that keeps its logs, and waits for Work. It then fails t with the first
 // failure, if any.
 func RunScenario(t testing.TB, program string, play func(*Scenario)) {
 	t.Helper()
-	d := &Scenario{Site: NewPlain(t, program)}
+	d := &Scenario{Site: NewWithDefaultSettings(t, program)}
 	d.KeepLogs()
 	d.T = scenarioT{t, d}
 	d.Ctx, d.fail = context.WithCancelCause(t.Context())

@@ -56,7 +56,7 @@ func (p *Process) Start() {
 func (p *Process) start(args []string) {
 	s := p.site
 	s.T.Helper()
-	cmd := s.CommandOf(s.Program, args...)
+	cmd := s.ProgramCommand(s.Program, args...)
 	if !s.keepsLogs {
 		p.Process = proc.Start(s.T, cmd)
 		return
@@ -68,9 +68,9 @@ func (p *Process) start(args []string) {
 	p.Process = run
 }
 
-// StartReady starts the server, and returns its URL as soon as it has written its ready file. It polls at a short, fixed
+// StartAndAwaitReady starts the server, and returns its URL as soon as it has written its ready file. It polls at a short, fixed
 // interval, because benchmarks use it to time a restart. There is no timeout, since a large store may take long to open.
-func (p *Process) StartReady() (url string) {
+func (p *Process) StartAndAwaitReady() (url string) {
 	s := p.site
 	s.T.Helper()
 	file := s.Path(p.Name + ".ready")
@@ -85,7 +85,7 @@ func (p *Process) StartReady() (url string) {
 
 		select {
 		case <-p.Done():
-			s.T.Fatal(p.Report())
+			s.T.Fatal(p.Describe())
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
@@ -108,7 +108,7 @@ func (p *Process) Kill() {
 }
 
 // KeepLogs makes all runs of a server append to its LogFile instead of Process.Log, and keeps the site's directory if the test
-// fails. Use it for long runs, and call it before WithEnv and WithPrefix.
+// fails. Use it for long runs, and call it before WithEnv and WithCommandPrefix.
 func (s *Site) KeepLogs() { s.keepsLogs = true }
 
 // LogFile returns the path of the file to which the named server logs after a call to KeepLogs.

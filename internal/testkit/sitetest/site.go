@@ -44,13 +44,13 @@ type Site struct {
 
 // New returns an empty site that runs Program(t). Its commands retry until Timeout, and do not wait for proofs.
 func New(t testing.TB) *Site {
-	s := NewPlain(t, Program(t))
+	s := NewWithDefaultSettings(t, BinaryPath(t))
 	s.Env = append(s.Env, "DCANN_RETRY="+Timeout.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true")
 	return s
 }
 
-// NewPlain makes an empty site whose commands have their default settings. program is an absolute path.
-func NewPlain(t testing.TB, program string) *Site {
+// NewWithDefaultSettings makes an empty site whose commands have their default settings. program is an absolute path.
+func NewWithDefaultSettings(t testing.TB, program string) *Site {
 	s := &Site{T: t, Program: program, CommandTimeout: 2 * Timeout, Accreditation: "xa/accreditation.pem",
 		Running: map[string]*Process{}, Registries: map[string]string{}}
 	var err error
@@ -68,8 +68,8 @@ func NewPlain(t testing.TB, program string) *Site {
 	return s
 }
 
-// Program returns the path of the dcann binary to test: $DCANN if set, otherwise a build of this tree with these tags.
-func Program(t testing.TB, tags ...string) string {
+// BinaryPath returns the path of the dcann binary to test: $DCANN if set, otherwise a build of this tree with these tags.
+func BinaryPath(t testing.TB, tags ...string) string {
 	t.Helper()
 	given := os.Getenv("DCANN")
 	if given == "" {
@@ -83,14 +83,6 @@ func Program(t testing.TB, tags ...string) string {
 	return path
 }
 
-// SkipIfShort skips the test under -short.
-func SkipIfShort(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("not part of the short form")
-	}
-}
-
 // WithEnv returns a copy of the site, in the same directory, whose commands get additional environment variables.
 func (s *Site) WithEnv(env ...string) *Site {
 	other := *s
@@ -98,8 +90,8 @@ func (s *Site) WithEnv(env ...string) *Site {
 	return &other
 }
 
-// WithPrefix returns a copy of the site, in the same directory, with prefix appended to its wrapper command.
-func (s *Site) WithPrefix(prefix ...string) *Site {
+// WithCommandPrefix returns a copy of the site, in the same directory, with prefix appended to its wrapper command.
+func (s *Site) WithCommandPrefix(prefix ...string) *Site {
 	other := s.WithEnv("PATH=" + os.Getenv("PATH")) // the wrapper may need PATH to run other programs
 	other.Prefix = slices.Concat(s.Prefix, prefix)
 	return other
@@ -117,7 +109,7 @@ func (s *Site) WithMemoryLimit(memory int64) (*Site, error) {
 			s.T.Error(err)
 		}
 	})
-	return s.WithPrefix(group.CommandPrefix()...), nil
+	return s.WithCommandPrefix(group.CommandPrefix()...), nil
 }
 
 // Must ends the test on an error.
@@ -131,8 +123,8 @@ func (s *Site) Must(err error) {
 // Path returns the path of a file in the site's directory.
 func (s *Site) Path(name string) string { return filepath.Join(s.Dir, name) }
 
-// Save writes a text and a newline to a file.
-func (s *Site) Save(name, text string) {
+// WriteFile writes a text and a newline to a file.
+func (s *Site) WriteFile(name, text string) {
 	s.T.Helper()
 	s.Must(os.WriteFile(s.Path(name), []byte(text+"\n"), 0o600))
 }
@@ -146,10 +138,12 @@ func (s *Site) Read(name string) string {
 }
 
 // Command returns a dcann command whose arguments are line, split at spaces.
-func (s *Site) Command(line string) *exec.Cmd { return s.CommandOf(s.Program, strings.Fields(line)...) }
+func (s *Site) Command(line string) *exec.Cmd {
+	return s.ProgramCommand(s.Program, strings.Fields(line)...)
+}
 
-// CommandOf returns a command that runs any program at the site. It inherits none of the user's environment.
-func (s *Site) CommandOf(program string, args ...string) *exec.Cmd {
+// ProgramCommand returns a command that runs any program at the site. It inherits none of the user's environment.
+func (s *Site) ProgramCommand(program string, args ...string) *exec.Cmd {
 	argv := slices.Concat(s.Prefix, []string{program}, args)
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Dir = s.Dir
@@ -157,8 +151,8 @@ func (s *Site) CommandOf(program string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Try runs a dcann command, and returns its standard output. If the command fails, the error includes its output.
-func (s *Site) Try(format string, args ...any) (string, error) {
+// TryRun runs a dcann command, and returns its standard output. If the command fails, the error includes its output.
+func (s *Site) TryRun(format string, args ...any) (string, error) {
 	ctx, cancel := context.WithTimeout(s.T.Context(), s.CommandTimeout)
 	defer cancel()
 	out, err := proc.ExecOutput(ctx, s.Command(fmt.Sprintf(format, args...)))
@@ -168,7 +162,7 @@ func (s *Site) Try(format string, args ...any) (string, error) {
 // Run is like Try, but fails the test if the command fails.
 func (s *Site) Run(format string, args ...any) string {
 	s.T.Helper()
-	out, err := s.Try(format, args...)
+	out, err := s.TryRun(format, args...)
 	s.Must(err)
 	return out
 }
@@ -184,7 +178,7 @@ func (s *Site) ExpectOutput(want, format string, args ...any) {
 // ExpectFailure runs a command that must fail and give this reason.
 func (s *Site) ExpectFailure(reason, format string, args ...any) {
 	s.T.Helper()
-	if out, err := s.Try(format, args...); err == nil || !strings.Contains(err.Error(), reason) {
+	if out, err := s.TryRun(format, args...); err == nil || !strings.Contains(err.Error(), reason) {
 		s.T.Errorf("dcann %s: %v\n%s\nexpected it to fail with %q", fmt.Sprintf(format, args...), err, out, reason)
 	}
 }
@@ -192,7 +186,7 @@ func (s *Site) ExpectFailure(reason, format string, args ...any) {
 // Await polls check until it returns nil. It fails the test at once if a server exits unexpectedly.
 func (s *Site) Await(check func() error) {
 	s.T.Helper()
-	testkit.Within(s.T, Timeout, func() error {
+	testkit.RetryWithin(s.T, Timeout, func() error {
 		err := check()
 		if err == nil {
 			return nil
@@ -231,7 +225,7 @@ func Get(url string) (status int, body string, err error) {
 }
 
 // FreeAddress reserves a free loopback address.
-func (s *Site) FreeAddress() string { return s.FreeAddressOn(testkit.Loopback()) }
+func (s *Site) FreeAddress() string { return s.FreeAddressOn(testkit.LoopbackHost()) }
 
 // FreeAddressOn reserves a free address on host, and adds it to Addresses.
 func (s *Site) FreeAddressOn(host string) string {

@@ -72,7 +72,7 @@ func (v view) Mail() string {
 
 // read fetches an organisation's current application, and runs its checks. typed is the organisation's ID, not yet parsed.
 func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
-	id, err := input.ID(typed)
+	id, err := input.ParseID(typed)
 	if err != nil {
 		return v, err
 	}
@@ -108,7 +108,7 @@ func (d *Server) application(w http.ResponseWriter, r *http.Request) error {
 
 // showEnded shows a revoked or closed organisation with its notes. why is the error that explains its state.
 func (d *Server) showEnded(w http.ResponseWriter, typed string, why error) error {
-	id, _ := input.ID(typed) // read has already validated the ID
+	id, _ := input.ParseID(typed) // read has already validated the ID
 	r := &row{Entry: accreditation.Entry{ID: id}}
 	if err := d.notes.fill(r); err != nil {
 		return err

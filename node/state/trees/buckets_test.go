@@ -9,7 +9,7 @@ import (
 
 // Load reads buckets in one goroutine and hashes them in another. The map is larger than the channel between them, so
 // an error at either end must stop the other side too.
-func TestLoadOfLargeMapReportsDamagedBuckets(t *testing.T) {
+func TestLoadingLargeMapDetectsDamagedBuckets(t *testing.T) {
 	db := newFilledDB(t, 150*bucketBatchSize)
 	if _, err := Load(db); err != nil {
 		t.Fatal(err)

@@ -47,12 +47,12 @@ func (g *Group[T]) Len() int {
 	return len(g.running)
 }
 
-// MaxFreshFlights is the number of flights with the same name that a FreshGroup runs concurrently.
-const MaxFreshFlights = 2
+// MaxFlightsPerName is the number of flights with the same name that a QueueingGroup runs concurrently.
+const MaxFlightsPerName = 2
 
-// FreshGroup deduplicates work for callers that need the work to start after their call. Such callers cannot join a running
-// flight, so they share the next one. Any number of callers therefore causes at most MaxFreshFlights fetches per round trip.
-type FreshGroup[T any] struct {
+// QueueingGroup deduplicates work for callers that need the work to start after their call. Such callers cannot join a running
+// flight, so they share the next one. Any number of callers therefore causes at most MaxFlightsPerName fetches per round trip.
+type QueueingGroup[T any] struct {
 	runner *Runner
 	outage error
 
@@ -61,21 +61,21 @@ type FreshGroup[T any] struct {
 	waiting map[string]*Flight[T] // queued; starts when a running flight with the same name ends
 }
 
-// NewFreshGroup returns an empty FreshGroup. If a flight's error matches the error outage, the queued flight fails with the same
+// NewQueueingGroup returns an empty QueueingGroup. If a flight's error matches the error outage, the queued flight fails with the same
 // error without running, so that its callers need not wait for a second timeout.
-func NewFreshGroup[T any](r *Runner, outage error) *FreshGroup[T] {
-	return &FreshGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
+func NewQueueingGroup[T any](r *Runner, outage error) *QueueingGroup[T] {
+	return &QueueingGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
 
 // Queued returns the flight with this name that is waiting to start, or nil.
-func (g *FreshGroup[T]) Queued(name string) *Flight[T] {
+func (g *QueueingGroup[T]) Queued(name string) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.waiting[name]
 }
 
 // Join returns a flight with this name that starts after the call: either f, or a flight that is already queued.
-func (g *FreshGroup[T]) Join(name string, f *Flight[T]) *Flight[T] {
+func (g *QueueingGroup[T]) Join(name string, f *Flight[T]) *Flight[T] {
 	if waiting := g.enqueue(name, f); waiting != nil {
 		return waiting
 	}
@@ -89,7 +89,7 @@ func (g *FreshGroup[T]) Join(name string, f *Flight[T]) *Flight[T] {
 }
 
 // Len returns the number of names that have a running flight, plus the number of queued flights.
-func (g *FreshGroup[T]) Len() int {
+func (g *QueueingGroup[T]) Len() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.running) + len(g.waiting)
@@ -97,11 +97,11 @@ func (g *FreshGroup[T]) Len() int {
 
 // enqueue returns nil if f may start now. Otherwise it returns the queued flight with this name, queueing f if there is
 // none.
-func (g *FreshGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
+func (g *QueueingGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if g.running[name] < MaxFreshFlights {
+	if g.running[name] < MaxFlightsPerName {
 		g.running[name]++
 		return nil
 	}
@@ -112,7 +112,7 @@ func (g *FreshGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 }
 
 // finish completes a flight, and returns the queued flight to run next, or nil.
-func (g *FreshGroup[T]) finish(name string, ended *Flight[T]) *Flight[T] {
+func (g *QueueingGroup[T]) finish(name string, ended *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 

@@ -1,7 +1,7 @@
 package follow
 
-// Facts summarise a Table's entries for a set of subjects, as input to Decide. Leaf positions start at 0.
-type Facts struct {
+// ChangeSummary summarise a Table's entries for a set of subjects, as input to Decide. Leaf positions start at 0.
+type ChangeSummary struct {
 	From, To int64 // the table has read all leaves in [From, To)
 
 	// Each field below is the log size just after the described leaf, or 0 if the range has no such leaf.
@@ -21,7 +21,7 @@ const (
 )
 
 // Decide reports whether a cached response is still current. provedAt is the size of the same log when the response was proved.
-func Decide(f Facts, provedAt int64) Verdict {
+func Decide(f ChangeSummary, provedAt int64) Verdict {
 	switch {
 	case f.LastChange > provedAt:
 		return Changed

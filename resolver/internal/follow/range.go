@@ -5,8 +5,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Range is a sequence of verified leaves. Only Verify creates a Range, so no unverified leaf can enter a Table.
-type Range struct {
+// VerifiedRange is a sequence of verified leaves. Only Verify creates a Range, so no unverified leaf can enter a Table.
+type VerifiedRange struct {
 	leaves       []merkle.Leaf
 	fingerprints []Fingerprint // the log's fingerprint after each leaf
 	end          merkle.Log
@@ -14,7 +14,7 @@ type Range struct {
 
 // Verify checks that appending leaves to start yields a log with the given size and root. The caller must have verified
 // size and root, but start need not be trusted. The error's kind is Unverifiable.
-func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (Range, error) {
+func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (VerifiedRange, error) {
 	end := start
 	fingerprints := make([]Fingerprint, len(leaves))
 	for i, leaf := range leaves {
@@ -23,19 +23,19 @@ func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash
 	}
 
 	if end.Size() != size || end.Root() != root {
-		return Range{}, registry.Errorf(registry.Unverifiable,
+		return VerifiedRange{}, registry.Errorf(registry.Unverifiable,
 			"the node's log entries from %d to %d do not fit the log's signed checkpoint", start.Size(), size)
 	}
-	return Range{leaves, fingerprints, end}, nil
+	return VerifiedRange{leaves, fingerprints, end}, nil
 }
 
 // End returns the state of the log after the range's last leaf.
-func (r Range) End() merkle.Log { return r.end }
+func (r VerifiedRange) End() merkle.Log { return r.end }
 
-func (r Range) from() int64 { return r.end.Size() - int64(len(r.leaves)) }
+func (r VerifiedRange) from() int64 { return r.end.Size() - int64(len(r.leaves)) }
 
 // ErasedSubjects returns the keys of the records that the range's leaves erase.
-func (r Range) ErasedSubjects() (subjects []merkle.Key) {
+func (r VerifiedRange) ErasedSubjects() (subjects []merkle.Key) {
 	for _, leaf := range r.leaves {
 		if leaf.Type() == merkle.TypeErase {
 			subjects = append(subjects, leaf.Subject())

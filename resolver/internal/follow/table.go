@@ -34,17 +34,17 @@ func NewTable(capacity int64) *Table {
 // ShortKey is a subject's key, truncated to save memory. A collision only causes an unnecessary fetch.
 type ShortKey uint64
 
-// Shorten returns the ShortKey of a subject.
-func Shorten(subject merkle.Key) ShortKey { return ShortKey(binary.BigEndian.Uint64(subject[:])) }
+// ShortKeyOf returns the ShortKey of a subject.
+func ShortKeyOf(subject merkle.Key) ShortKey { return ShortKey(binary.BigEndian.Uint64(subject[:])) }
 
 // Facts returns the table's range, and the positions of the last changes that affect these subjects.
-func (t *Table) Facts(subjects ...merkle.Key) Facts {
+func (t *Table) Facts(subjects ...merkle.Key) ChangeSummary {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 
-	f := Facts{From: t.from, To: t.to, LastBarrier: t.barrier}
+	f := ChangeSummary{From: t.from, To: t.to, LastBarrier: t.barrier}
 	for _, subject := range subjects {
-		f.LastChange = max(f.LastChange, t.changes[Shorten(subject)])
+		f.LastChange = max(f.LastChange, t.changes[ShortKeyOf(subject)])
 	}
 	return f
 }
@@ -77,18 +77,18 @@ func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
 	return t.leaves[size-1-t.from].fingerprint, true
 }
 
-// OldestKept returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
-func (t *Table) OldestKept() int64 { return max(0, t.Facts().To-t.capacity*3/4) }
+// OldestKeptPosition returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
+func (t *Table) OldestKeptPosition() int64 { return max(0, t.Facts().To-t.capacity*3/4) }
 
 // Add extends the table at either end. If r neither overlaps nor adjoins the table, it replaces the table's content.
-func (t *Table) Add(r Range) {
+func (t *Table) Add(r VerifiedRange) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {
-		t.forgetBefore(t.OldestKept())
+		t.forgetBefore(t.OldestKeptPosition())
 	}
 }
 
-func (t *Table) insert(r Range) {
+func (t *Table) insert(r VerifiedRange) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -109,7 +109,7 @@ func (t *Table) insert(r Range) {
 
 	for i, leaf := range r.leaves {
 		size := r.from() + int64(i) + 1
-		key := Shorten(leaf.Subject())
+		key := ShortKeyOf(leaf.Subject())
 		t.leaves[size-1-t.from] = leafRow{key, r.fingerprints[i]}
 		if changesOnlyItsSubject(leaf.Type()) {
 			t.changes[key] = max(t.changes[key], size)

@@ -19,7 +19,7 @@ func newLeaf(t *testing.T, typ merkle.Type, i int) merkle.Leaf {
 	return leaf
 }
 
-func rangeOf(t *testing.T, leaves []merkle.Leaf, from, to int64) Range {
+func rangeOf(t *testing.T, leaves []merkle.Leaf, from, to int64) VerifiedRange {
 	start, _ := merkle.Log{}.Append(leaves[:from]...)
 	end, _ := merkle.Log{}.Append(leaves[:to]...)
 	r, err := Verify(start, leaves[from:to], to, end.Root())
@@ -31,7 +31,7 @@ func rangeOf(t *testing.T, leaves []merkle.Leaf, from, to int64) Range {
 
 // The table grows at both ends, overflows, and receives ranges with gaps. Its verdicts must always match a linear scan of the
 // leaves.
-func TestTableVerdictsMatchLinearScanOfLeaves(t *testing.T) {
+func TestTableAgreesWithLinearScan(t *testing.T) {
 	const capacity, subjects = 40, 100
 	random := rand.New(rand.NewPCG(1, 2))
 	var leaves []merkle.Leaf
@@ -64,7 +64,7 @@ func TestTableVerdictsMatchLinearScanOfLeaves(t *testing.T) {
 			covered := span.From <= provedAt && provedAt <= span.To
 
 			if keys, kept := table.ChangedSubjects(provedAt, max(provedAt, span.To)); kept != covered ||
-				kept && slices.Contains(keys, Shorten(subject(i))) != changed {
+				kept && slices.Contains(keys, ShortKeyOf(subject(i))) != changed {
 				t.Fatalf("subject %d at %d in %+v: got the keys %x, %t; changed: %t", i, provedAt, span, keys, kept, changed)
 			}
 

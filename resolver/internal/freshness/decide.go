@@ -15,29 +15,29 @@ const (
 	Stale                // serve it, marked as stale
 )
 
-// Trust describes how the keys that verified a response relate to the currently trusted keys.
-type Trust int
+// TrustStatus describes how the keys that verified a response relate to the currently trusted keys.
+type TrustStatus int
 
 const (
-	KeysWithdrawn    Trust = iota
-	KeysStillTrusted       // the root zone has changed, but still lists all the keys
+	KeysWithdrawn    TrustStatus = iota
+	KeysStillTrusted             // the root zone has changed, but still lists all the keys
 	SameTrust
 )
 
-// Log identifies which of a country's logs proved a response. Each restore of a registry starts a new log.
-type Log int
+// LogStatus identifies which of a country's logs proved a response. Each restore of a registry starts a new log.
+type LogStatus int
 
 const (
-	OlderLog Log = iota
+	OlderLog LogStatus = iota
 	PreviousLog
 	CurrentLog
 )
 
-// Zone describes how the registry's version of the root zone relates to the resolver's version.
-type Zone int
+// ZoneStatus describes how the registry's version of the root zone relates to the resolver's version.
+type ZoneStatus int
 
 const (
-	ConflictingZone Zone = iota // the two versions contradict each other
+	ConflictingZone ZoneStatus = iota // the two versions contradict each other
 	NewerZone
 	SameOrOlderZone // the registry's is the same or older, or there is no root zone
 )
@@ -54,9 +54,9 @@ type Facts struct {
 	SuspendedOrRevoked bool // the record is a suspended or revoked organisation
 	Incomplete         bool // an earlier release stored the response without fields that this release needs
 
-	Trust Trust
-	Log   Log
-	Zone  Zone
+	Trust TrustStatus
+	Log   LogStatus
+	Zone  ZoneStatus
 
 	RecordChanged         bool // a later change to the record or one of its strands is known
 	ProviderChanged       bool // a later change to the provider of a strand is known

@@ -9,25 +9,25 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// HighWater is the high-water mark of one subject: the newest state that the resolver has seen proved. Its stored form is:
+// HighWaterMark is the high-water mark of one subject: the newest state that the resolver has seen proved. Its stored form is:
 //
 //	chain (32 bytes) ‖ status (1 byte) ‖ count (varint) ‖ timeline number (varint) ‖ iat (varint)
-type HighWater struct {
+type HighWaterMark struct {
 	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's Status
 	TimelineNumber uint64 // timeline of the log that proved this state
 	Iat            uint64 // for a strand: issue time of the provider's last acceptance or withdrawal
 }
 
 // Bytes returns the stored form.
-func (c HighWater) Bytes() []byte {
+func (c HighWaterMark) Bytes() []byte {
 	raw := append(c.Chain[:], byte(c.Status))
 	raw = binary.AppendUvarint(raw, c.Count)
 	raw = binary.AppendUvarint(raw, c.TimelineNumber)
 	return binary.AppendUvarint(raw, c.Iat)
 }
 
-// ParseHighWater decodes the stored form. It returns the zero HighWater for nil.
-func ParseHighWater(raw []byte) (c HighWater, ok bool) {
+// ParseHighWaterMark decodes the stored form. It returns the zero HighWaterMark for nil.
+func ParseHighWaterMark(raw []byte) (c HighWaterMark, ok bool) {
 	r := bytes.NewBuffer(raw)
 	copy(c.Chain[:], r.Next(len(c.Chain)))
 	status, _ := r.ReadByte()
@@ -44,7 +44,7 @@ var ErrFewerEntries = errors.New("the proof has fewer entries than an earlier on
 
 // Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge accepts a
 // lower count from a later timeline, so call Decide first.
-func (c HighWater) Merge(proved HighWater) (HighWater, error) {
+func (c HighWaterMark) Merge(proved HighWaterMark) (HighWaterMark, error) {
 	switch {
 	case proved.Count < c.Count && proved.TimelineNumber <= c.TimelineNumber:
 		return c, ErrFewerEntries

@@ -41,12 +41,12 @@ func IsLogOf(origin string, country registry.Country) bool {
 // IsRecent reports whether a seal is at most maxAge old.
 func IsRecent(sealed, now time.Time, maxAge time.Duration) bool { return now.Sub(sealed) <= maxAge }
 
-// WitnessesSuffice reports whether enough witnesses have responded for a resolver to trust a log. seen[i] is the checkpoint that
+// EnoughWitnessesResponded reports whether enough witnesses have responded for a resolver to trust a log. seen[i] is the checkpoint that
 // witness i returned, or zero if it has none. errs[i] is the error if its request failed.
 //
 // One checkpoint is enough. Witnesses are not required to publish checkpoints, so it is also enough if all of them respond that
 // they have none. If the trust file requires cosignatures, one such response is enough.
-func WitnessesSuffice(seen []proof.Checkpoint, errs []error, needsCosignatures bool) bool {
+func EnoughWitnessesResponded(seen []proof.Checkpoint, errs []error, needsCosignatures bool) bool {
 	hasCheckpoint := slices.ContainsFunc(seen, func(c proof.Checkpoint) bool { return c.Size > 0 })
 	allResponded := !slices.ContainsFunc(errs, func(err error) bool { return err != nil })
 	oneResponded := slices.Contains(errs, nil)

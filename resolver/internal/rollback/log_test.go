@@ -20,14 +20,14 @@ func TestWitnessesSuffice(t *testing.T) {
 	} {
 		seen := []proof.Checkpoint{{Size: c.sizes[0]}, {Size: c.sizes[1]}}
 		for needsCosignatures, want := range map[bool]bool{true: c.withQuorum, false: c.noQuorum} {
-			if got := WitnessesSuffice(seen, c.errs[:], needsCosignatures); got != want {
+			if got := EnoughWitnessesResponded(seen, c.errs[:], needsCosignatures); got != want {
 				t.Errorf("%s, cosignatures needed %t: got %t, want %t", name, needsCosignatures, got, want)
 			}
 		}
 	}
 }
 
-func TestCurrentLogNext(t *testing.T) {
+func TestCurrentLogTransitions(t *testing.T) {
 	current := CurrentLog{"second", 2, "first"}
 	for name, c := range map[string]struct {
 		proved       proof.Checkpoint

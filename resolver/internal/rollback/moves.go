@@ -97,10 +97,10 @@ func (a History) restoredSince(source History) bool {
 	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
 }
 
-// ShowsEarlierStay reports whether the history a is outdated: it ends with a move abroad, but predates the passport's move out of
+// PredatesMoveFrom reports whether the history a is outdated: it ends with a move abroad, but predates the passport's move out of
 // the source registry. This happens when a passport returns to a country, and a lagging node there still serves the "moved"
 // pointer from the first stay.
-func (a History) ShowsEarlierStay(source History) bool {
+func (a History) PredatesMoveFrom(source History) bool {
 	shown := a.Openings[a.Country]
 	known := source.Openings[a.Country]
 	if shown != known && a.restoredSince(source) { // after a restore, the history may have any length
@@ -120,9 +120,9 @@ func (a History) lacksStay(source History) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// LostStays returns how many leading elements of sources are missing from the history a. They are missing if a restore has lost
+// CountLostMoves returns how many leading elements of sources are missing from the history a. They are missing if a restore has lost
 // the passport's return from those countries.
-func (a History) LostStays(sources []History) int {
+func (a History) CountLostMoves(sources []History) int {
 	next := a
 	for i, source := range slices.Backward(sources) {
 		if a.lacksStay(source) && next.restoredSince(source) && !a.continuesRepeated(source) {

@@ -9,7 +9,7 @@ import (
 
 // Country xb serves a passport that left xa with 3 entries, before xa was restored. Since then, xa has closed the passport with 6
 // entries.
-func TestHistoryMismatchIsAcceptedOnlyIfLostMoveWasRepeated(t *testing.T) {
+func TestOnlyRepeatedMoveExcusesHistoryMismatch(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 	shown.ClosedAt = map[registry.Country]registry.Millis{"xa": 2}
@@ -37,7 +37,7 @@ func TestHistoryMismatchIsAcceptedOnlyIfLostMoveWasRepeated(t *testing.T) {
 }
 
 // Country xa was restored, and serves a passport. The source registry xb says that the passport moved to xa after 6 entries.
-func TestMovesLostInDestinationRestoreAreCounted(t *testing.T) {
+func TestLostMovesAreCountedAfterDestinationIsRestored(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	for name, test := range map[string]struct {
 		carried  uint64 // number of xb's entries in the history that xa serves
@@ -60,14 +60,14 @@ func TestMovesLostInDestinationRestoreAreCounted(t *testing.T) {
 			source.ClosedIn = map[registry.Country]uint64{"xa": test.closedIn, "xb": 0}
 		}
 
-		if got := shown.LostStays([]History{source}); got != test.lost {
+		if got := shown.CountLostMoves([]History{source}); got != test.lost {
 			t.Errorf("%s: %d stays count as lost, want %d", name, got, test.lost)
 		}
 	}
 }
 
 // The source registry xa has a different closing than the history that xb serves. Both closings belong to xa's first timeline.
-func TestRestoredSourceRegistryMayCloseSameTransferAgain(t *testing.T) {
+func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},
 		ClosedAt: map[registry.Country]registry.Millis{"xa": 2}, Transfers: []registry.OpID{"undone", "final"}}
@@ -99,7 +99,7 @@ func TestRestoredSourceRegistryMayCloseSameTransferAgain(t *testing.T) {
 
 // The passport had 3 entries in xa before it moved to xb, and xb says that it has returned to xa. But xa says that the passport
 // has moved away.
-func TestOutdatedMovePointerOfReturnedPassportIsDetected(t *testing.T) {
+func TestStalePointerIsDetectedAfterPassportReturns(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	source := History{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 
@@ -113,7 +113,7 @@ func TestOutdatedMovePointerOfReturnedPassportIsDetected(t *testing.T) {
 		"a shorter history after a restore": {2, 5, false},
 	} {
 		shown := History{Country: "xa", TimelineNumber: test.timeline, Openings: openings{"xa": {Count: test.count}}}
-		if got := shown.ShowsEarlierStay(source); got != test.earlier {
+		if got := shown.PredatesMoveFrom(source); got != test.earlier {
 			t.Errorf("%s: got %t, want %t", name, got, test.earlier)
 		}
 	}

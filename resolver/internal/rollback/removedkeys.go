@@ -23,9 +23,9 @@ func (r RemovedKeys) SignedLastStatus(entries []proof.Entry) bool {
 	return false
 }
 
-// Replay updates r from a sequence of policies: it adds the keys that a policy removes, and deletes the keys that a policy lists
+// ApplyPolicies updates r from a sequence of policies: it adds the keys that a policy removes, and deletes the keys that a policy lists
 // again. listed holds the accreditation keys before the first policy.
-func (r RemovedKeys) Replay(listed []jws.Multikey, policies []proof.Entry) error {
+func (r RemovedKeys) ApplyPolicies(listed []jws.Multikey, policies []proof.Entry) error {
 	for _, e := range policies {
 		p, err := registry.ParseSignedPolicy([]byte(e.JWS))
 		if err != nil {

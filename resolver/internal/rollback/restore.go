@@ -21,7 +21,7 @@ const (
 // Facts are the inputs of Decide for one subject.
 type Facts struct {
 	Kind          Kind
-	Known, Proved HighWater
+	Known, Proved HighWaterMark
 
 	// Extends and LacksHistory are used only for a Record after a restore.
 	Extends      bool // the record's history begins with the known entries
@@ -71,10 +71,10 @@ func Decide(f Facts) Verdict {
 	return Ignore
 }
 
-// Marks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is the stored mark, or
+// RequiredMarks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is the stored mark, or
 // nil. The high-water mark known can be newer than stored if an earlier release wrote known, or if a provider was proved without
 // its history. The record must then satisfy both.
-func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
+func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 	counted := repair.Mark{Opening: known.Opening, TimelineNumber: known.TimelineNumber}
 	switch {
 	case stored == nil:
@@ -85,9 +85,9 @@ func Marks(stored *repair.Mark, known HighWater) []repair.Mark {
 	return []repair.Mark{*stored}
 }
 
-// Unrepaired returns the changes that must be signed again before a record satisfies its marks. abroad is the record's mark from
+// OutstandingRepairs returns the changes that must be signed again before a record satisfies its marks. abroad is the record's mark from
 // the last other country that hosted it, or zero.
-func Unrepaired(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.NeededRepairs) {
+func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.NeededRepairs) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
 		// A passport that has returned cannot repeat the lost move out of this country. Check it against the later mark from the

@@ -8,14 +8,14 @@ import (
 	"github.com/dcann/dcann/registry/repair"
 )
 
-func count(entries, timeline, iat uint64) HighWater {
-	return HighWater{merkle.Opening{Count: entries}, timeline, iat}
+func count(entries, timeline, iat uint64) HighWaterMark {
+	return HighWaterMark{merkle.Opening{Count: entries}, timeline, iat}
 }
 
 func TestHighWaterMergeRejectsRollback(t *testing.T) {
 	known := count(3, 1, 100)
 	for name, test := range map[string]struct {
-		proved, want HighWater
+		proved, want HighWaterMark
 		refused      bool
 	}{
 		"the same":                {known, known, false},
@@ -61,11 +61,11 @@ func mark(entries, timeline uint64) repair.Mark {
 	return repair.Mark{Opening: merkle.Opening{Count: entries}, TimelineNumber: timeline}
 }
 
-func TestMarksCombineStoredMarkWithHighWater(t *testing.T) {
+func TestStoredMarkIsCombinedWithHighWater(t *testing.T) {
 	stored := mark(3, 1)
 	for name, test := range map[string]struct {
 		stored *repair.Mark
-		known  HighWater
+		known  HighWaterMark
 		want   []repair.Mark
 	}{
 		"only a count":                    {nil, count(2, 1, 0), []repair.Mark{mark(2, 1)}},
@@ -73,7 +73,7 @@ func TestMarksCombineStoredMarkWithHighWater(t *testing.T) {
 		"the same entries in a later log": {&stored, count(3, 2, 0), []repair.Mark{stored}},
 		"the count is ahead":              {&stored, count(4, 1, 0), []repair.Mark{stored, mark(4, 1)}},
 	} {
-		if got := Marks(test.stored, test.known); !slices.Equal(got, test.want) {
+		if got := RequiredMarks(test.stored, test.known); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}

@@ -90,7 +90,7 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 	})
 }
 
-func TestWaitForHungProbeEndsEarlyOnlyUnderSteadyTraffic(t *testing.T) {
+func TestOnlySteadyTrafficShortensWaitForHungProbe(t *testing.T) {
 	const deadline = 5 * time.Second
 	for name, c := range map[string]struct {
 		quiet     time.Duration // between the last rejection and the probe

@@ -18,7 +18,7 @@ import (
 
 // httpCall sends a request once, reads the whole response, and records its progress.
 type httpCall struct {
-	sender   Sender
+	sender   HedgingTransport
 	activity *stall.Activity // shared by the original request and its hedges
 	isHedge  bool
 	sent     time.Time

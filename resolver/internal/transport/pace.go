@@ -16,8 +16,8 @@ const (
 	smallestGroup = 4 // the minimum group size
 )
 
-// Pace sizes a batch's bulk requests (groups) according to the measured speed of the link to one country.
-type Pace struct {
+// BulkRequestSizer sizes a batch's bulk requests (groups) according to the measured speed of the link to one country.
+type BulkRequestSizer struct {
 	Size      int  // the current maximum number of records in a group
 	Slow      bool // a group exceeded TargetGroupDuration; never reset, since smaller groups are faster anyway
 	Delivered int  // records that have arrived so far
@@ -25,8 +25,10 @@ type Pace struct {
 	largest int
 }
 
-// NewPace returns the Pace for a new batch. largest is the maximum number of records in a group.
-func NewPace(largest int) Pace { return Pace{Size: largest, largest: largest} }
+// NewBulkRequestSizer returns the Pace for a new batch. largest is the maximum number of records in a group.
+func NewBulkRequestSizer(largest int) BulkRequestSizer {
+	return BulkRequestSizer{Size: largest, largest: largest}
+}
 
 // Observe adjusts the size of later groups after a bulk request has ended. records is the number of records that the request
 // delivered, and deliveredBefore is p.Delivered at its start.
@@ -34,7 +36,7 @@ func NewPace(largest int) Pace { return Pace{Size: largest, largest: largest} }
 // The concurrent groups on a slow link should together hold as many records as the link delivers in TargetGroupDuration. The
 // link's rate is measured over all groups that arrived during the request. A fast request never reduces the size, because a small
 // request's duration is mostly round-trip time.
-func (p *Pace) Observe(records, deliveredBefore int, took time.Duration) {
+func (p *BulkRequestSizer) Observe(records, deliveredBefore int, took time.Duration) {
 	p.Delivered += records
 	meanwhile := p.Delivered - deliveredBefore
 	window := int(time.Duration(meanwhile) * TargetGroupDuration / max(took, time.Millisecond))

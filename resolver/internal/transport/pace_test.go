@@ -8,7 +8,7 @@ import (
 const roundTrip = 300 * time.Millisecond
 
 func TestBulkRequestSizeAdaptsToLinkSpeed(t *testing.T) {
-	p := NewPace(64)
+	p := NewBulkRequestSizer(64)
 	for _, step := range []struct {
 		what            string
 		bundles, before int

@@ -25,7 +25,7 @@ func sendWithinQuota(ctx context.Context, node *Node, s http.RoundTripper, timeo
 	defer cancel()
 
 	r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://node", nil)
-	response, err := RateLimitRetrier{Node: node, Next: Sender{Node: node, Next: s, MaxBytes: 100}}.RoundTrip(r)
+	response, err := RateLimitRetrier{Node: node, Next: HedgingTransport{Node: node, Next: s, MaxBytes: 100}}.RoundTrip(r)
 	if err != nil {
 		return 0
 	}

@@ -12,10 +12,10 @@ import (
 // checkEvery is the polling interval for slow or waiting requests.
 const checkEvery = 100 * time.Millisecond
 
-// Sender is an http.RoundTripper for idempotent requests to one node. If a request stalls, it sends a duplicate (a
+// HedgingTransport is an http.RoundTripper for idempotent requests to one node. If a request stalls, it sends a duplicate (a
 // hedge) on another connection, and returns the first complete response. The original request keeps running, so no
 // progress is lost on a slow link.
-type Sender struct {
+type HedgingTransport struct {
 	Node *Node
 	Next http.RoundTripper
 	Kind Kind
@@ -29,7 +29,7 @@ type Sender struct {
 }
 
 // RoundTrip implements http.RoundTripper. A request with a body needs GetBody.
-func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s HedgingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	x := &exchange{sender: s, request: r, ended: make(chan *httpCall), claim: claim{budget: &s.Node.country.hedges}}
 	ctx := outbound.WithHedging(r.Context())
 	if s.IdleTimeout > 0 {
@@ -53,7 +53,7 @@ func (s Sender) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // exchange is one request with its hedges. Only the original and the latest hedge are kept alive.
 type exchange struct {
-	sender   Sender
+	sender   HedgingTransport
 	request  *http.Request
 	activity stall.Activity // progress of this request only, such as connection setup
 	ended    chan *httpCall

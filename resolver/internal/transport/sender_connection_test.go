@@ -48,7 +48,7 @@ func TestHedgeUsesAnotherConnection(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*shortestStall)
 		defer cancel()
 		r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "https://example.com", nil)
-		response, err := Sender{Node: NewCountry(time.Now).Node("a"), Next: next, MaxBytes: 100}.RoundTrip(r)
+		response, err := HedgingTransport{Node: NewCountry(time.Now).Node("a"), Next: next, MaxBytes: 100}.RoundTrip(r)
 		if err != nil {
 			t.Fatalf("got %v, want the hedge's response", err)
 		}

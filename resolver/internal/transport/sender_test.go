@@ -55,7 +55,7 @@ func send(node *Node, s *script) string {
 	defer cancel()
 
 	r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://node", strings.NewReader("?"))
-	response, err := Sender{Node: node, Next: s, MaxBytes: 100}.RoundTrip(r)
+	response, err := HedgingTransport{Node: node, Next: s, MaxBytes: 100}.RoundTrip(r)
 	if err != nil {
 		return err.Error()
 	}
@@ -91,7 +91,7 @@ func TestHedgedRequestReturnsFirstFinalResponse(t *testing.T) {
 	}
 }
 
-func TestOnlyNeedlessHedgesUseBudget(t *testing.T) {
+func TestOnlyNeedlessHedgesConsumeBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := NewCountry(time.Now).Node("a")
 		lostOnce := func() string { return send(node, &script{replies: []reply{lost, {0, http.StatusOK}}}) }
@@ -155,7 +155,7 @@ func TestHedgeDelayAdaptsToNodeLatency(t *testing.T) {
 	}
 }
 
-func TestLostRequestIsHedgedWithoutBudgetUnlessNodeIsSlow(t *testing.T) {
+func TestHedgingLostRequestIsFreeUnlessNodeIsSlow(t *testing.T) {
 	for latency, want := range map[time.Duration]string{roundTrip: "2?", 2 * time.Second: context.DeadlineExceeded.Error()} {
 		synctest.Test(t, func(t *testing.T) {
 			node := usually(latency)
@@ -169,7 +169,7 @@ func TestLostRequestIsHedgedWithoutBudgetUnlessNodeIsSlow(t *testing.T) {
 	}
 }
 
-func TestWinningHedgeAtSlowNodeUsesBudget(t *testing.T) {
+func TestSuccessfulHedgeConsumesBudgetIfNodeIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const requests = 40
 		node := usually(2 * time.Second)
@@ -255,7 +255,7 @@ func TestLongPollIsHedgedAtMostOnceWithinBudget(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			defer cancel()
 			r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://node", nil)
-			_, err := Sender{Node: node, Next: s, Kind: LongPoll, MaxBytes: 100}.RoundTrip(r)
+			_, err := HedgingTransport{Node: node, Next: s, Kind: LongPoll, MaxBytes: 100}.RoundTrip(r)
 			return err == nil
 		}
 

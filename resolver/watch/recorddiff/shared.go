@@ -10,14 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Shared is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe, to the
+// SharedFile is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe, to the
 // next. The Store of such a list is named after its identifiers, and so starts empty whenever they change.
 //
 // The shared file cannot replace those stores: two jobs with different lists must both report a change to a customer who is on
 // both lists. Such jobs may run concurrently, so the file is open only during a call. If the path is empty, nothing is stored.
-type Shared string
+type SharedFile string
 
-func (path Shared) use(do func(*Store) error) error {
+func (path SharedFile) use(do func(*Store) error) error {
 	if path == "" {
 		return nil
 	}
@@ -31,7 +31,7 @@ func (path Shared) use(do func(*Store) error) error {
 
 // LoadLast returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, or another job may
 // have stored a newer result.
-func (path Shared) LoadLast(ids []registry.ID) (map[registry.ID]Facts, error) {
+func (path SharedFile) LoadLast(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {
 		for _, id := range ids {
@@ -49,7 +49,7 @@ func (path Shared) LoadLast(ids []registry.ID) (map[registry.ID]Facts, error) {
 }
 
 // Save stores lookup results in the shared file. Call it after their changes were reported.
-func (path Shared) Save(answers []Observation) error {
+func (path SharedFile) Save(answers []Observation) error {
 	return path.use(func(s *Store) error {
 		return s.Update(answers, func(int, bool, []Change) error { return nil })
 	})

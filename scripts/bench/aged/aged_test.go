@@ -57,7 +57,7 @@ type site struct {
 }
 
 func newSite(b *testing.B) *site {
-	s := &site{Site: sitetest.NewPlain(b, sitetest.Program(b))}
+	s := &site{Site: sitetest.NewWithDefaultSettings(b, sitetest.BinaryPath(b))}
 	node := s.FreeAddressOn("127.0.0.1")
 	resolver := s.FreeAddressOn("127.0.0.1")
 	s.node = "http://" + node
@@ -74,7 +74,7 @@ func newSite(b *testing.B) *site {
 
 	s.Env = append(s.Env, "DCANN_RETRY=1m", "DCANN_REGISTRY="+s.node, "DCANN_TRUST=cluster/trust.txt")
 	s.Accreditation = "cluster/accreditation.pem"
-	s.provider = registry.ID(s.NewVault())
+	s.provider = registry.ID(s.RegisterProvider())
 	return s
 }
 
@@ -84,7 +84,7 @@ func (s *site) serversTime() (total time.Duration, err error) {
 	for _, server := range s.Running {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", server.Pid())) // the pattern is valid
 		if len(threads) == 0 {
-			return 0, fmt.Errorf("/proc has no CPU time of this server: %s", server.Report())
+			return 0, fmt.Errorf("/proc has no CPU time of this server: %s", server.Describe())
 		}
 
 		for _, thread := range threads {

@@ -60,7 +60,7 @@ func (s *site) populate(ctx context.Context, longest int) ([]*passport, error) {
 	}
 
 	for _, p := range passports {
-		s.Save(p.name+".json", s.Run("prove %s", p.id))
+		s.WriteFile(p.name+".json", s.Run("prove %s", p.id))
 	}
 	return passports, nil
 }

@@ -82,7 +82,7 @@ type auditedCountry struct {
 
 // startAuditedCountry starts a node whose witness quorum is a single auditor. It does not start the auditor.
 func startAuditedCountry(b *testing.B) *auditedCountry {
-	c := &auditedCountry{Site: sitetest.NewPlain(b, sitetest.Program(b))}
+	c := &auditedCountry{Site: sitetest.NewWithDefaultSettings(b, sitetest.BinaryPath(b))}
 	limited, err := c.WithMemoryLimit(auditorMiB << 20)
 	if err != nil {
 		b.Skipf("cannot limit the auditor's memory: %v", err)
@@ -127,7 +127,7 @@ func (c *auditedCountry) writeTrust(address string) {
 	text := fmt.Sprintf("log %s\nwitness auditor %s http://%s\nquorum auditor",
 		strings.Fields(afterLog)[0], c.Run("witness key "+auditorKey), address)
 	c.trust = rogue.Must(proof.ParseTrust([]byte(text + "\n")))
-	c.Save("trust.txt", text)
+	c.WriteFile("trust.txt", text)
 }
 
 // verify fetches a passport's proof from the node, verifies it against the trust file, and returns the proof's time.
@@ -151,10 +151,10 @@ func (c *auditedCountry) verify(id registry.ID) (time.Time, error) {
 
 // awaitProofAfter waits until the auditor has cosigned a seal that is newer than t.
 func (c *auditedCountry) awaitProofAfter(t time.Time) {
-	testkit.Within(c.T, 2*time.Hour, func() error {
+	testkit.RetryWithin(c.T, 2*time.Hour, func() error {
 		select {
 		case <-c.auditor.Done():
-			c.T.Fatal(c.auditor.Report())
+			c.T.Fatal(c.auditor.Describe())
 		default:
 		}
 

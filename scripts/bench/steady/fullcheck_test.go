@@ -27,7 +27,7 @@ import (
 // rounds of 5 s.
 func BenchmarkFullCheck(b *testing.B) {
 	size := rogue.Must(strconv.Atoi(cmp.Or(os.Getenv("DCANN_BENCH_PASSPORTS"), "100000")))
-	s := sitetest.NewPlain(b, sitetest.Program(b))
+	s := sitetest.NewWithDefaultSettings(b, sitetest.BinaryPath(b))
 	s.Must(os.Mkdir(s.Path("data"), 0o700))
 	node := measure.StartNode(s, s.Dir, 0)
 	fillWithChangedPassports(node, size)

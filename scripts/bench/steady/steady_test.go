@@ -64,7 +64,7 @@ func BenchmarkSize(b *testing.B) {
 		b.Fatalf("%v: grow the registry anew, in an empty directory", err)
 	}
 
-	s := sitetest.NewPlain(b, sitetest.Program(b))
+	s := sitetest.NewWithDefaultSettings(b, sitetest.BinaryPath(b))
 	r := &run{size: *size, rounds: *rounds, duration: *duration, grown: grown, node: measure.StartNode(s, *dir, *memory)}
 	r.report("passports", float64(r.size))
 	r.report("memory limit, MiB", float64(r.node.MemoryMiB))
@@ -94,7 +94,7 @@ func (r *run) roundSize() int { return min(maxRound, r.size/5+1) }
 
 // creates reports the steady-state cost of creating a passport.
 func (r *run) creates() error {
-	steady, err := measure.UntilSteady(r.createSeries)
+	steady, err := measure.RepeatUntilCostIsSteady(r.createSeries)
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ type work struct {
 
 // compare runs the same workloads on two dcann binaries in alternation, each with its own copy of the registry.
 func (r *run) compare() (err error) {
-	other := measure.StartNode(sitetest.NewPlain(r.b, *otherProgram), *otherDir, *memoryMiB)
+	other := measure.StartNode(sitetest.NewWithDefaultSettings(r.b, *otherProgram), *otherDir, *memoryMiB)
 	nodes := [2]*measure.Node{r.node, other}
 	if min(r.node.MemoryMiB, other.MemoryMiB) != *memoryMiB {
 		return errors.New("the nodes' memory cannot be limited: run this as root, or without a limit")

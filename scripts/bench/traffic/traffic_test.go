@@ -62,7 +62,7 @@ func onNode(row func(*run) error) func(*testing.B) {
 			b.Fatalf("%v: grow the registry anew, in an empty directory", err)
 		}
 
-		s := sitetest.NewPlain(b, sitetest.Program(b))
+		s := sitetest.NewWithDefaultSettings(b, sitetest.BinaryPath(b))
 		s.Must(row(&run{b: b, grown: grown, node: measure.StartNode(s, *dir, *memoryMiB)}))
 	}
 }

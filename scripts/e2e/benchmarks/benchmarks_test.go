@@ -40,9 +40,9 @@ var benchmarks = []struct {
 
 // The benchmarks run sequentially, because some have real deadlines. The bench.sh runs share their registries.
 func TestBenchmarksRun(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	testkit.NeedRoot(t)
-	env := []string{"DCANN=" + sitetest.Program(t), "KEPT=" + testkit.SocketDir(t)}
+	env := []string{"DCANN=" + sitetest.BinaryPath(t), "KEPT=" + testkit.SocketDir(t)}
 
 	for _, b := range benchmarks {
 		t.Run(b.name, func(t *testing.T) {

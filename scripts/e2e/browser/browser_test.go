@@ -24,13 +24,13 @@ const shortJourneys = "a first yes, a sign-in|she says no, then yes|a passkey al
 // TestJourneys runs all.mjs with Node. It also checks how many journeys passed, so that a mistyped filter fails.
 func TestJourneys(t *testing.T) {
 	_, err := os.Stat("node_modules/playwright-core")
-	testkit.NeedTool(t, "the npm packages of scripts/e2e/browser", err)
+	testkit.FailIfToolMissing(t, "the npm packages of scripts/e2e/browser", err)
 
 	if testing.Short() && *only == "" {
 		*only = shortJourneys
 	}
 
-	cmd := exec.Command(testkit.Tool(t, "node"), "--test-reporter=spec", "all.mjs")
+	cmd := exec.Command(testkit.ToolPath(t, "node"), "--test-reporter=spec", "all.mjs")
 	cmd.Env = append(os.Environ(), "JOURNEY_ONLY="+*only)
 	passed := `[1-9]\d*`
 	if *only != "" {

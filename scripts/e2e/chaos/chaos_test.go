@@ -31,7 +31,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
 )
 
@@ -75,7 +74,7 @@ func TestChaos(t *testing.T) {
 // TestUnhealthyNode injects persistent faults into a node, one at a time. Without -sick, it injects three brief faults into the
 // leader.
 func TestUnhealthyNode(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	list := *unhealthyFaults
 	o := options{netns: true, rate: *rate, hold: *hold, kinds: []nemesis.Kind{}}
 	if list == "" {

@@ -15,14 +15,14 @@ import (
 type checker struct {
 	first func() // called at the first violation, once
 	log   *slog.Logger
-	queue chan *history.Subject
+	queue chan *history.PassportHistory
 	ended chan struct{}
 
 	mu           sync.Mutex
-	subjects     []*history.Subject
-	ledger       history.Ledger
+	subjects     []*history.PassportHistory
+	ledger       history.PositionChecker
 	violations   []history.Violation
-	hasViolation map[*history.Subject]bool
+	hasViolation map[*history.PassportHistory]bool
 	undecided    int
 }
 
@@ -30,7 +30,7 @@ type checker struct {
 const checkTimeout = 10 * time.Second
 
 func newChecker(log *slog.Logger, first func()) *checker {
-	c := &checker{first: sync.OnceFunc(first), log: log, queue: make(chan *history.Subject, 4096), ended: make(chan struct{}), hasViolation: map[*history.Subject]bool{}}
+	c := &checker{first: sync.OnceFunc(first), log: log, queue: make(chan *history.PassportHistory, 4096), ended: make(chan struct{}), hasViolation: map[*history.PassportHistory]bool{}}
 	go func() {
 		defer close(c.ended)
 		for s := range c.queue {
@@ -41,7 +41,7 @@ func newChecker(log *slog.Logger, first func()) *checker {
 }
 
 // take queues a passport's history for checking, once the clients have finished with it.
-func (c *checker) take(s *history.Subject) { c.queue <- s }
+func (c *checker) take(s *history.PassportHistory) { c.queue <- s }
 
 // drain waits until all queued histories are checked. take must not be called afterwards.
 func (c *checker) drain() {
@@ -49,7 +49,7 @@ func (c *checker) drain() {
 	<-c.ended
 }
 
-func (c *checker) judge(s *history.Subject) {
+func (c *checker) judge(s *history.PassportHistory) {
 	v := history.Check(s, checkTimeout)
 
 	c.mu.Lock()
@@ -108,7 +108,7 @@ func (c *checker) acknowledged() int {
 	defer c.mu.Unlock()
 	n := 0
 	for _, s := range c.subjects {
-		n += len(s.Acked())
+		n += len(s.AckedOperations())
 	}
 	return n
 }

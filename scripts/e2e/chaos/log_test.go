@@ -105,7 +105,7 @@ func trustOf(ctx context.Context, c *client.Client) (*proof.Trust, error) {
 }
 
 // prove verifies a passport's bundle, and checks that it contains all acknowledged operations.
-func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history.Subject) error {
+func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history.PassportHistory) error {
 	b, _, err := c.Bundle(ctx, s.ID, proof.Query{}, true)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history
 		return err
 	}
 
-	missing := s.Acked()
+	missing := s.AckedOperations()
 	if replayed := a.Record(s.ID).History(); replayed != nil {
 		for _, o := range replayed.Operations() {
 			delete(missing, o.Operation.Name)

@@ -22,7 +22,7 @@ func (t *trial) report() error {
 	violations, subjects, undecided := t.checker.found()
 	counts := t.load.Counts()
 	acknowledged := t.checker.acknowledged()
-	done := t.nemesis.Injected()
+	done := t.nemesis.InjectedCounts()
 
 	w := tabwriter.NewWriter(t.out, 0, 0, 2, ' ', 0)
 	row := func(what string, format string, args ...any) {
@@ -40,7 +40,7 @@ func (t *trial) report() error {
 		row("faults", "%d", faults)
 	}
 	for _, n := range t.fleet.Nodes() {
-		for how, times := range n.Exits() {
+		for how, times := range n.UnexpectedExits() {
 			row("ended by itself: "+n.Name, "%d, %s", times, how)
 		}
 	}
@@ -77,7 +77,7 @@ func (t *trial) report() error {
 func (t *trial) judge() {
 	t.site.T.Helper()
 	violations, subjects, undecided := t.checker.found()
-	t.site.Must(t.verdict(len(violations), t.checker.acknowledged(), subjects, undecided, t.nemesis.Injected()))
+	t.site.Must(t.verdict(len(violations), t.checker.acknowledged(), subjects, undecided, t.nemesis.InjectedCounts()))
 }
 
 // wanted returns the kinds of faults that this run must inject.
@@ -85,7 +85,7 @@ func (t *trial) wanted() []nemesis.Kind {
 	if t.kinds != nil {
 		return t.kinds
 	}
-	return nemesis.PossibleKinds(t.fleet)
+	return nemesis.SupportedKinds(t.fleet)
 }
 
 // verdict returns an error if the run found a violation, or did too little work to be conclusive.
@@ -151,7 +151,7 @@ func (c *checker) keep(dir string) error {
 	return nil
 }
 
-func keepHistory(dir string, n int, s *history.Subject) error {
+func keepHistory(dir string, n int, s *history.PassportHistory) error {
 	page, err := os.Create(filepath.Join(dir, fmt.Sprintf("history-%d.html", n)))
 	if err != nil {
 		return err

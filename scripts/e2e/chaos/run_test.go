@@ -65,7 +65,7 @@ type trial struct {
 // play performs one run, and prints its summary. It fails the test only if the harness fails. The returned trial's checker holds
 // the violations.
 func play(test *testing.T, o options) *trial {
-	s := sitetest.NewPlain(test, sitetest.Program(test, "chaos"))
+	s := sitetest.NewWithDefaultSettings(test, sitetest.BinaryPath(test, "chaos"))
 	log, err := os.Create(s.LogFile("chaos"))
 	s.Must(err)
 	test.Cleanup(func() { log.Close() })
@@ -181,7 +181,7 @@ func (t *trial) awaitEnoughFaults(ctx context.Context) {
 			return
 		}
 		t.nemesis.LimitPerKind(t.minFaults)
-		done := t.nemesis.Injected()
+		done := t.nemesis.InjectedCounts()
 		if !slices.ContainsFunc(t.wanted(), func(k nemesis.Kind) bool { return done[k] < t.minFaults }) {
 			return
 		}

@@ -21,7 +21,7 @@ import (
 // Three leaders in turn append a passport change with a bad signature to the Raft log. The cluster has five voters, so that it
 // keeps a majority after the two leaders that forge a change have exited.
 func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	s := sitetest.New(t)
 	s.Program = proc.Binary(t, "chaos")
 	s.Env = append(s.Env, "DCANN_CHAOS_SPOIL="+s.Path("spoil"))
@@ -66,7 +66,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 		s.Await(func() error { return s.EnsureLeader(name) })
 
 		op := sign(registry.Content{Act: fault.act, ID: passport.ID, Prev: passport.Name, Seq: 1}, testkit.Key())
-		s.Save("spoil", fault.mode+" "+string(op.Bytes()))
+		s.WriteFile("spoil", fault.mode+" "+string(op.Bytes()))
 		forger := s.Running["xa/"+name]
 		if fault.mode == "forge" {
 			delete(s.Running, "xa/"+name) // so that the harness does not treat its exit as a failure
@@ -91,7 +91,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 			s.AwaitText(url+"/v1/records/"+string(passport.ID)+"?consistency=linearizable", `"seq":0`)
 			s.AwaitText(url+"/metrics", fmt.Sprintf("dcann_raft_bad_signatures_total %d\n", i+1))
 			s.Await(func() error {
-				_, err := s.Try("resolve --registry %s --trust xa/trust.txt %s %s", url, later.ID, passport.ID)
+				_, err := s.TryRun("resolve --registry %s --trust xa/trust.txt %s %s", url, later.ID, passport.ID)
 				return err
 			})
 		}

@@ -48,7 +48,7 @@ func (t *trial) progress() string {
 	counts := t.load.Counts()
 	violations, subjects, _ := t.checker.found()
 	faults := 0
-	for _, n := range t.nemesis.Injected() {
+	for _, n := range t.nemesis.InjectedCounts() {
 		faults += n
 	}
 	return fmt.Sprintf("%8v  %d writes acknowledged, %d passports judged, %d faults, %d leaders, %d violations",

@@ -21,7 +21,7 @@ func changelogWith(steps string) string {
 	return "# Changelog\n\n## 2.0.0\n\n### Upgrade steps\n\n" + steps + "\n\n### Fixed\n\n- Nothing.\n"
 }
 
-func TestUpgradeStepNamesRemoval(t *testing.T) {
+func TestUpgradeStepMentionsRemoval(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		removal item
@@ -78,7 +78,7 @@ func TestRemovalMustBeNamedInNewestUpgradeSteps(t *testing.T) {
 	}
 }
 
-func TestUnannouncedRemovalErrorSuggestsChangelogText(t *testing.T) {
+func TestChangelogTextIsSuggestedForUnannouncedRemoval(t *testing.T) {
 	t.Parallel()
 	for _, removal := range []item{gateUpgrade, replayFlag, goField, goFunction, jsonMember, metric} {
 		messages := unannounced(changelogWith(""), []item{removal})
@@ -91,7 +91,7 @@ func TestUnannouncedRemovalErrorSuggestsChangelogText(t *testing.T) {
 	}
 }
 
-func TestRemovedFindsRemovalsAndTypeChanges(t *testing.T) {
+func TestRemovalsAndTypeChangesAreDetected(t *testing.T) {
 	t.Parallel()
 	route := item{owner: "GET /v1/x", what: "route"}
 	cached := item{owner: "GET /v1/x", what: "response 304"}

@@ -26,7 +26,7 @@ for (const [name, value] of Object.entries(await import(process.argv[1]))) {
 // javaScriptExports returns the exports of an entry point, such as @dcann/client/company.
 func javaScriptExports(t *testing.T, v version, entryPoint string) surface {
 	t.Helper()
-	node := exec.Command(testkit.Tool(t, "node"), "--input-type=module", "--eval", listExports, entryPoint)
+	node := exec.Command(testkit.ToolPath(t, "node"), "--input-type=module", "--eval", listExports, entryPoint)
 	node.Dir = filepath.Join(v.tree, "registry", "client", "js") // within a package, Node.js resolves the package's own name
 	if entryPoint == "@dcann/importer" {
 		node.Dir = filepath.Join(v.tree, "apps", "importer")

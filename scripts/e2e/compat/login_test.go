@@ -37,7 +37,7 @@ func (u *scriptRunner) withLogin(ctx context.Context, account string, args []str
 		return "", err
 	}
 	if p.Wait() != 0 {
-		return "", errors.New(p.Report())
+		return "", errors.New(p.Describe())
 	}
 	return stdout.String(), nil
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 var (
@@ -39,7 +38,7 @@ func TestMain(m *testing.M) {
 // TestChaos fails on a wrong response, a stale response that is not flagged as stale, an undetected false proof, a read after a
 // revocation, or an error that no fault excuses (see excuses_test.go).
 func TestChaos(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	withNetwork(t, true, func(n *network) { chaos(n, *duration, *seed) })
 }
 

@@ -36,7 +36,7 @@ func situationWith(e ...excuse) situation {
 // The passport lives in xb. In each case the resolver returns an error of the given kind, some seconds after it last verified the
 // passport. want says whether that is acceptable. An outage alone is never an excuse, because the resolver can serve its cached
 // response.
-func TestHarnessToleratesFailedLookupOnlyAfterMatchingFault(t *testing.T) {
+func TestOnlyMatchingFaultExcusesFailedLookup(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string
@@ -118,7 +118,7 @@ func TestHarnessToleratesFailedLookupOnlyAfterMatchingFault(t *testing.T) {
 
 // The passport lives in xb, and its strand's provider in xc. The strand was last verified 10 seconds ago, so an excuse that ended
 // 20 seconds ago does not apply.
-func TestHarnessToleratesWithheldStrandOnlyOnProviderCountryFault(t *testing.T) {
+func TestOnlyFaultInProvidersCountryExcusesWithheldStrand(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		state situation
@@ -146,7 +146,7 @@ func TestHarnessToleratesWithheldStrandOnlyOnProviderCountryFault(t *testing.T) 
 
 // An outage can begin after the resolver has verified a changed passport, and before it has verified the provider (in xb). Only
 // then may the strand be withheld without an excuse. whole is the last complete response, and got is the response under test.
-func TestHarnessToleratesPartialResponseOnlyAfterUpdateOrMove(t *testing.T) {
+func TestOnlyUpdateOrMoveExcusesPartialResponse(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
 	from := func(origin string, seq uint64, stale bool) answer {
@@ -173,7 +173,7 @@ func TestHarnessToleratesPartialResponseOnlyAfterUpdateOrMove(t *testing.T) {
 
 // A gate rejects a read for a passport in xb. An excuse still applies for about 20 seconds after it ends, or about 90 if the
 // reason is CountryUnreachable. There is no such grace period after a gate outage.
-func TestHarnessToleratesRejectedReadOnlyAfterMatchingFault(t *testing.T) {
+func TestOnlyMatchingFaultExcusesRejectedRead(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		state  situation
@@ -208,7 +208,7 @@ func TestHarnessToleratesRejectedReadOnlyAfterMatchingFault(t *testing.T) {
 }
 
 // judgeRead's arguments are the content that was read, the content that was stored, and whether the grant was already revoked.
-func TestHarnessDetectsBadReadsAndDepartedCountryResponses(t *testing.T) {
+func TestHarnessDetectsBadReadsAndLookups(t *testing.T) {
 	t.Parallel()
 	left := situationWith(excuse{cause: suspended, country: "xb", from: ago(100)})
 	if err := errors.Join(judgeRead("a", "a", false), left.judgeCountry("xa")); err != nil {
@@ -240,7 +240,7 @@ func TestHarnessStopsToleratingErrorsAfterFaultEnds(t *testing.T) {
 	}
 }
 
-func TestHarnessToleratesFollowerOutageOnlyForChangedPassport(t *testing.T) {
+func TestFollowerOutageExcusesOnlyChangedPassports(t *testing.T) {
 	t.Parallel()
 	state := situationWith()
 	state.history[1].Seq = 1

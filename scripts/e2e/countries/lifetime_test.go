@@ -15,8 +15,8 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
-	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -27,7 +27,7 @@ import (
 // TestFederationLifetime runs the manual's procedures in sequence on one federation, while resolvers are queried for passports.
 // It fails on a wrong result, or on an outage that does not end. With -v, it prints the length of the lookup outage in each step.
 func TestFederationLifetime(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	withNetwork(t, false, func(n *network) {
 		f := foundFederation(t, n)
 		defer f.lookups.stop()
@@ -170,7 +170,7 @@ func (f *lifetime) publish(entry string) { f.decideWithoutKeyWarning("--country 
 
 // expectRefused checks that the board cannot propose an entry, for this reason.
 func (f *lifetime) expectRefused(entry, reason string) {
-	said, err := f.Try("zone propose --dir zone --reason draft --decision 0 --out refused.json --country %s", entry)
+	said, err := f.TryRun("zone propose --dir zone --reason draft --decision 0 --out refused.json --country %s", entry)
 	if err == nil || !strings.Contains(said+err.Error(), reason) {
 		f.Must(fmt.Errorf("zone propose: got %s, %v, want a refusal with %q", said, err, reason))
 	}
@@ -178,7 +178,7 @@ func (f *lifetime) expectRefused(entry, reason string) {
 
 // published returns the first country's entry in the published zone.
 func (f *lifetime) published() *federation.Country {
-	return rogue.Must(board.OpenPublished(federation.Dir(f.Path("zone")), nil)).Find(f.first.code)
+	return rogue.Must(board.OpenPublishedZone(federation.Dir(f.Path("zone")), nil)).Find(f.first.code)
 }
 
 // currentLogs returns the keys of the first country's logs that have not ended.
@@ -345,7 +345,7 @@ func (f *lifetime) restoreAfterRotation() {
 			f.Must(fmt.Errorf("cluster status does not blame the policy alone:\n%s", status))
 		}
 	}
-	if status, _ := f.Try("zone status --retry 0" + follow); !strings.Contains(status, cause) {
+	if status, _ := f.TryRun("zone status --retry 0" + follow); !strings.Contains(status, cause) {
 		f.Must(fmt.Errorf("zone status does not blame the policy:\n%s", status))
 	}
 

@@ -57,7 +57,7 @@ const maxHosts = 16
 // withNetwork calls play with a new network: in network namespaces if netns is set, otherwise on loopback.
 func withNetwork(t testing.TB, netns bool, play func(*network)) {
 	t.Helper()
-	sitetest.RunScenario(t, sitetest.Program(t), func(d *sitetest.Scenario) {
+	sitetest.RunScenario(t, sitetest.BinaryPath(t), func(d *sitetest.Scenario) {
 		n := &network{Scenario: d, wires: fleet.NewNetwork(d.Site, maxHosts, netns), servers: d.WithEnv()}
 		n.servers.Env = nil
 		d.Env = []string{"DCANN_WALLET=wallet"}
@@ -79,7 +79,7 @@ const follow = " --zone zone --zone-root zone/1.root.json"
 func (n *network) add(name, format string, args ...any) *process {
 	p := &process{host: len(n.processes)}
 	p.peer, p.address = n.wires.Addresses(p.host)
-	p.Process = n.servers.WithPrefix(n.wires.Prefix(p.host)...).NewServer(name, "%s %s"+follow, fmt.Sprintf(format, args...), p.address)
+	p.Process = n.servers.WithCommandPrefix(n.wires.Prefix(p.host)...).NewServer(name, "%s %s"+follow, fmt.Sprintf(format, args...), p.address)
 	n.processes = append(n.processes, p)
 	return p
 }

@@ -70,7 +70,7 @@ func (a *attack) nextPolicy(c *country, format string, args ...any) {
 	a.Run("policy next --retry 3m --registry %s --key %s/accreditation.pem --out %s %s", c.nodes[0].url(), c.code, file,
 		fmt.Sprintf(format, args...))
 	a.until("the next policy of "+string(c.code), func() error {
-		_, err := a.Try("policy submit --yes --config %s/n0/node.yaml %s", c.code, file)
+		_, err := a.TryRun("policy submit --yes --config %s/n0/node.yaml %s", c.code, file)
 		return err
 	})
 }
@@ -129,7 +129,7 @@ func (a *attack) restore(c *country) {
 	loser := a.people[at+3]
 	file := fmt.Sprintf("%d.backup", a.decisions)
 	a.until("a backup", func() error {
-		_, err := a.Try("backup --config %s/n0/node.yaml --to %s", c.code, file)
+		_, err := a.TryRun("backup --config %s/n0/node.yaml --to %s", c.code, file)
 		return err
 	})
 	a.operate(loser, registry.Update, "")
@@ -208,7 +208,7 @@ func (a *attack) leave(c *country) {
 	a.Parallel(len(movers), func(i int) {
 		a.shows(movers[i].id, movers[i].endpoint(), fmt.Sprintf(`/%s"`, a.countries[0].code))
 		a.until("a newcomer's look-up", func() error {
-			_, err := a.Try("--wallet newcomer-%d resolve %s"+follow, i, movers[i].id)
+			_, err := a.TryRun("--wallet newcomer-%d resolve %s"+follow, i, movers[i].id)
 			return err
 		})
 	})

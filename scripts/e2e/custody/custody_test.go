@@ -92,14 +92,14 @@ func TestCustody(t *testing.T) {
 	if os.Getenv("DCANN") == "" {
 		program = build(t, overlay(t, settableClock))
 	} else {
-		program = sitetest.Program(t)
+		program = sitetest.BinaryPath(t)
 	}
 	scenes := *only
 	if testing.Short() {
 		scenes = cmp.Or(scenes, "write during a move")
 	}
 
-	r := newRun(t, program, storagetest.S3(t))
+	r := newRun(t, program, storagetest.StartS3(t))
 	if failed := r.play(scenes); failed != nil {
 		t.Fatal(r.report(failed))
 	}

@@ -11,7 +11,7 @@ import (
 // TestSeededBugsAreCaught tests the harness: each mutant must make the run fail, with the expected reason.
 func TestSeededBugsAreCaught(t *testing.T) {
 	announceSeed(t)
-	bucket := storagetest.S3(t)
+	bucket := storagetest.StartS3(t)
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			r := newRun(t, build(t, overlay(t, m.patch())), bucket)

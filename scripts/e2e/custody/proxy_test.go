@@ -65,7 +65,7 @@ func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	for {
 		select {
 		case <-hung:
-			r.fail(stuck, "a command does not end: %s", p.Report())
+			r.fail(stuck, "a command does not end: %s", p.Describe())
 		case onHit := <-reached:
 			onHit(p)
 		case <-p.Done():

@@ -388,7 +388,7 @@ func (r *run) loseArrival() {
 func (r *run) snapshot(v *vault) (lose func()) {
 	if v.pair != nil {
 		r.logf("LAG: the standby gets nothing more")
-		v.pair.Rejoin(r.t)
+		v.pair.RebuildOldPrimary(r.t)
 		v.pair.StopReplication(r.t)
 		return func() {
 			r.logf("FAILOVER")

@@ -22,10 +22,10 @@ import (
 type vault struct {
 	name, id     string
 	gates        []*gate
-	blobs        blobs             // nil if an upstream server stores the files
-	pair         *storagetest.Pair // nil unless the store is PostgreSQL
-	lost         []span            // periods of lost writes that the wallet has warned of
-	willRollBack bool              // writes that its store accepts now will be rolled back
+	blobs        blobs                          // nil if an upstream server stores the files
+	pair         *storagetest.PrimaryAndStandby // nil unless the store is PostgreSQL
+	lost         []span                         // periods of lost writes that the wallet has warned of
+	willRollBack bool                           // writes that its store accepts now will be rolled back
 
 	serving    atomic.Pointer[gate]
 	breakpoint atomic.Pointer[breakpoint]
@@ -44,7 +44,7 @@ type company struct{ name, id string }
 const class = "PurchasesAndSpendingHabit"
 
 func newRun(t *testing.T, program, bucket string) *run {
-	s := sitetest.NewPlain(t, program)
+	s := sitetest.NewWithDefaultSettings(t, program)
 	s.KeepLogs()
 	s.Env = append(s.Env, "DCANN_WALLET="+s.Path("operator"), "DCANN_ALLOW_PRIVATE=true",
 		"AWS_ENDPOINT_URL="+bucket, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
@@ -67,7 +67,7 @@ func (r *run) open() {
 
 	r.own = r.newVault("own", 1, "")
 	r.own.blobs = directory(r.path("own-1", "files"))
-	pair := storagetest.PostgresPair(r.t)
+	pair := storagetest.StartPrimaryAndStandby(r.t)
 	prefix := storagetest.NewBlobName()
 	r.database = r.newVault("database", 2, "--store "+pair.URL+" --bucket s3://vault/"+prefix)
 	r.database.pair = pair

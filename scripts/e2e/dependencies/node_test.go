@@ -70,11 +70,11 @@ func expiredCertificate(t *testing.T) fault {
 
 	// A node loads only a valid certificate, so issue short-lived ones until it has loaded one.
 	f.inject = func() {
-		testkit.Until(t, func() error {
+		testkit.RetryUntilOK(t, func() error {
 			cert, key, err := authority.Issue("n1", nil, time.Now(), 3*time.Second)
 			storagetest.Must(t, err)
-			s.Save("D/n1/key.pem", string(key))
-			s.Save("D/n1/cert.pem", string(cert))
+			s.WriteFile("D/n1/key.pem", string(key))
+			s.WriteFile("D/n1/cert.pem", string(cert))
 			return expect(`.*\(node-cert\) expire`, readyz(s.registry))
 		})
 
@@ -100,7 +100,7 @@ func (s *site) startTwoNodes() (fault, *sitetest.Process) {
 
 	return fault{
 		works: func() error {
-			if _, err := s.Try("cluster status --check --config D/n1/node.yaml"); err != nil {
+			if _, err := s.TryRun("cluster status --check --config D/n1/node.yaml"); err != nil {
 				return err
 			}
 			return s.createPassport(s.registry)
@@ -113,7 +113,7 @@ func (s *site) startTwoNodes() (fault, *sitetest.Process) {
 func (s *site) createPassport(address string) error {
 	s.Must(os.RemoveAll(s.Path("holder.pem")))
 	s.Run("key new --out holder.pem")
-	_, err := s.Try("passport create --registry http://%s --retry 0s --rotation holder.pem", address)
+	_, err := s.TryRun("passport create --registry http://%s --retry 0s --rotation holder.pem", address)
 	return err
 }
 

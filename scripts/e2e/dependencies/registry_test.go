@@ -33,7 +33,7 @@ func restoredRegistry(t *testing.T) fault {
 	f.inject = func() {
 		s.Run("backup --admin unix:registry/admin.sock --to xz.backup")
 		node.Stop(syscall.SIGTERM)
-		s.Save("restored.yaml", "country: xz\ndata: restored\nmin-free: 1MiB\nlog-host: localhost\n"+
+		s.WriteFile("restored.yaml", "country: xz\ndata: restored\nmin-free: 1MiB\nlog-host: localhost\n"+
 			"checkpoint-key: registry/checkpoint-key.pem\nhttp: "+s.registry)
 		s.Run("restore --config restored.yaml xz.backup")
 		s.serve(s.registry, "serve --config restored.yaml")
@@ -43,8 +43,8 @@ func restoredRegistry(t *testing.T) fault {
 		trust := s.Run("trust")
 		s.expectTrustFileError(trust)
 
-		s.Save("trust.txt", trust)
-		testkit.Within(t, reactionLimit, func() error { return expect(`(?s)200 .*localhost/xz/\d+`, get("http://"+address)) })
+		s.WriteFile("trust.txt", trust)
+		testkit.RetryWithin(t, reactionLimit, func() error { return expect(`(?s)200 .*localhost/xz/\d+`, get("http://"+address)) })
 	}
 	return f
 }
@@ -52,7 +52,7 @@ func restoredRegistry(t *testing.T) fault {
 // expectTrustFileError checks that a holder with the correct trust file gets an error that blames the gate's trust file.
 func (s *site) expectTrustFileError(trust string) {
 	customer := newSite(s.T)
-	customer.Save("trust.txt", trust)
+	customer.WriteFile("trust.txt", trust)
 	customer.Env = append(customer.Env, "DCANN_REGISTRY=http://"+s.registry, "DCANN_TRUST="+customer.Path("trust.txt"))
 	customer.Run("wallet init --sheet sheet.txt")
 
@@ -65,13 +65,13 @@ func (s *site) expectTrustFileError(trust string) {
 func wrongDNSAnswer(t *testing.T) fault {
 	s := newSite(t)
 	s.startRegistry()
-	provider := s.NewVault()
+	provider := s.RegisterProvider()
 
 	var backendDown atomic.Bool
 	port := testkit.FreePort(t)
 	s.startProxy("127.0.0.2:"+port, &backendDown)
 	s.startProxy("127.0.0.3:"+port, new(atomic.Bool))
-	s.Save("names", "127.0.0.2 registry.example")
+	s.WriteFile("names", "127.0.0.2 registry.example")
 	dns := s.startDNS("names")
 
 	address := testkit.FreeAddress(t)
@@ -93,7 +93,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 		},
 		cause: `country xz was unreachable.*status 503`,
 		repair: func() {
-			s.Save("names", "127.0.0.2 registry.example\n127.0.0.3 registry.example")
+			s.WriteFile("names", "127.0.0.2 registry.example\n127.0.0.3 registry.example")
 			dns.Signal(syscall.SIGHUP)
 		},
 	}
@@ -121,10 +121,10 @@ func (s *site) startProxy(address string, backendDown *atomic.Bool) {
 // startDNS makes dnsmasq the resolver of the test's namespaces, with the names in a hosts file.
 func (s *site) startDNS(hosts string) *proc.Process {
 	const settings = "/etc/resolv.conf"
-	s.Save("resolv.conf", "nameserver 127.0.0.1")
+	s.WriteFile("resolv.conf", "nameserver 127.0.0.1")
 	s.Must(syscall.Mount(s.Path("resolv.conf"), settings, "", syscall.MS_BIND, ""))
 	s.T.Cleanup(func() { s.Must(syscall.Unmount(settings, syscall.MNT_DETACH)) })
 
-	return proc.Start(s.T, exec.Command(testkit.Tool(s.T, "dnsmasq"), "--no-daemon", "--conf-file=/dev/null", "--no-resolv",
+	return proc.Start(s.T, exec.Command(testkit.ToolPath(s.T, "dnsmasq"), "--no-daemon", "--conf-file=/dev/null", "--no-resolv",
 		"--no-hosts", "--local=/example/", "--listen-address=127.0.0.1", "--bind-interfaces", "--addn-hosts="+s.Path(hosts)))
 }

@@ -21,7 +21,7 @@ type site struct {
 }
 
 func newSite(t testing.TB) *site {
-	s := &site{Site: sitetest.NewPlain(t, sitetest.Program(t))}
+	s := &site{Site: sitetest.NewWithDefaultSettings(t, sitetest.BinaryPath(t))}
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT=0")
 	return s
 }
@@ -46,7 +46,7 @@ func (s *site) startGate(flags string) fault {
 	s.serve(monitor, "gate --provider %s --sign-key vault-sign.pem --data gate --http 127.0.0.1:%s --monitor %s --refresh 1s "+
 		"--min-free 1MiB %s", s.provider, port, monitor, flags)
 	noWarning := func() error { return expect("200 ok\n$", readyz(monitor)) }
-	testkit.Until(s.T, noWarning)
+	testkit.RetryUntilOK(s.T, noWarning)
 
 	s.Run("wallet init --sheet sheet.txt")
 	s.Run("vault add notes --class Interest --provider %s --yes", s.provider)
@@ -59,8 +59,8 @@ func (s *site) startGate(flags string) fault {
 			}
 			uploads++
 			name := fmt.Sprint(uploads, ".txt")
-			s.Save(name, "a note")
-			_, err := s.Try("vault put notes %s", name)
+			s.WriteFile(name, "a note")
+			_, err := s.TryRun("vault put notes %s", name)
 			return err
 		},
 		health: func() string {

@@ -31,7 +31,7 @@ func changedPassword(t *testing.T) fault {
 	database := storagetest.Postgres(t)(t)
 	s := newSite(t)
 	s.startRegistry()
-	s.Save("pgpass", "*:*:*:gate:"+storagetest.Password)
+	s.WriteFile("pgpass", "*:*:*:gate:"+storagetest.Password)
 	s.Env = append(s.Env, "PGPASSFILE="+s.Path("pgpass"))
 
 	f := s.startGate("--store " + strings.Replace(database, ":"+storagetest.Password, "", 1))
@@ -40,17 +40,17 @@ func changedPassword(t *testing.T) fault {
 			select pg_terminate_backend(pid) from pg_stat_activity where usename = 'gate' and pid <> pg_backend_pid()`))
 	}
 	f.cause = `(?s)^503 .*password authentication failed.*pgpass`
-	f.repair = func() { s.Save("pgpass", "*:*:*:gate:"+next) }
+	f.repair = func() { s.WriteFile("pgpass", "*:*:*:gate:"+next) }
 	return f
 }
 
 // wrongBucketKey gives the gate a key that the bucket's server does not accept.
 func wrongBucketKey(t *testing.T) fault {
-	endpoint := storagetest.S3(t)
+	endpoint := storagetest.StartS3(t)
 	s := newSite(t)
 	s.startRegistry()
 	install := func(key string) {
-		s.Save("credentials", "[default]\naws_access_key_id = gate\naws_secret_access_key = "+key)
+		s.WriteFile("credentials", "[default]\naws_access_key_id = gate\naws_secret_access_key = "+key)
 	}
 	install(storagetest.Password)
 	s.Env = append(s.Env, "AWS_SHARED_CREDENTIALS_FILE="+s.Path("credentials"))

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
@@ -48,7 +47,7 @@ type fault struct {
 
 // The cases run sequentially, since some change the environment or the DNS resolver.
 func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	testkit.NeedRoot(t)
 	for _, row := range table {
 		t.Run(row.name, func(t *testing.T) { row.start(t).check(t) })
@@ -67,12 +66,12 @@ func (f fault) check(t *testing.T) {
 		}
 		return nil
 	}
-	testkit.Until(t, healthy)
+	testkit.RetryUntilOK(t, healthy)
 
 	f.inject()
 	began := time.Now()
 	var report string
-	testkit.Within(t, reactionLimit, func() error {
+	testkit.RetryWithin(t, reactionLimit, func() error {
 		report = f.health()
 		if !cause.MatchString(report) {
 			return fmt.Errorf("health says %q: expected %q", report, f.cause)
@@ -83,6 +82,6 @@ func (f fault) check(t *testing.T) {
 
 	f.repair()
 	began = time.Now()
-	testkit.Within(t, reactionLimit, healthy)
+	testkit.RetryWithin(t, reactionLimit, healthy)
 	t.Logf("works after %.1f s", time.Since(began).Seconds())
 }

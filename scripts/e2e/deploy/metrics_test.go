@@ -26,7 +26,7 @@ type prometheus string
 // watchPrograms starts one server of each kind, and a Prometheus that scrapes them and evaluates the shipped rules.
 func watchPrograms(t *testing.T) prometheus {
 	check(t, build())
-	dir, host := shortTempDir(t), testkit.Loopback()
+	dir, host := shortTempDir(t), testkit.LoopbackHost()
 	script, err := filepath.Abs("testdata/programs.sh")
 	check(t, err)
 	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // the test performs no login
@@ -187,7 +187,7 @@ func TestAlertsAndDashboardUseOnlyExportedMetrics(t *testing.T) {
 	until(t, func() error { // some series appear with the first request, and a rate takes two scrapes
 		var errs []error
 		for _, r := range rules {
-			if strings.HasPrefix(r.Expr, "dcann_audit_lost_entries ") { // needs a restore: see TestAuditorExportsLostEntriesMetricAfterRestore
+			if strings.HasPrefix(r.Expr, "dcann_audit_lost_entries ") { // needs a restore: see TestAuditorMetricShowsEntriesLostInRestore
 				continue
 			}
 			errs = append(errs, p.fits(r.Expr, r.Annotations["summary"], gateAPI))

@@ -21,14 +21,14 @@ import (
 
 // A node backs up to MinIO, a test restore with a second key writes its metrics, and Prometheus reads them from a node exporter.
 // The test is not parallel, because the bucket's credentials are in the environment.
-func TestAlertFiresWhenTestRestoreFails(t *testing.T) {
+func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 	testkit.SkipIfShort(t)
-	testkit.Tool(t, "prometheus-node-exporter")
-	testkit.Tool(t, "prometheus")
+	testkit.ToolPath(t, "prometheus-node-exporter")
+	testkit.ToolPath(t, "prometheus")
 	check(t, build())
 	endpoint := storagetest.MinIO(t)
 	dir := shortTempDir(t)
-	host := testkit.Loopback()
+	host := testkit.LoopbackHost()
 	dcann := func(line string) string { return run(t, dir, strings.Fields("dcann "+line)...) }
 
 	//lint:ignore SA1019 X25519 keys are supported

@@ -61,7 +61,7 @@ type company struct {
 }
 
 func (c company) tryRound() (changes string, _ error) {
-	return c.resolver.Site.Try("watch --unverified --until-now -o json --registry %s %s", c.resolver.URL, c.list)
+	return c.resolver.Site.TryRun("watch --unverified --until-now -o json --registry %s %s", c.resolver.URL, c.list)
 }
 
 // followedCache fills the caches of three resolvers, leaves them idle, and then queries them again. Two of them follow the

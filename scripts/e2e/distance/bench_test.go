@@ -76,11 +76,11 @@ func (b *bench) otherProgram() string {
 }
 
 func fromAfar(part func(*bench)) func(*testing.B) {
-	return func(b *testing.B) { inWorld(b, sitetest.Program(b), distance.RoundTrip, part) }
+	return func(b *testing.B) { inWorld(b, sitetest.BinaryPath(b), distance.RoundTrip, part) }
 }
 
 func onLoopback(part func(*bench)) func(*testing.B) {
-	return func(b *testing.B) { inWorld(b, sitetest.Program(b), 0, part) }
+	return func(b *testing.B) { inWorld(b, sitetest.BinaryPath(b), 0, part) }
 }
 
 // inTwoWorlds gives each of the two binaries its own world without delays, so that part can alternate between them.

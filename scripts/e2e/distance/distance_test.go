@@ -63,7 +63,7 @@ func play(t *testing.T, config Config, load load, scenes func(*run)) {
 	config.Seed = testkit.FaultSeed()
 	config.Users = []string{"company", "laptop", "wallet", "vault", "shop", "holder", "xd"}
 
-	Run(t, sitetest.Program(t), config, func(w *World) {
+	Run(t, sitetest.BinaryPath(t), config, func(w *World) {
 		for _, c := range w.Countries {
 			stop := c.StartWriteLoad(WriteRate)
 			defer stop()

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -18,7 +18,7 @@ const (
 
 // A resolver with default settings queries a busy country over lossy and slow links, with each congestion control algorithm.
 func TestLookupsSucceedOverLossyAndSlowLinks(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	config := Config{Link: LosslessLink, Nodes: 3}
 	play(t, config, noLoad, func(r *run) {
 		ids := r.Countries[0].CreatePassports(2*lossyBatch, 2*lossyBatch)

@@ -57,7 +57,7 @@ func (r *run) addGateAndConnector() {
 }
 
 func (r *run) asHolder(format string, args ...any) (string, error) {
-	return r.Site("holder").Try("%s --registry %s"+ZoneFlags, fmt.Sprintf(format, args...), r.Countries[0].URL())
+	return r.Site("holder").TryRun("%s --registry %s"+ZoneFlags, fmt.Sprintf(format, args...), r.Countries[0].URL())
 }
 
 // mustAsHolder runs a set-up command as the holder. It allows brief retries, since this is the holder's first contact with the

@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dcann/dcann/internal/testkit/sitetest"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 // Three voters run at three sites. The leader's site then drops large packets, as a tunnel with a wrong MTU does, while
 // heartbeats still pass. Another voter must take over.
 func TestLeaderBehindSmallMTUIsReplaced(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	near := Link{RoundTrip: 30 * time.Millisecond}
 	config := Config{Link: near, Nodes: 1}
 	play(t, config, noLoad, func(r *run) {
@@ -26,7 +26,7 @@ func TestLeaderBehindSmallMTUIsReplaced(t *testing.T) {
 
 		// A new passport's operation does not fit into one packet.
 		write := func() error {
-			_, err := others[0].Site.Try("wallet init --wallet %s --sheet %[1]s.txt --timeout 3s --proof-wait 0 --registry %s",
+			_, err := others[0].Site.TryRun("wallet init --wallet %s --sheet %[1]s.txt --timeout 3s --proof-wait 0 --registry %s",
 				fmt.Sprint("wallet-", time.Now().UnixNano()), others[0].URL)
 			return err
 		}

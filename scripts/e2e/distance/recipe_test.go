@@ -36,10 +36,10 @@ type tableRun struct {
 // TestCustomersRecipeKeepsTableUpToDate runs docs/recipes/customers.py against a resolver with default rate limits. It asserts the order and number
 // of lookups, not their timing. With -v, it prints how long each key removal took to reach the table.
 func TestCustomersRecipeKeepsTableUpToDate(t *testing.T) {
-	sitetest.SkipIfShort(t)
-	testkit.Tool(t, "python3")
+	testkit.SkipIfShort(t)
+	testkit.ToolPath(t, "python3")
 
-	Run(t, sitetest.Program(t), Config{Nodes: 1, Users: []string{"company"}}, func(w *World) {
+	Run(t, sitetest.BinaryPath(t), Config{Nodes: 1, Users: []string{"company"}}, func(w *World) {
 		r := newTableRun(t, w)
 		for _, p := range r.people[:3] {
 			r.removeKey("in "+string(p.home.Code), p)

@@ -73,7 +73,7 @@ func (s *Site) open(config *tls.Config) error {
 	// The long transmit queue keeps a burst from being dropped while the test process waits for CPU time.
 	steps := fmt.Sprintf("link set lo up\naddress add %s/24 dev %s\nlink set %[2]s txqueuelen %d up\n", s.address, linkName, packetsInFlight)
 
-	configure := s.CommandOf("ip", "-batch", "-")
+	configure := s.ProgramCommand("ip", "-batch", "-")
 	configure.Stdin = strings.NewReader(steps)
 	_, err = proc.ExecOutput(s.world.Ctx, configure)
 	return err
@@ -90,7 +90,7 @@ const (
 func (w *World) SetCongestionControl(name string) {
 	for _, s := range w.sites {
 		network := netip.PrefixFrom(s.address, 24).Masked()
-		_, err := proc.ExecOutput(w.Ctx, s.CommandOf("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
+		_, err := proc.ExecOutput(w.Ctx, s.ProgramCommand("ip", "route", "replace", network.String(), "dev", linkName, "congctl", name))
 		w.Must(err)
 	}
 }
@@ -108,8 +108,8 @@ func (s *Site) close() {
 func (s *Site) enter() {
 	w := s.world
 	network := fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), s.namespace.Fd())
-	s.Site = w.WithPrefix("nsenter", network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh").
-		WithPrefix("nice", "-n", "5"). // the test process forwards all packets, so it needs priority
+	s.Site = w.WithCommandPrefix("nsenter", network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh").
+		WithCommandPrefix("nice", "-n", "5"). // the test process forwards all packets, so it needs priority
 		WithEnv("SSL_CERT_FILE="+w.Path("tls-cert.pem"), "SSL_CERT_DIR="+w.Path("no-other-authorities"),
 			"DCANN_WALLET="+w.Path(s.name+".wallet"))
 }

@@ -46,7 +46,7 @@ func (s *Server) StartCustomerTable(settings string) *CustomerTable {
 	name := s.Name + "-table"
 	w.Must(os.Mkdir(w.Path(name), 0o700))
 
-	python := s.Site.WithPrefix("env", "-C", name).WithEnv("RESOLVER=" + s.URL).WithEnv(strings.Fields(settings)...)
+	python := s.Site.WithCommandPrefix("env", "-C", name).WithEnv("RESOLVER=" + s.URL).WithEnv(strings.Fields(settings)...)
 	python.Program = "python3"
 	t := &CustomerTable{Worker: &Server{Process: python.NewServer(name, ""), Site: s.Site}, world: w}
 	t.Worker.Args = []string{filepath.Join(e2e.Root(), "docs", "recipes", "customers.py")}

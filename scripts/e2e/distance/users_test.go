@@ -54,7 +54,7 @@ func (r *run) addCommand() {
 
 // resolveCommand runs "dcann resolve" with retries disabled, since they would hide failures.
 func (r *run) resolveCommand(id registry.ID) (string, error) {
-	return r.Site("laptop").Try("resolve --retry 0 -o json %s"+ZoneFlags, id)
+	return r.Site("laptop").TryRun("resolve --retry 0 -o json %s"+ZoneFlags, id)
 }
 
 func (r *run) commandShows(p *Person) error {

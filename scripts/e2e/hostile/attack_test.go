@@ -105,7 +105,7 @@ func (a *attackers) stop() (done attackReport, err error) {
 	_ = a.input.Close() // it is closed already if the process has ended
 	<-a.process.Done()  // with idle priority, it may take longer than Wait allows
 	if a.process.Wait() != 0 {
-		return done, errors.New(a.process.Report())
+		return done, errors.New(a.process.Describe())
 	}
 	return done, json.Unmarshal(a.output.Bytes(), &done)
 }

@@ -21,6 +21,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/internal/timeutil"
@@ -59,14 +60,14 @@ func TestMain(m *testing.M) {
 // The honest client must see no errors and no large slowdown, the leader must not change, and no node may exceed its memory
 // limit.
 func TestHonestClientIsServedDuringAttack(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	chosen := chosenSorts(t)
 	if *clients < len(chosen) || *addresses < 1 || *addresses > 60_000 || min(*duration, *calm) <= 0 {
 		t.Fatalf("expected -clients at least %d, -addresses 1 to 60000, -d and -calm above 0", len(chosen))
 	}
 
 	ctx := t.Context()
-	s := sitetest.NewPlain(t, sitetest.Program(t))
+	s := sitetest.NewWithDefaultSettings(t, sitetest.BinaryPath(t))
 	// As in production, requests are rate limited (here also on loopback), and the Raft log has its default size.
 	f := fleet.New(s, fleet.Config{Env: []string{"DCANN_LIMIT_LOOPBACK=true", "DCANN_REQUESTS_PER_SECOND=0", "DCANN_LOG_BYTES=0"}})
 	h, ids, err := prepare(ctx, f)
@@ -174,7 +175,7 @@ func report(out io.Writer, f *fleet.Fleet, done attackReport, alone, beside figu
 		if most > *memory<<20 {
 			bad("%s took %d MiB of memory: expected at most %d", n.Name, most>>20, *memory)
 		}
-		if ends := n.Exits(); len(ends) > 0 {
+		if ends := n.UnexpectedExits(); len(ends) > 0 {
 			bad("%s ended by itself: %v", n.Name, ends)
 		}
 	}

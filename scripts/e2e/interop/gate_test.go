@@ -19,7 +19,7 @@ import (
 func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	modules := installModules(t)
 	dir := t.TempDir()
 	node, data := e2e.StartNode(t)

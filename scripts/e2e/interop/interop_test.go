@@ -21,7 +21,7 @@ import (
 // packages from the network.
 func TestThirdPartyDIDAndJOSEToolsWorkWithNode(t *testing.T) {
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	modules := installModules(t)
 
 	// tuf.mjs checks the root zone, and needs no node.
@@ -111,7 +111,7 @@ var installedModules = sync.OnceValues(func() (string, error) {
 func TestShapeVectorsValidateWithAjv(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	shapes, err := filepath.Abs("registry/shape")
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func TestShapeVectorsValidateWithAjv(t *testing.T) {
 func TestImporterAgreesWithThirdPartyParsers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	schemas, err := filepath.Abs("registry/shape/schemas")
 	if err != nil {
 		t.Fatal(err)

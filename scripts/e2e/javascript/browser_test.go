@@ -75,5 +75,5 @@ func browse(t *testing.T, page string) *proc.Process {
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // Chromium does not start as root with its sandbox
 	}
-	return proc.Start(t, e2e.Command("", []string{"HOME=" + profile}, testkit.Tool(t, "chromium"), append(args, page)...))
+	return proc.Start(t, e2e.Command("", []string{"HOME=" + profile}, testkit.ToolPath(t, "chromium"), append(args, page)...))
 }

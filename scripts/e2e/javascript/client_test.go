@@ -20,7 +20,7 @@ import (
 // tests use the same vectors.
 func TestJavaScriptUnitTests(t *testing.T) {
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	const client, wallet = "registry/client/js/test/", "apps/webwallet/test/"
 
 	// The values are the scripts' arguments. Paths are relative to the script's directory.
@@ -73,7 +73,7 @@ func TestJavaScriptUnitTests(t *testing.T) {
 // registry/client/js. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
 func TestJavaScriptClientAgainstNode(t *testing.T) {
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	url, data := e2e.StartNode(t)
 	var made struct {
 		Policy struct{ Text string }

@@ -30,7 +30,7 @@ import (
 func TestJavaScriptClientAgainstGate(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	w := gatetest.New(t)
 	vault := w.Vault(nil)
 
@@ -49,7 +49,7 @@ func TestJavaScriptClientAgainstGate(t *testing.T) {
 func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	w := gatetest.New(t)
 	vault := w.Vault(func(c *gate.Config) {
 		c.Limits = gate.Limits{}
@@ -63,7 +63,7 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	w := gatetest.New(t)
 	vault := w.Vault(func(c *gate.Config) {
 		c.Limits = gate.Limits{}
@@ -85,7 +85,7 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 		_ = json.MarshalWrite(response, faultproxy.Faults)
 	})
 	front.HandleFunc("/proxy/set/{fault}/{skip}", func(response http.ResponseWriter, r *http.Request) {
-		proxy.Set(faultproxy.Rule{Fault: faultproxy.Named(r.PathValue("fault")), Skip: rogue.Must(strconv.Atoi(r.PathValue("skip")))})
+		proxy.Set(faultproxy.Rule{Fault: faultproxy.FaultByName(r.PathValue("fault")), Skip: rogue.Must(strconv.Atoi(r.PathValue("skip")))})
 		_ = json.MarshalWrite(response, true)
 	})
 

@@ -36,7 +36,7 @@ func TestGrantKeyIsDerivedAsInGo(t *testing.T) {
 		secret := bytes.Repeat([]byte{byte(b)}, 32)
 		args = append(args, fmt.Sprintf("%x=%s", secret, deriveGrantKey(secret)))
 	}
-	proc.Output(t, exec.Command(testkit.Tool(t, "node"), args...))
+	proc.Output(t, exec.Command(testkit.ToolPath(t, "node"), args...))
 }
 
 // deriveGrantKey follows apps/FORMAT.md, "Keys from a passkey".

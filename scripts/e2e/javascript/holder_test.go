@@ -29,7 +29,7 @@ import (
 func TestJavaScriptHolderIsCompatibleWithGoWallet(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	url, _ := e2e.StartNode(t)
 	dir := t.TempDir()
 	e2e.Run(t, dir, nil, proc.Binary(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")

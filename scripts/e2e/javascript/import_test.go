@@ -14,7 +14,7 @@ import (
 // command.
 func TestImporterReadsIntactAndDamagedExports(t *testing.T) {
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	for _, name := range []string{
 		"import.mjs", "import-formats.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-accounting.mjs",
 		"import-warnings.mjs", "import-repeats.mjs",
@@ -26,7 +26,7 @@ func TestImporterReadsIntactAndDamagedExports(t *testing.T) {
 // TestRandomLayoutsImportCorrectlyWithStableIDs checks that no import is silently wrong, and that records get the same IDs as in an earlier release.
 func TestRandomLayoutsImportCorrectlyWithStableIDs(t *testing.T) {
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	earlier := t.TempDir()
 	archive := filepath.Join(earlier, "client.tar")
 	e2e.Run(t, ".", nil, "git", "archive", "--output", archive, "a74ec590:registry/client/js")

@@ -15,7 +15,7 @@ import (
 // The script tests how the browser wallet copies files, and leaves two ZIP archives in dir. Go's archive/zip must open both.
 func TestBrowserWalletCopiesFilesAndWritesZIP64(t *testing.T) {
 	t.Parallel()
-	testkit.Tool(t, "node")
+	testkit.ToolPath(t, "node")
 	dir := t.TempDir()
 	e2e.Run(t, "apps/webwallet/test", nil, "node", "custody.mjs", dir)
 

@@ -74,7 +74,7 @@ var lies = []lie{
 			other := r.Fork()
 			r.SetAcceptance(false)
 			s.honest(r)
-			other.Grow(1)
+			other.AppendFillerLeaves(1)
 			return other.Seal()
 		},
 		refuses: map[party]string{witness: "status 422", auditor: "", company: "has forked", newcomer: "has forked"},
@@ -154,10 +154,10 @@ var lies = []lie{
 		tell: func(s *stage, r *rogue.Registry) rogue.View {
 			backup := r.Fork()
 			r.SetAcceptance(false)
-			r.Grow(3)
+			r.AppendFillerLeaves(3)
 			s.honest(r)
 			backup.TimelineNumber++
-			backup.Grow(300)
+			backup.AppendFillerLeaves(300)
 			return backup.Seal()
 		},
 		refuses: map[party]string{witness: "status 422", auditor: "", company: "restarted under its old origin",
@@ -170,7 +170,7 @@ var lies = []lie{
 			other := r.Fork()
 			r.SetAcceptance(false)
 			s.honest(r)
-			other.Grow(5)
+			other.AppendFillerLeaves(5)
 			return other.Seal()
 		},
 		secret:  true,

@@ -29,7 +29,7 @@ type stage struct {
 const judge party = "judge"
 
 func newStage(t *testing.T, r *rogue.Registry) *stage {
-	s := &stage{Site: sitetest.NewPlain(t, sitetest.Program(t)), node: rogue.NewNode(), urls: map[party]string{}}
+	s := &stage{Site: sitetest.NewWithDefaultSettings(t, sitetest.BinaryPath(t)), node: rogue.NewNode(), urls: map[party]string{}}
 	t.Cleanup(s.node.Close)
 
 	s.signers = "log " + r.VerifierKey() + " " + s.node.URL + "\n"
@@ -47,7 +47,7 @@ func (p party) flags() string { return fmt.Sprintf("--trust %s.txt --wallet %[1]
 
 // requireQuorum writes a party's trust file with the given quorum.
 func (s *stage) requireQuorum(p party, quorum string) {
-	s.Save(string(p)+".txt", s.signers+"quorum "+quorum)
+	s.WriteFile(string(p)+".txt", s.signers+"quorum "+quorum)
 }
 
 // startCosigner starts a witness or an auditor, and adds it to the signers.
@@ -57,7 +57,7 @@ func (s *stage) startCosigner(p party, command string) *sitetest.Process {
 	key := fmt.Sprintf("--key %s.pem --name %[1]s.example", p)
 
 	server := s.NewServer(string(p), "%s --data %s %s --http 127.0.0.1:0 %s", command, p, key, p.flags())
-	s.urls[p] = server.StartReady()
+	s.urls[p] = server.StartAndAwaitReady()
 	s.signers += fmt.Sprintf("witness %s %s %s\n", p, s.Run("witness key %s", key), s.urls[p])
 	return server
 }
@@ -101,7 +101,7 @@ func (s *stage) honest(r *rogue.Registry) {
 func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
 	s.node.SetHandler(*v)
 	if p == company || p == newcomer {
-		_, err := s.Try("resolve --retry 0 %s %s", passport, p.flags())
+		_, err := s.TryRun("resolve --retry 0 %s %s", passport, p.flags())
 		return err
 	}
 
@@ -111,7 +111,7 @@ func (s *stage) present(v *rogue.View, p party, passport registry.ID) error {
 	}
 	// The auditor exits when it finds a lie, so its response may be lost. Run it again to get its error reliably.
 	s.auditor.Kill()
-	_, err = s.Try("audit --once --data %s %s %s", p, s.node.URL, p.flags())
+	_, err = s.TryRun("audit --once --data %s %s %s", p, s.node.URL, p.flags())
 	return err
 }
 

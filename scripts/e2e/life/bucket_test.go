@@ -43,7 +43,7 @@ func newBucket(c *country) *bucket {
 	b.owner = b.clientFromEnv()
 	c.must(b.owner.MakeBucket(c.ctx, bucketName, minio.MakeBucketOptions{ObjectLocking: true}))
 
-	storagetest.LimitCredentials(c.t, endpoint, nodePolicy)
+	storagetest.UseRestrictedS3Credentials(c.t, endpoint, nodePolicy)
 	b.checkCannotDestroy(b.clientFromEnv())
 	b.moveCredentialsToFile()
 

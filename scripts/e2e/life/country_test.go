@@ -54,7 +54,7 @@ type country struct {
 // newCountry starts the voters, the witness and the auditor. The replica joins later.
 func newCountry(t *testing.T, periods schedule) *country {
 	c := &country{schedule: periods, t: t, transport: &http.Transport{MaxIdleConnsPerHost: 32}}
-	c.site = sitetest.NewPlain(t, sitetest.Program(t))
+	c.site = sitetest.NewWithDefaultSettings(t, sitetest.BinaryPath(t))
 	c.site.Env = append(c.site.Env, "DCANN_PROOF_WAIT=0")
 	c.ctx, c.abort = context.WithCancel(t.Context())
 	c.began = time.Now()

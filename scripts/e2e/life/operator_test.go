@@ -164,7 +164,7 @@ func (o *operator) checkNodes() error {
 	defer o.mu.Unlock()
 
 	for _, n := range o.Nodes() {
-		if exits := n.Exits(); len(exits) > 0 {
+		if exits := n.UnexpectedExits(); len(exits) > 0 {
 			return fmt.Errorf("%s has ended by itself: %v", n.Name, exits)
 		}
 		if copies := copiesOf(n); copies > o.allowedCopies[n] {

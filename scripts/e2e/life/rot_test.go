@@ -58,7 +58,7 @@ func (b *badBucket) throttles(name string) bool {
 // restoreThroughFaults restores a voter with the manual's command, which has no --retry. The full backup that the restore chooses
 // first is unreadable, and so is one of the change files that it chooses next. The bucket also throttles for a while.
 func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
-	proxy := storagetest.NewProxy(a.t, "http://"+a.bucket.address)
+	proxy := storagetest.NewS3FaultProxy(a.t, "http://"+a.bucket.address)
 	restore := func(args ...string) proc.Result {
 		cmd := a.restoreCommand(n)
 		cmd.Args = append(cmd.Args, "--timeline", a.timeline, "-o", "json")

@@ -46,7 +46,7 @@ var clients = []struct {
 
 func TestSignInWithThirdPartyOIDCLibraries(t *testing.T) {
 	_, err := os.Stat("node_modules/better-auth")
-	testkit.NeedTool(t, "the npm packages of scripts/e2e/logins", err)
+	testkit.FailIfToolMissing(t, "the npm packages of scripts/e2e/logins", err)
 	w := startDemo(t)
 
 	// Start a connector that allows each shop's callback.
@@ -71,7 +71,7 @@ func TestSignInWithThirdPartyOIDCLibraries(t *testing.T) {
 	w.dcann(t, "vault", "put", "email/email/current.ndjson", "record")
 
 	// Wait until the connector no longer warns that nobody can sign in.
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		answer, err := http.Get(issuer + "/readyz")
 		if err != nil {
 			return err
@@ -101,7 +101,7 @@ func TestSignInWithThirdPartyOIDCLibraries(t *testing.T) {
 			if c.program == "" {
 				serveGoOIDC(t, issuer, secret, shop)
 			} else {
-				program := testkit.Tool(t, c.program)
+				program := testkit.ToolPath(t, c.program)
 				if c.program == "django-admin" { // use the Python of django-admin's environment
 					program = filepath.Join(filepath.Dir(rogue.Must(filepath.EvalSymlinks(program))), "python")
 				}

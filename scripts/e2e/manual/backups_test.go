@@ -99,13 +99,13 @@ func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 		h.write(t, file, os.ExpandEnv("[default]\naws_access_key_id = $AWS_ACCESS_KEY_ID\n"+
 			"aws_secret_access_key = $AWS_SECRET_ACCESS_KEY\naws_session_token = $AWS_SESSION_TOKEN\n"))
 		h.write(t, "bin/"+command, "#!/bin/sh\nexec env -i HOME="+h.dir+" AWS_EC2_METADATA_DISABLED=true AWS_DEFAULT_REGION=eu-west-3"+
-			" AWS_SHARED_CREDENTIALS_FILE="+h.path(file)+" "+testkit.Tool(t, "/usr/bin/aws")+" --endpoint-url "+endpoint+` "$@"`)
+			" AWS_SHARED_CREDENTIALS_FILE="+h.path(file)+" "+testkit.ToolPath(t, "/usr/bin/aws")+" --endpoint-url "+endpoint+` "$@"`)
 	}
 	saveCredentials("aws", "admin-credentials")
 
 	var policy struct{ Statement json.RawMessage }
 	storagetest.Must(t, json.Unmarshal([]byte(blockOf(t, bucketPolicy, page)), &policy))
-	storagetest.LimitCredentials(t, endpoint, strings.Trim(string(policy.Statement), "[]"))
+	storagetest.UseRestrictedS3Credentials(t, endpoint, strings.Trim(string(policy.Statement), "[]"))
 	saveCredentials("aws-as-node", "D/backup-credentials")
 
 	t.Setenv("AWS_ACCESS_KEY_ID", "") // the nodes must use their credentials files

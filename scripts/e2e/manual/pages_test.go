@@ -78,7 +78,7 @@ func typePages(t *testing.T, run shell) {
 				}
 				t.Parallel()
 				if strings.Contains(text, "dcann coalition publish") {
-					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes automatically at month end
+					testkit.SleepIfMonthEndsWithin(e2e.Timeout) // a coalition publishes automatically at month end
 				}
 				typePage(t, run, withFixture(t, name, withExtraCommands(t, name, text)))
 			})
@@ -91,7 +91,7 @@ func typePages(t *testing.T, run shell) {
 }
 
 // Backups do not include the root zone, so the guide's steps for changing the zone must leave a copy in the laptop's directory D.
-func TestZoneChangeGuideCopiesRootZoneToLaptop(t *testing.T) {
+func TestGuideSavesChangedRootZoneOnLaptop(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	_, section, _ := strings.Cut(e2e.ReadFile(t, "docs/guides/federation.md"), "## Changing the zone")
@@ -99,8 +99,8 @@ func TestZoneChangeGuideCopiesRootZoneToLaptop(t *testing.T) {
 	typePage(t, bash, withFixture(t, "federation", section+"\n```sh\ndiff -r /var/lib/dcann-zone-public D/zone\n```\n"))
 }
 
-// TestCommandsInHelpTrialWork runs the indented lines of "dcann help trial". They must print the sample file {"shoes":38}.
-func TestCommandsInHelpTrialWork(t *testing.T) {
+// TestTrialHelpPageHasWorkingCommands runs the indented lines of "dcann help trial". They must print the sample file {"shoes":38}.
+func TestTrialHelpPageHasWorkingCommands(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
@@ -108,9 +108,9 @@ func TestCommandsInHelpTrialWork(t *testing.T) {
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
-// TestCommandsInHelpOperatorsWork runs the indented lines of "dcann help operators", once as written and once for a real country. --yes
+// TestOperatorsHelpPageHasWorkingCommands runs the indented lines of "dcann help operators", once as written and once for a real country. --yes
 // replaces the operator's answers to prompts.
-func TestCommandsInHelpOperatorsWork(t *testing.T) {
+func TestOperatorsHelpPageHasWorkingCommands(t *testing.T) {
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "operators")
 	commands := strings.Join(regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1), "")
@@ -133,9 +133,9 @@ org=$(dcann org create --rotation shop.pem --name "Corner Shop" --role company)
 	}
 }
 
-// TestDemoLinksWorkAndLookupMatchesReadme follows the links that the demo prints last. The first link must show Alice's passport, and two others a
+// TestDemoBehavesAsReadmeDescribes follows the links that the demo prints last. The first link must show Alice's passport, and two others a
 // node's home page and API reference. The curl command and its response must match the README. No secret may be printed.
-func TestDemoLinksWorkAndLookupMatchesReadme(t *testing.T) {
+func TestDemoBehavesAsReadmeDescribes(t *testing.T) {
 	t.Parallel()
 	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
 	if shown == nil {

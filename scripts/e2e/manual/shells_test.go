@@ -34,7 +34,7 @@ if (( $#jobstates )); then echo "the page leaves these running: $jobtexts"; exit
 `
 
 	// There is no terminal, and so no line editor, job control or prompt.
-	cmd := e2e.Command("", append(env, "PS1=", "PS2="), testkit.Tool(t, "zsh"),
+	cmd := e2e.Command("", append(env, "PS1=", "PS2="), testkit.ToolPath(t, "zsh"),
 		"--interactive", "--no-rcs", "--no-zle", "--no-monitor", "--no-bg-nice", "--no-prompt-cr")
 	cmd.Stdin = strings.NewReader(strictMode + commands + requireNoJobs)
 

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/cgroup"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
@@ -31,7 +32,7 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 const tooLittle = "too little memory"
 
 // A node whose state is larger than its memory limit must survive reads, writes and a backup at once, and lose no write.
-func TestNodeWithStateLargerThanMemoryLimitLosesNoWrites(t *testing.T) {
+func TestNoWriteIsLostWhenStateExceedsMemory(t *testing.T) {
 	const (
 		limit   = 384 << 20
 		creates = 40_000
@@ -59,7 +60,7 @@ func TestNodeWithStateLargerThanMemoryLimitLosesNoWrites(t *testing.T) {
 
 	select {
 	case <-node.Done():
-		t.Fatalf("the node did not survive: %s", node.Report())
+		t.Fatalf("the node did not survive: %s", node.Describe())
 	default:
 	}
 	if strings.Contains(node.Log(), tooLittle) {
@@ -110,7 +111,7 @@ func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
 func TestResolverReadsCgroupLimit(t *testing.T) {
 	s := newSite(t)
 	node := serve(s, 1<<30, "")
-	s.Save("trust", s.Run("--registry %s --retry 1m trust", node.url))
+	s.WriteFile("trust", s.Run("--registry %s --retry 1m trust", node.url))
 
 	resolver := start(s, 512<<20, "resolver --trust trust --data cache --registry "+node.url)
 	e2e.AwaitLog(t, resolver.Process, `memory is limited.*gomemlimit\W+416MiB`)
@@ -126,7 +127,7 @@ func growRegistry(t *testing.T, s *sitetest.Site, minBytes int64) {
 
 	data := s.Path("data")
 	ids := e2e.Run(t, "", nil, "go", "run", "./scripts/bench/grow", "-data", data, "-provider", filled.Provider, "-n", "390000")
-	s.Save("ids", strings.TrimSpace(ids))
+	s.WriteFile("ids", strings.TrimSpace(ids))
 
 	tables, _ := filepath.Glob(filepath.Join(data, "state", "*.sst"))
 	var size int64
@@ -149,8 +150,8 @@ func growRegistry(t *testing.T, s *sitetest.Site, minBytes int64) {
 
 // newSite skips the test under -short, as the suite has no short form.
 func newSite(t *testing.T) *sitetest.Site {
-	sitetest.SkipIfShort(t)
-	return sitetest.NewPlain(t, sitetest.Program(t))
+	testkit.SkipIfShort(t)
+	return sitetest.NewWithDefaultSettings(t, sitetest.BinaryPath(t))
 }
 
 type server struct {
@@ -172,7 +173,7 @@ func start(s *sitetest.Site, limit int64, line string) *server {
 	s.Must(err)
 
 	p := limited.NewServer("server", "%s --http 127.0.0.1:0", line)
-	url := p.StartReady()
+	url := p.StartAndAwaitReady()
 	return &server{p.Process, s, url}
 }
 
@@ -185,7 +186,7 @@ type report struct {
 
 // dcann runs a command against the server. Any goroutine may call it.
 func (s *server) dcann(t *testing.T, args ...string) (r report) {
-	cmd := s.site.WithEnv("DCANN_REGISTRY="+s.url).CommandOf(s.site.Program, append([]string{"-o", "json"}, args...)...)
+	cmd := s.site.WithEnv("DCANN_REGISTRY="+s.url).ProgramCommand(s.site.Program, append([]string{"-o", "json"}, args...)...)
 	out, err := proc.ExecOutput(t.Context(), cmd)
 	if err == nil && args[0] == "bench" {
 		err = json.Unmarshal([]byte(out), &r)

@@ -21,7 +21,7 @@ import (
 func TestArm64NodeInteroperatesWithAmd64Nodes(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	amd := newTerminal(t, dir, proc.Binary(t))
-	arm := newTerminal(t, dir, testkit.Tool(t, "qemu-aarch64"), crossCompile(t, "dcann", "GOARCH=arm64"))
+	arm := newTerminal(t, dir, testkit.ToolPath(t, "qemu-aarch64"), crossCompile(t, "dcann", "GOARCH=arm64"))
 	arm.vars = amd.vars
 
 	found := "cluster init --dir D --country xa --log-host registry.example --set election-timeout=2s" // emulation is slow
@@ -57,7 +57,7 @@ func TestArm64SignatureVectors(t *testing.T) {
 	tests := filepath.Join(t.TempDir(), "state.test")
 	proc.Output(t, e2e.Command("", []string{"GOARCH=arm64", "CGO_ENABLED=0"}, "go", "test", "-c", "-o", tests, "./node/state"))
 
-	run := e2e.Command("node/state", nil, testkit.Tool(t, "qemu-aarch64"), tests, "-test.v", "-test.run", "^TestSignatureVectors$")
+	run := e2e.Command("node/state", nil, testkit.ToolPath(t, "qemu-aarch64"), tests, "-test.v", "-test.run", "^TestSignatureVectors$")
 	if out := proc.Output(t, run); !strings.Contains(out, "--- PASS: TestSignatureVectors") {
 		t.Errorf("the vectors did not run:\n%s", out)
 	}
@@ -71,7 +71,7 @@ func writeUnderLeader(term *terminal, leader string) {
 		term.run("health " + url)
 	}
 
-	testkit.Until(t, func() error {
+	testkit.RetryUntilOK(t, func() error {
 		transfer := proc.Run(t, term.command("cluster transfer --config D/n1/node.yaml --to "+leader))
 		status := proc.Run(t, term.command("cluster status --config D/n1/node.yaml -o json"))
 		var overview wire.Overview

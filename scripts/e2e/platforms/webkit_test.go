@@ -19,7 +19,7 @@ func TestWalletJourneyInWebKit(t *testing.T) {
 
 	env := []string{
 		"HOME=" + term.dir, // the browser saves its downloads there
-		"WEBKIT_DRIVER=" + testkit.Tool(t, "WebKitWebDriver"),
+		"WEBKIT_DRIVER=" + testkit.ToolPath(t, "WebKitWebDriver"),
 		"WEBKIT_DISABLE_COMPOSITING_MODE=1",
 		"NO_AT_BRIDGE=1",
 		"DEMO_ORDERS=" + filepath.Join(term.dir, term.vars["orders"]),
@@ -30,5 +30,5 @@ func TestWalletJourneyInWebKit(t *testing.T) {
 	}
 
 	journey := filepath.Join(e2e.Root(), "scripts/e2e/platforms/webkit/journey.mjs")
-	t.Log(e2e.Run(t, term.dir, env, testkit.Tool(t, "xvfb-run"), "--auto-servernum", testkit.Tool(t, "node"), journey))
+	t.Log(e2e.Run(t, term.dir, env, testkit.ToolPath(t, "xvfb-run"), "--auto-servernum", testkit.ToolPath(t, "node"), journey))
 }

@@ -124,7 +124,7 @@ func resolveListsAtOnce(term *terminal, ids []string) {
 
 		for out, command := range running {
 			if command.Wait() != 0 {
-				term.t.Fatal(command.Report())
+				term.t.Fatal(command.Describe())
 			}
 			rows := term.read(out)
 			for _, id := range ids {

@@ -21,7 +21,7 @@ const (
 // startWine sets up a new Windows 10 for the rest of the test, and returns the variables that select it.
 func startWine(t *testing.T) (env []string) {
 	t.Helper()
-	testkit.Tool(t, wine)
+	testkit.ToolPath(t, wine)
 	prefix := t.TempDir()
 	env = []string{
 		"WINEPREFIX=" + prefix,
@@ -55,6 +55,6 @@ func addProcessPrng(t *testing.T, library string) {
 
 	dir := t.TempDir()
 	check(t, os.WriteFile(filepath.Join(dir, "exports.def"), []byte("EXPORTS\nProcessPrng = advapi32.SystemFunction036\n"), 0o600))
-	e2e.Run(t, dir, nil, testkit.Tool(t, "x86_64-w64-mingw32-as"), "-o", "empty.o", os.DevNull)
-	e2e.Run(t, dir, nil, testkit.Tool(t, "x86_64-w64-mingw32-ld"), "--shared", "--entry=0", "-o", library, "empty.o", "exports.def")
+	e2e.Run(t, dir, nil, testkit.ToolPath(t, "x86_64-w64-mingw32-as"), "-o", "empty.o", os.DevNull)
+	e2e.Run(t, dir, nil, testkit.ToolPath(t, "x86_64-w64-mingw32-ld"), "--shared", "--entry=0", "-o", library, "empty.o", "exports.def")
 }

@@ -28,14 +28,14 @@ type loadReport struct {
 // TestBenchmarkTools runs the benchmarks' load generator against a real node, and compares the responses of the baseline server
 // with the node's. It does not measure speed.
 func TestBenchmarkTools(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	url, data := e2e.StartNode(t)
 	ids := filepath.Join(t.TempDir(), "ids")
 
 	bench := func(args ...string) (r loadReport) {
 		t.Helper()
-		out := e2e.Run(t, "", nil, sitetest.Program(t), append([]string{"--registry", url, "-o", "json", "bench"}, args...)...)
+		out := e2e.Run(t, "", nil, sitetest.BinaryPath(t), append([]string{"--registry", url, "-o", "json", "bench"}, args...)...)
 		if err := json.Unmarshal([]byte(out), &r); err != nil {
 			t.Fatalf("bench %s printed %q: %v", strings.Join(args, " "), out, err)
 		}
@@ -91,7 +91,7 @@ func TestBenchmarkTools(t *testing.T) {
 	}
 
 	sample := filepath.Join(t.TempDir(), "created.http")
-	e2e.Run(t, "", nil, sitetest.Program(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
+	e2e.Run(t, "", nil, sitetest.BinaryPath(t), "--registry", url, "bench", "write", "--presign", "1", "--sample", sample)
 	created, err := os.ReadFile(sample)
 	if err != nil || !strings.HasPrefix(string(created), "HTTP/1.1 201 ") || !strings.Contains(string(created), `"position":`) {
 		t.Errorf("write --sample: got %q (%v), want the node's 201", created, err)

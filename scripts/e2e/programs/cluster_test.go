@@ -17,7 +17,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/testkit/sitetest"
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
@@ -46,7 +45,7 @@ func runCluster(t *testing.T, dir string, port int) clusterRun {
 // TestClusterScriptKeepsDataAcrossRestart starts the cluster as docs/reference/servers.md describes, stops it, and checks that the next run still has
 // the data.
 func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	dir := testkit.SocketDir(t)
 
@@ -54,7 +53,7 @@ func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 	e2e.Run(t, "", nil, "go", "build", "-o", dcann, "./cmd/dcann") // so the script's own build has nothing to do
 
 	// Reserve the two ports of each of the four nodes, as offsets from the base port.
-	port := testkit.BasePort(t, 1, 2, 3, 4, 101, 102, 103, 104)
+	port := testkit.FreeBasePort(t, 1, 2, 3, 4, 101, 102, 103, 104)
 	r := runCluster(t, dir, port)
 	for name, url := range r.urls {
 		if status := statusOf(t, url+"/readyz"); status != http.StatusOK {
@@ -96,7 +95,7 @@ func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 
 // The script rejects invalid arguments before it does anything.
 func TestClusterScriptRejectsInvalidArguments(t *testing.T) {
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	t.Parallel()
 	for _, args := range [][]string{{"--port", "1"}, {"--base-port"}, {"--base-port", "x"}, {"--base-port", "65500"}, {"-d"}} {
 		if r := proc.Run(t, exec.Command("bash", append([]string{"scripts/cluster.sh"}, args...)...)); r.Code != 2 {

@@ -60,7 +60,7 @@ type crowd struct {
 
 // newCrowd starts the servers with their default settings.
 func newCrowd(b *testing.B, gateStore, connectorStore string) *crowd {
-	c := &crowd{Site: sitetest.NewPlain(b, sitetest.Program(b)), transport: &http.Transport{MaxIdleConnsPerHost: 256}}
+	c := &crowd{Site: sitetest.NewWithDefaultSettings(b, sitetest.BinaryPath(b)), transport: &http.Transport{MaxIdleConnsPerHost: 256}}
 	c.Env = append(c.Env, "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=0")
 	b.Cleanup(c.transport.CloseIdleConnections)
 
@@ -81,7 +81,7 @@ func (c *crowd) startGate(node, database string) {
 
 	c.gate = &server{crowd: c, name: "gate", config: "gate.yaml", data: "gate", database: database}
 	c.gate.process = c.NewServer("gate", "gate --config %s --http 127.0.0.1:%s", c.gate.config, port)
-	c.Save(c.gate.config, fmt.Sprintf("provider: %s\nsign-key: vault-sign.pem\ntrust: trust.txt\nregistry: %s\n"+
+	c.WriteFile(c.gate.config, fmt.Sprintf("provider: %s\nsign-key: vault-sign.pem\ntrust: trust.txt\nregistry: %s\n"+
 		"data: gate\nstore: %q", c.provider, node, database))
 	c.gate.start()
 
@@ -111,7 +111,7 @@ func (c *crowd) startConnector(database string) {
 	company := regexp.MustCompile(`(?m)^company: (\S+)`).FindStringSubmatch(settings)[1]
 	c.Accredit(company)
 	c.Run("prove %s", company)
-	c.Save(c.connector.config, fmt.Sprintf("%s\nstore: %q\noffers:\n"+
+	c.WriteFile(c.connector.config, fmt.Sprintf("%s\nstore: %q\noffers:\n"+
 		"  tea: {title: Tea, tags: [tea], scopes: [purchases], application: app, redirect-uri: %q}", settings, database, callback))
 	c.connector.start()
 
@@ -138,13 +138,13 @@ type server struct {
 
 func (s *server) start() {
 	began := time.Now()
-	s.process.StartReady()
+	s.process.StartAndAwaitReady()
 	s.startTime = time.Since(began)
 }
 
 // operator returns the command for one of the server's admin subcommands, such as "backup".
 func (s *server) operator(args ...string) *exec.Cmd {
-	return s.CommandOf(s.Program, append(append([]string{s.name}, args...), "--config", s.config)...)
+	return s.ProgramCommand(s.Program, append(append([]string{s.name}, args...), "--config", s.config)...)
 }
 
 func (s *server) file() string { return filepath.Join(s.Dir, s.data, s.name+".db") }

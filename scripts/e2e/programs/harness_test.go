@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
@@ -20,12 +21,12 @@ type fatalRecorder struct {
 func (r *fatalRecorder) Fatal(args ...any) { r.fatal = fmt.Sprint(args...) }
 
 // If sitetest.RunScenario ignored a failure in one of its goroutines, the fault injection suites would always pass.
-func TestFailedBackgroundCommandAbortsScenarioAndFailsTest(t *testing.T) {
-	sitetest.SkipIfShort(t)
+func TestScenarioFailsIfBackgroundCommandFails(t *testing.T) {
+	testkit.SkipIfShort(t)
 	recorder := &fatalRecorder{TB: t}
 	sitetest.RunScenario(recorder, "/bin/false", func(d *sitetest.Scenario) {
 		d.Work.Go(func() {
-			d.WithPrefix("env").Run("argument")
+			d.WithCommandPrefix("env").Run("argument")
 			t.Error("the goroutine has gone on after its command failed")
 		})
 		d.Sleep(time.Hour)

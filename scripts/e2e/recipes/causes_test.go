@@ -27,7 +27,7 @@ import (
 )
 
 // Each client library must report the cause code with which a real node rejects a write.
-func TestLibrariesReportCauseCodeOfRejectedWrite(t *testing.T) {
+func TestLibrariesExposeWhyWriteWasRejected(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	t.Run("one node", testCausesOfOneNode)
@@ -249,7 +249,7 @@ func (s causeSite) useUpRecordLimit() []byte {
 
 // useUpStrandLimit accepts and withdraws a strand until it reaches its quota, and returns the rejected statement.
 func (s causeSite) useUpStrandLimit() []byte {
-	vault := s.NewVault()
+	vault := s.RegisterProvider()
 	passport, strand := s.NewCustomer(s.node, "alice", vault)
 	key, err := wallet.ReadKey(s.Path("vault-sign.pem"))
 	s.Must(err)

@@ -10,8 +10,8 @@
 //   - compile TypeScript programs against the JavaScript client's tarball, and against a client generated from openapi.yaml;
 //   - act as a provider with stock JWT libraries, and use generated clients against all three servers.
 //
-// TestLibrariesReportCauseCodeOfRejectedWrite makes real nodes reject writes, and reads the cause code in Go, JavaScript and Python.
-// TestPreviousReleaseRecipesWorkWithCurrentServers runs the previous release's recipes against the current servers.
+// TestLibrariesExposeWhyWriteWasRejected makes real nodes reject writes, and reads the cause code in Go, JavaScript and Python.
+// TestOldRecipesWorkWithCurrentServers runs the previous release's recipes against the current servers.
 //
 // The tests have the build tag e2e, and need the tools that .ci/tools.sh lists for the suite. Their Go libraries are in separate
 // modules.

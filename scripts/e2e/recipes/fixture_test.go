@@ -171,7 +171,7 @@ func build(t *testing.T, dir string) string {
 func npm(t *testing.T, dir string, args ...string) {
 	t.Helper()
 	quiet := []string{"--prefer-offline", "--no-audit", "--no-fund", "--no-update-notifier", "--loglevel=error"}
-	cmd := exec.Command(testkit.Tool(t, "npm"), append(args, quiet...)...)
+	cmd := exec.Command(testkit.ToolPath(t, "npm"), append(args, quiet...)...)
 	cmd.Dir = dir
 	proc.Output(t, cmd)
 }

@@ -81,7 +81,7 @@ func (s *fixture) download(t *testing.T, l language, h *holder, meanwhile, wantF
 	return kibibytes >> 10
 }
 
-func TestLibrariesStreamFiles(t *testing.T) {
+func TestLibrariesCanStreamFiles(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newFixture(t)

@@ -16,10 +16,10 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/released"
 )
 
-// TestPreviousReleaseRecipesWorkWithCurrentServers runs the previous release's docs/recipes, unchanged, against the current servers. A company that copied the
+// TestOldRecipesWorkWithCurrentServers runs the previous release's docs/recipes, unchanged, against the current servers. A company that copied the
 // recipes may upgrade our libraries before or after its servers, so the recipes run with both the previous and the current
 // libraries.
-func TestPreviousReleaseRecipesWorkWithCurrentServers(t *testing.T) {
+func TestOldRecipesWorkWithCurrentServers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	previous, err := released.Last().Tree(t.Context())

@@ -55,7 +55,7 @@ func TestLibrariesReadThroughProxy(t *testing.T) {
 		return string(text)
 	}
 	check(t, os.WriteFile(filepath.Join(s.dir, "tinyproxy.conf"), []byte(tinyproxyConfig), 0o600))
-	proc.Start(t, s.command(testkit.Tool(t, "tinyproxy"), "-d", "-c", "tinyproxy.conf"))
+	proc.Start(t, s.command(testkit.ToolPath(t, "tinyproxy"), "-d", "-c", "tinyproxy.conf"))
 	s.shell(t, `curl -s --retry 30 --retry-delay 1 --retry-connrefused http://127.0.0.1:3128/`)
 
 	const proxy = "http://shop:s3cret@127.0.0.1:3128"

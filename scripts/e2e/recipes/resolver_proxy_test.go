@@ -89,7 +89,7 @@ func (s *fixture) testCustomersBehindProxy(t *testing.T) {
 		}
 	}))
 
-	cmd := s.command(testkit.Tool(t, "python3"), s.recipes+"/docs/recipes/customers.py")
+	cmd := s.command(testkit.ToolPath(t, "python3"), s.recipes+"/docs/recipes/customers.py")
 	cmd.Dir = t.TempDir()
 	cmd.Env = append(cmd.Env, env...)
 	got := proc.Run(t, cmd)

@@ -26,7 +26,7 @@ import (
 func (s *site) newCompany(address, flags string) (id string) {
 	s.T.Helper()
 	s.NewKeys("company", "sign")
-	id = s.Run("org create --rotation company.pem --sign-key sign.pem --name Company --domain %s %s", sitetest.Localhost(address), flags)
+	id = s.Run("org create --rotation company.pem --sign-key sign.pem --name Company --domain %s %s", sitetest.UseLocalhostName(address), flags)
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	return id
 }
@@ -52,7 +52,7 @@ func (s *site) getLink(account, flags string) error {
 	s.Must(err)
 	back.Body.Close()
 	if p.Wait() != 0 {
-		return errors.New(p.Report())
+		return errors.New(p.Describe())
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	s.Start("attestor", "%s", line)
 	s.AwaitText(g.Readyz, "")
 	s.AwaitText("http://"+address+"/readyz", "")
-	s.ExpectPreserved("links", links, s.JSONValues(s.Run("link list -o json")))
+	s.ExpectJSONSuperset("links", links, s.JSONValues(s.Run("link list -o json")))
 
 	ask := s.Run("request --key shop-sign.pem --purpose DeliveryOfGoods --link mobile:phone_number --life P1D "+
 		"--redirect-uri https://shop.example/back %s", g.Shop)
@@ -118,9 +118,9 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	host := s.FreeAddressOn("127.0.0.1")
 	company := s.newCompany(address, "--role recipient --use ServicePersonalisation:PurchasesAndSpendingHabit")
 	s.Await(func() error {
-		_, err := s.Try("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
+		_, err := s.TryRun("offer add --key sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
 			"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri http://%s/back %s",
-			sitetest.Localhost(address), company)
+			sitetest.UseLocalhostName(address), company)
 		return err
 	})
 
@@ -128,23 +128,23 @@ func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	offers := s.JSONValues(s.Run("offer list -o json"))
 	wishes := s.JSONValues(s.Run("wish list -o json"))
 
-	s.Env = append(s.Env, "DCANN_WALLET_URL=http://"+sitetest.Localhost(host)+"/")
+	s.Env = append(s.Env, "DCANN_WALLET_URL=http://"+sitetest.UseLocalhostName(host)+"/")
 	s.Start("host", "wallet serve --data host --listen %s --offers-refresh 1s --min-free 1MiB", host)
-	s.AwaitText("http://"+sitetest.Localhost(host)+"/v1/offers", company)
-	back := s.Run("offer accept --yes bike@%s", sitetest.Localhost(address))
+	s.AwaitText("http://"+sitetest.UseLocalhostName(host)+"/v1/offers", company)
+	back := s.Run("offer accept --yes bike@%s", sitetest.UseLocalhostName(address))
 
 	// Upgrade the wallet host, which collects the offers.
 	line := s.StopServer("host", syscall.SIGKILL)
 
 	s.Program = s.current
 	s.Start("host", "%s", line)
-	s.ExpectPreserved("offers", offers, s.JSONValues(s.Run("offer list -o json")))
-	s.ExpectPreserved("wishes", wishes, s.JSONValues(s.Run("wish list -o json")))
-	s.AwaitText("http://"+sitetest.Localhost(host)+"/v1/offers", company)
+	s.ExpectJSONSuperset("offers", offers, s.JSONValues(s.Run("offer list -o json")))
+	s.ExpectJSONSuperset("wishes", wishes, s.JSONValues(s.Run("wish list -o json")))
+	s.AwaitText("http://"+sitetest.UseLocalhostName(host)+"/v1/offers", company)
 	s.ExpectOutput("bike@", "offer find")
 
 	// The company reads the file that StartGate has stored. That one access costs 0.50 EUR.
-	s.Save("offer.grant", s.Run("offer take --key sign.pem %s", back))
+	s.WriteFile("offer.grant", s.Run("offer take --key sign.pem %s", back))
 	s.ExpectOutput("the file kept", "fetch get --key sign.pem offer.grant kept")
 	s.ExpectOutput("0.50 EUR", "owed")
 	s.Run("offer renew --key sign.pem")
@@ -172,11 +172,11 @@ func (s *site) awaitMember() {
 func TestUpgradeKeepsCoalitionMembersAndPublishedTable(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
-	testkit.AvoidMonthEnd(5 * sitetest.Timeout) // a new quarter would allow a second table
+	testkit.SleepIfMonthEndsWithin(5 * sitetest.Timeout) // a new quarter would allow a second table
 	s.StartGate()
 	address := s.FreeAddressOn("127.0.0.1")
 	club := s.newCompany(address, "--role recipient --use NonCommercialResearch:AgeRange+FinancialStatus")
-	s.Save("savings.json", savings)
+	s.WriteFile("savings.json", savings)
 	line := fmt.Sprintf("coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
 		"--http %s --refresh 1s --poll 1s --data ", club, address)
 	serve := func(data string) {
@@ -204,7 +204,7 @@ func TestUpgradeKeepsCoalitionMembersAndPublishedTable(t *testing.T) {
 
 	s.Program = s.current
 	serve("club")
-	s.ExpectPreserved("the table", table, s.AwaitText(tables, ""))
+	s.ExpectJSONSuperset("the table", table, s.AwaitText(tables, ""))
 	s.ExpectOutput("Savings", "compare show %s", club)
 	s.StopServer("coalition", syscall.SIGTERM)
 

@@ -25,7 +25,7 @@ func (s *site) secondVault() (id string) {
 	s.NewKeys("next", "next-sign")
 	address := s.FreeAddressOn("127.0.0.1")
 	id = s.Run("org create --rotation next.pem --sign-key next-sign.pem --name Next --role provider --endpoint http://%s/",
-		sitetest.Localhost(address))
+		sitetest.UseLocalhostName(address))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	s.Run("org check %s", id)
 	s.Start("next", "gate --provider %s --sign-key next-sign.pem --data next --http %s --min-free 1MiB", id, address)
@@ -35,7 +35,7 @@ func (s *site) secondVault() (id string) {
 
 // A strand moves from the previous release's gate to a current gate, and back. Its files, the active second.grant and the
 // revocation of first.grant must move with it. StartGate creates both grants and the file "kept".
-func TestStrandMovesBetweenPreviousAndCurrentGate(t *testing.T) {
+func TestStrandCanMoveBetweenOldAndNewGates(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
@@ -45,7 +45,7 @@ func TestStrandMovesBetweenPreviousAndCurrentGate(t *testing.T) {
 	for i, to := range []string{next, g.Vault} {
 		s.Program = s.current
 		s.Run("strand move purchases --to %s --yes", to)
-		s.Save("more", fmt.Sprint("after move ", i))
+		s.WriteFile("more", fmt.Sprint("after move ", i))
 		s.Run("vault put purchases more")
 		for _, s.Program = range []string{s.old, s.current} {
 			s.ExpectOutput("the file kept", "vault get purchases/kept")
@@ -62,7 +62,7 @@ func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	s := previousSite(t)
 	g := s.StartGate()
 	for _, name := range []string{"a%20b", "damaged", "late"} {
-		s.Save(name, "the file "+name)
+		s.WriteFile(name, "the file "+name)
 		s.Run("vault put purchases %s", name)
 	}
 
@@ -113,7 +113,7 @@ func TestUnfinishedStrandMoveResumesAfterUpgrade(t *testing.T) {
 	s.Start("gate", "%s", s.StopServer("gate", syscall.SIGTERM))
 	s.Start("next", "%s", s.StopServer("next", syscall.SIGTERM))
 	s.Await(func() error {
-		listed, err := s.Try("strand move --wallet phone --list")
+		listed, err := s.TryRun("strand move --wallet phone --list")
 		if err == nil && !strings.Contains(listed, "purchases") {
 			t.Fatalf("no move is listed:\n%s", listed)
 		}

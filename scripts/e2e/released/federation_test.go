@@ -38,7 +38,7 @@ func (s *site) startNetwork() network {
 
 	// The board's two members sign and publish a root zone with both countries.
 	for _, c := range []string{"xa", "xb"} {
-		s.Save(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s", c, entries[c]))
+		s.WriteFile(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s", c, entries[c]))
 	}
 	s.Run("zone init --test --member anna=anna.pem --member ben=ben.pem --threshold 2 --online-key online.pem "+
 		"--need-witnesses 1 --need-auditors 1 --country xa.json --country xb.json --auditor %s "+
@@ -70,12 +70,12 @@ func (s *site) startNetwork() network {
 
 // The current servers start while the registries and the zone's keeper are down, so their responses must come from the files that
 // the old release wrote.
-func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
+func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	n := s.startNetwork()
-	vault := s.NewVault()
-	shop := s.NewShop()
+	vault := s.RegisterProvider()
+	shop := s.RegisterCompany()
 	s.NewKeys("bob", "next")
 
 	// Bob's passport moves from xb to xa, and the resolver caches it.
@@ -118,7 +118,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	s.Program = s.current
 	s.Start("resolver", "%s", lines["resolver"])
 	for path, before := range resolved {
-		s.ExpectPreserved("the resolver: "+path, before, s.JSONValues(s.AwaitText(n.resolver+path, "")))
+		s.ExpectJSONSuperset("the resolver: "+path, before, s.JSONValues(s.AwaitText(n.resolver+path, "")))
 	}
 
 	s.AwaitText(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
@@ -131,7 +131,7 @@ func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	for _, name := range []string{"keeper", "xa/n1", "xb/n1"} {
 		s.Start(name, "%s", lines[name])
 	}
-	s.ExpectPreserved("the passport that moved:", atHome, s.JSONValues(s.AwaitText(n.xa+record+"?consistency=linearizable", "")))
+	s.ExpectJSONSuperset("the passport that moved:", atHome, s.JSONValues(s.AwaitText(n.xa+record+"?consistency=linearizable", "")))
 	s.raiseClusterVersion()
 	s.Run("zone sign --dir zone --zone-root zone/1.root.json --key ben.pem second.json")
 	s.Run("zone publish --dir zone --key online.pem second.json")

@@ -43,8 +43,8 @@ func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	s.Start("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	for _, s.Program = range []string{s.old, s.current} {
-		s.ExpectPreserved("receipts", receipts, s.JSONValues(s.Run("receipts -o json")))
-		s.ExpectPreserved("grants", listed, s.JSONValues(s.Run("grant list --all -o json")))
+		s.ExpectJSONSuperset("receipts", receipts, s.JSONValues(s.Run("receipts -o json")))
+		s.ExpectJSONSuperset("grants", listed, s.JSONValues(s.Run("grant list --all -o json")))
 		s.ExpectOutput("the file kept", "fetch get --key shop-sign.pem second.grant kept")
 	}
 
@@ -68,7 +68,7 @@ func TestCurrentGateRestoresBackupOfPreviousRelease(t *testing.T) {
 	s.Start("gate", "%s", g.Line)
 	s.AwaitText(g.Readyz, "")
 	s.Await(func() error {
-		_, err := s.Try("vault ls purchases")
+		_, err := s.TryRun("vault ls purchases")
 		return err
 	}) // the gate refuses logins within the second of the restore
 	s.expectGateWorks()
@@ -83,7 +83,7 @@ func (s *site) putBack() {
 
 // An older gate keeps its revocation journal inside its data directory. After the upgrade step moves the journal out, a
 // revocation survives restoring an earlier copy of that directory.
-func TestRelocatedJournalKeepsRevocationsAcrossGateRollback(t *testing.T) {
+func TestRevocationsSurviveRollbackAfterJournalIsMoved(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate("--revocations gate/revocations")
@@ -112,7 +112,7 @@ func TestRelocatedJournalKeepsRevocationsAcrossGateRollback(t *testing.T) {
 
 // The current gate erases a customer who still has grants. The previous release must be able to replay that from the revocation
 // journal, and must then honour none of the grants.
-func TestDowngradedGateReplaysCustomerErasureFromJournal(t *testing.T) {
+func TestDowngradedGateReplaysErasure(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	g := s.StartGate()
@@ -139,7 +139,7 @@ func TestDowngradedGateReplaysCustomerErasureFromJournal(t *testing.T) {
 func (s *site) awaitRevoked() {
 	s.T.Helper()
 	s.Await(func() error {
-		if _, err := s.Try("fetch get --key shop-sign.pem first.grant kept"); !strings.Contains(fmt.Sprint(err), "revoked") {
+		if _, err := s.TryRun("fetch get --key shop-sign.pem first.grant kept"); !strings.Contains(fmt.Sprint(err), "revoked") {
 			return fmt.Errorf("got the error %v, want revoked", err)
 		}
 		return nil

@@ -60,7 +60,7 @@ func (c *mixedCluster) lead(n int) {
 }
 
 // A leader loses quorum while a follower of the other release is forwarding a write.
-func TestMixedVersionClusterReportsUnknownOutcomeOnQuorumLoss(t *testing.T) {
+func TestOutcomeIsUnknownIfMixedClusterLosesQuorum(t *testing.T) {
 	testkit.SkipIfShort(t)
 	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader must stay long enough to propose after losing quorum
 	c := newMixedCluster(t, flags)
@@ -190,7 +190,7 @@ func (c *mixedCluster) expectNothingPrivate(what, text string) {
 }
 
 // Voters compare their settings as text, so both releases must format each value identically.
-func TestMixedVersionClusterReportsOnlyRealSettingMismatches(t *testing.T) {
+func TestEqualSettingsCompareEqualAcrossReleases(t *testing.T) {
 	testkit.SkipIfShort(t)
 	for name, flags := range map[string]string{
 		"default": "",
@@ -223,7 +223,7 @@ func (c *mixedCluster) expectDifferences(leader int, want ...string) {
 	c.T.Helper()
 	var status string
 	c.Await(func() (err error) {
-		status, err = c.Try("cluster status --admin unix:%s/data/admin.sock -o json", nodeName(leader))
+		status, err = c.TryRun("cluster status --admin unix:%s/data/admin.sock -o json", nodeName(leader))
 		if strings.Contains(status, "settings are not checked") {
 			return errors.New(status)
 		}
@@ -251,7 +251,7 @@ func TestClusterStatusCommandWorksAcrossReleases(t *testing.T) {
 			c.Program = program
 			for _, asked := range bothLeaders {
 				c.Await(func() error {
-					status, err := c.Try("cluster status --check --admin unix:%s/data/admin.sock", nodeName(asked))
+					status, err := c.TryRun("cluster status --check --admin unix:%s/data/admin.sock", nodeName(asked))
 					knowsBackup := program == c.current && asked == 2
 					if err == nil && strings.Contains(status, "last backup: ") != knowsBackup {
 						return fmt.Errorf("n%d shows\n%s\nexpected the last backup: %t", asked, status, knowsBackup)
@@ -265,7 +265,7 @@ func TestClusterStatusCommandWorksAcrossReleases(t *testing.T) {
 
 // Installing a package restarts nothing, so the current commands must work with the previous release's servers, and must also
 // display those servers' errors.
-func TestCurrentCommandsManagePreviousReleaseServers(t *testing.T) {
+func TestCurrentCommandsWorkWithOldServers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.StartGate()
@@ -292,7 +292,7 @@ func TestCurrentCommandsManagePreviousReleaseServers(t *testing.T) {
 	s.ExpectFailure("never had a folder", "gate customer show --data gate %s", connector.Company)
 
 	const config = "--config connector/connector.yaml"
-	keys := "http://" + sitetest.Localhost(connector.Public) + "/keys"
+	keys := "http://" + sitetest.UseLocalhostName(connector.Public) + "/keys"
 	before := s.AwaitText(keys, "kid")
 	s.Run("connector rotate-keys %s", config)
 	if after := s.AwaitText(keys, "kid"); after == before {

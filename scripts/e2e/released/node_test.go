@@ -38,7 +38,7 @@ func TestPreviousReleaseClientWorksWithCurrentNode(t *testing.T) {
 	s.ExpectOutput("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
 	s.ExpectOutput("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
 
-	s.Save("trust.txt", s.Run("trust"))
+	s.WriteFile("trust.txt", s.Run("trust"))
 	s.ExpectOutput("proved", "resolve --trust trust.txt %s", r.alice)
 	s.Run("audit --trust trust.txt --data auditor --once %s", url)
 	s.expectRegistryWorks(r)
@@ -89,7 +89,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 	w.awaitMoreWrites()
 	ids := w.stop()
 	for _, url := range urls {
-		s.ExpectPreserved(url, answers, s.lookupResponses(url, r))
+		s.ExpectJSONSuperset(url, answers, s.lookupResponses(url, r))
 		s.expectResolves(url, ids)
 	}
 	s.expectRegistryWorks(r)
@@ -116,7 +116,7 @@ func TestBadSignatureDuringRollingUpgradeCausesNoDivergence(t *testing.T) {
 		s.Await(func() error { return s.EnsureLeader("n1") })
 		op, err := newCreateOp(testkit.Key())
 		s.Must(err)
-		s.Save("spoil", "damage "+string(op.Bytes()))
+		s.WriteFile("spoil", "damage "+string(op.Bytes()))
 		_, err = leader.Submit(t.Context(), op.Bytes())
 
 		w.awaitMoreWrites()
@@ -149,7 +149,7 @@ func (s *site) expectResolves(url string, ids []string) {
 func (s *site) raiseClusterVersion() {
 	s.T.Helper()
 	s.Await(func() error {
-		out, refusal := s.Try("cluster upgrade --admin unix:xa/n1/data/admin.sock")
+		out, refusal := s.TryRun("cluster upgrade --admin unix:xa/n1/data/admin.sock")
 		if o, err := s.ClusterStatus(); err != nil || o.ClusterVersion != state.MaxClusterVersion {
 			return fmt.Errorf("cluster version %d, %v: expected %d; upgrade said: %s %v",
 				o.ClusterVersion, err, state.MaxClusterVersion, out, refusal)
@@ -235,7 +235,7 @@ func create(ctx context.Context, c *client.Client) (registry.ID, error) {
 }
 
 // During an upgrade, both releases publicly report why a peer is unreachable, but omit the details meant for the operator.
-func TestMixedVersionClusterReportsWhyPeerIsUnreachable(t *testing.T) {
+func TestBothReleasesExplainWhyPeerIsUnreachable(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	urls := s.InitCluster("xa", 3)

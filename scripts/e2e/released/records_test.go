@@ -28,10 +28,10 @@ func (s *site) fill(halfway func()) (r records) {
 	// Erase a passport while the recovery window is still a second. Then lengthen the window, for the recovery below.
 	r.erased = s.Run("passport create --rotation carol.pem")
 	s.Run("passport deactivate --yes --key carol.pem %s", r.erased)
-	r.vault = s.NewVault()
-	r.shop = s.NewShop()
+	r.vault = s.RegisterProvider()
+	r.shop = s.RegisterCompany()
 	s.Await(func() error {
-		_, err := s.Try("passport erase --yes --key carol.pem %s", r.erased)
+		_, err := s.TryRun("passport erase --yes --key carol.pem %s", r.erased)
 		return err
 	})
 

@@ -22,7 +22,7 @@ func (s *site) browser(script string, args ...string) {
 	}
 	s.Must(err)
 	args = append([]string{"--input-type=module", "--eval", browserWallet + script, tree}, args...)
-	node := exec.Command(testkit.Tool(s.T, "node"), args...)
+	node := exec.Command(testkit.ToolPath(s.T, "node"), args...)
 	node.Dir = s.Dir
 	proc.Output(s.T, node)
 }

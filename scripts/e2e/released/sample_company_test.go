@@ -22,7 +22,7 @@ import (
 func (s *site) storeConnector() {
 	c := s.StartConnector()
 	s.notes.Shown["webhook"] = c.Webhook
-	s.notes.Shown["customers"] = s.Customers(c.API)
+	s.notes.Shown["customers"] = s.FetchCustomers(c.API)
 	s.notes.Texts["connector"] = c.Company
 	s.notes.Texts["connector address"] = c.Public
 	s.notes.Texts["api"] = c.API
@@ -34,19 +34,19 @@ func (s *site) storeConnector() {
 func (s *site) openConnector() {
 	// The connector has another address in this run, so its domain is updated and accredited again.
 	s.Run("org update --yes --key connector/rotation.pem --domain %s %s",
-		sitetest.Localhost(s.text("connector address")), s.text("connector"))
+		sitetest.UseLocalhostName(s.text("connector address")), s.text("connector"))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", s.text("connector"))
 	s.Run("connector restore --config connector/connector.yaml --data restored connector.backup")
-	webhook := s.RefuseWebhooks(s.text("application"))
+	webhook := s.StartFailingWebhookReceiver(s.text("application"))
 	for _, flags := range []string{"", " --data restored"} {
 		s.Start("connector", "%s", s.text("start connector")+flags)
-		s.ExpectPreserved("the webhook"+flags, s.notes.Shown["webhook"], webhook())
+		s.ExpectJSONSuperset("the webhook"+flags, s.notes.Shown["webhook"], webhook())
 		was := without(s.notes.Shown["customers"], "state")
-		is := s.Customers(s.text("api"))
+		is := s.FetchCustomers(s.text("api"))
 		if time.Now().Year() > 2027 && !strings.Contains(fmt.Sprint(is), "prm_") { // expired grants are not listed
 			without(was, "permissions")
 		}
-		s.ExpectPreserved("customers"+flags, was, is)
+		s.ExpectJSONSuperset("customers"+flags, was, is)
 		s.expectLoginRequirements()
 		s.StopServer("connector", syscall.SIGKILL)
 	}
@@ -56,9 +56,9 @@ func (s *site) openConnector() {
 // (PKCE or a nonce), and is rejected without them.
 func (s *site) expectLoginRequirements() {
 	s.T.Helper()
-	authorize := "http://" + sitetest.Localhost(s.text("connector address")) + "/authorize?" + url.Values{
+	authorize := "http://" + sitetest.UseLocalhostName(s.text("connector address")) + "/authorize?" + url.Values{
 		"client_id":     {"app"},
-		"redirect_uri":  {"http://" + sitetest.Localhost(s.text("application")) + "/callback"},
+		"redirect_uri":  {"http://" + sitetest.UseLocalhostName(s.text("application")) + "/callback"},
 		"response_type": {"code"},
 		"scope":         {"openid purchases"},
 		"state":         {"1"},
@@ -100,7 +100,7 @@ func (s *site) storeDesk() {
 		s.notes.Texts[name] = id
 	}
 
-	s.Save("decisions.json", s.AwaitText(desk+"decisions.json", "Apples"))
+	s.WriteFile("decisions.json", s.AwaitText(desk+"decisions.json", "Apples"))
 	s.notes.Texts["desk link"] = desk
 }
 

@@ -18,7 +18,7 @@ import (
 
 // Data that an old release has erased, but not yet scrubbed from its files, must be scrubbed after an upgrade. a74ec59 is the
 // last release with the hourly erasure scrub.
-func TestStoredPendingErasureIsScrubbedAfterUpgrade(t *testing.T) {
+func TestStoredSampleIsScrubbedAfterUpgrade(t *testing.T) {
 	releases := append(since("e5887fb"), released.All()[releaseIndex("a74ec59")])
 	sample(t, "erasure", releases, storeErasure, openErasure)
 }
@@ -32,7 +32,7 @@ func storeErasure(s *site) {
 	s.restart(url, syscall.SIGTERM) // flushes the record to an SSTable
 
 	s.Await(func() error {
-		_, err := s.Try("passport erase --yes --key carol.pem %s", carol)
+		_, err := s.TryRun("passport erase --yes --key carol.pem %s", carol)
 		return err
 	})
 }

@@ -17,7 +17,7 @@ import (
 
 // The current program must open the registry sample in testdata from each release since commit 2bd6f12. storeRegistry wrote those
 // samples, and runs only with the -store flag.
-func TestStoredRegistryDataOfPastReleasesOpens(t *testing.T) {
+func TestStoredRegistrySamplesAreStillReadable(t *testing.T) {
 	sample(t, "registry", since("2bd6f12"), storeRegistry, openRegistry)
 }
 
@@ -32,14 +32,14 @@ func storeRegistry(s *site) {
 	s.notes.Texts["deactivated"] = r.deactivated
 	s.notes.Texts["erased"] = r.erased
 
-	s.Save("trust.txt", s.Run("trust"))
+	s.WriteFile("trust.txt", s.Run("trust"))
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
 	s.Run("key new --name strong")
 	s.Run("key new --alg ES256 --name daily")
 	dora := s.Run("passport create --rotation strong,daily")
 	s.Run("strand add --key daily --provider %s --id health --path s/2 %s", r.vault, dora)
 	s.notes.Texts["dora"] = dora
-	s.Save("alice.json", s.Run("prove %s", r.alice))
+	s.WriteFile("alice.json", s.Run("prove %s", r.alice))
 
 	s.notes.Texts["erin"] = s.Run("wallet init --wallet erin --sheet sheet.txt")
 
@@ -65,7 +65,7 @@ func storeRegistry(s *site) {
 	//lint:ignore SA1019 X25519 keys are supported
 	identity, err := age.GenerateX25519Identity()
 	s.Must(err)
-	s.Save("backup-key.txt", identity.String())
+	s.WriteFile("backup-key.txt", identity.String())
 	s.Run("backup --admin unix:xa/n1/data/admin.sock --recipient %s --to xa.backup.age", identity.Recipient())
 
 	s.storeChanges(identity.Recipient())
@@ -111,7 +111,7 @@ func openRegistry(s *site) {
 	url := s.resumeNode("xa")
 	s.Env = append(s.Env, "DCANN_REGISTRY="+url)
 	answers := s.notes.Shown["answers"]
-	s.ExpectPreserved("after the start:", answers, s.lookupResponses(url, r))
+	s.ExpectJSONSuperset("after the start:", answers, s.lookupResponses(url, r))
 	s.expectRecordedOutput("watch --until-now")
 	s.raiseClusterVersion()
 	if !s.releaseAtLeast("2f6334b") { // those releases had no log, and verifying a history needs a checkpoint
@@ -119,7 +119,7 @@ func openRegistry(s *site) {
 		s.Env = append(s.Env, "DCANN_CHECKPOINT_KEY=checkpoint.pem", "DCANN_LOG_HOST=xa.example")
 	}
 	s.restart(url, syscall.SIGKILL)
-	s.ExpectPreserved("at the newest cluster version:", answers, s.lookupResponses(url, r))
+	s.ExpectJSONSuperset("at the newest cluster version:", answers, s.lookupResponses(url, r))
 	s.expectHistoriesVerify("xa")
 	s.expectRegistryWorks(r)
 	s.openWallets()
@@ -137,13 +137,13 @@ func openRegistry(s *site) {
 
 	s.Run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
-	s.ExpectPreserved("after the restore:", answers, s.lookupResponses(url, r))
+	s.ExpectJSONSuperset("after the restore:", answers, s.lookupResponses(url, r))
 	s.Env = append(s.Env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen writes that the backup lacks
 	s.expectRegistryWorks(r)
 
 	if s.releaseAtLeast("f70fe3c") {
 		s.openChanges()
-		s.ExpectPreserved("after the replay of the changes:", answers, s.lookupResponses(url, r))
+		s.ExpectJSONSuperset("after the replay of the changes:", answers, s.lookupResponses(url, r))
 	}
 }
 
@@ -155,7 +155,7 @@ func (s *site) openWallets() {
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT="+sitetest.Timeout.String(), "DCANN_PASSPHRASE=a few words")
 	s.Run("verify --trust trust.txt --at seal alice.json")
 	s.Await(func() error {
-		_, err := s.Try("resolve --trust trust.txt %s", s.text("alice"))
+		_, err := s.TryRun("resolve --trust trust.txt %s", s.text("alice"))
 		return err
 	})
 
@@ -176,7 +176,7 @@ func (s *site) openWallets() {
 		s.Must(err)
 		// A recovery sheet from the browser wallet has different comments: they are in the holder's language, and include the
 		// wallet's URL.
-		s.Save("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
+		s.WriteFile("browser.txt", regexp.MustCompile(`(#.*\n)+`).ReplaceAllString(string(text),
 			"# Ist Ihr Telefon weg, öffnen Sie sofort https://wallet.example:7440/\n# und wählen Sie „Mein Telefon“.\n"))
 		for _, name := range []string{"sheet", "browser"} {
 			s.Run("wallet recover --wallet from-%s --yes --undo none %[1]s.txt", name)

@@ -15,7 +15,7 @@ import (
 
 // The current program must open the vault sample in testdata from each release since commit ff90e8a. storeVault wrote those
 // samples, and runs only with the -store flag.
-func TestStoredVaultDataOfPastReleasesOpens(t *testing.T) {
+func TestStoredVaultSamplesAreStillReadable(t *testing.T) {
 	sample(t, "vault", since("ff90e8a"), storeVault, openVault)
 }
 
@@ -46,7 +46,7 @@ func storeVault(s *site) {
 // openVault checks the stored gate with the current program, and again after a restore from the stored backup.
 func openVault(s *site) {
 	s.Env = append(s.Env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
-	s.Run("org update --yes --key vault.pem --endpoint %s/ %s", sitetest.Localhost(s.text("gate")), s.text("vault"))
+	s.Run("org update --yes --key vault.pem --endpoint %s/ %s", sitetest.UseLocalhostName(s.text("gate")), s.text("vault"))
 	s.expectHistoriesVerify("xa")
 	start := func() {
 		s.resume("gate")
@@ -55,7 +55,7 @@ func openVault(s *site) {
 
 	expectServing := func() {
 		s.Await(func() error {
-			_, err := s.Try("vault ls purchases")
+			_, err := s.TryRun("vault ls purchases")
 			return err
 		}) // the gate refuses logins within the second of a restore
 		s.ExpectOutput("the file kept", "vault get purchases/kept")
@@ -133,7 +133,7 @@ func (s *site) storeBenefits() {
 	coalition := s.FreeAddressOn("127.0.0.1")
 	company := s.newCompany(attestor, "--role attestor")
 	club := s.Run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
-		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.Localhost(coalition))
+		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.UseLocalhostName(coalition))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
 	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, which also covers the earlier accreditations
 	s.notes.Texts["attestor"] = company
@@ -154,7 +154,7 @@ func (s *site) storeBenefits() {
 	s.recordOutput("offer list")
 	s.recordOutput("wish list")
 
-	s.Save("savings.json", savings)
+	s.WriteFile("savings.json", savings)
 	s.Start("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
 		"--http %s --refresh 1s --poll 1s --data club", club, coalition)
 	s.AwaitText("http://"+coalition+"/readyz", "")
@@ -172,7 +172,7 @@ func (s *site) openBenefits() {
 	s.Run("offer renew --key shop-sign.pem")
 
 	for name, id := range map[string]string{"attestor": s.text("attestor"), "coalition": s.text("club")} {
-		s.Run("org update --yes --key company.pem --domain %s %s", sitetest.Localhost(s.text(name+" address")), id)
+		s.Run("org update --yes --key company.pem --domain %s %s", sitetest.UseLocalhostName(s.text(name+" address")), id)
 		s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
 
@@ -195,8 +195,8 @@ func (s *site) grantRecords() string {
 // storeRecords issues a grant for structured records, which raises the gate's store format to version 2. The shop appends a
 // signed record, and the holder exports a copy of the vault.
 func (s *site) storeRecords() {
-	s.Save("records.grant", s.grantRecords())
-	s.Save("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
+	s.WriteFile("records.grant", s.grantRecords())
+	s.WriteFile("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
 	s.Run("fetch append --key shop-sign.pem --shape purchase records.grant tea.ndjson")
 	s.ExpectOutput(`"valid"`, "%s", readRecords)
 	s.recordOutput(readRecords)
@@ -206,7 +206,7 @@ func (s *site) storeRecords() {
 const readRecords = "fetch records --key shop-sign.pem records.grant purchase"
 
 func (s *site) openRecords() {
-	s.Save("records.grant", s.grantRecords()) // the stored grant may have expired
+	s.WriteFile("records.grant", s.grantRecords()) // the stored grant may have expired
 	s.expectRecordedOutput(readRecords)
 }
 

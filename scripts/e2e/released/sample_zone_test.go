@@ -9,7 +9,7 @@ import (
 
 // The current program must open the federation sample in testdata from each release since commit 2f6334b. storeZone wrote those
 // samples, and runs only with the -store flag. It saves values in s.notes for openZone.
-func TestStoredFederationDataOfPastReleasesOpens(t *testing.T) {
+func TestStoredFederationSamplesAreStillReadable(t *testing.T) {
 	sample(t, "zone", since("2f6334b"), storeZone, openZone)
 }
 
@@ -19,7 +19,7 @@ var cosigners = []string{"xa", "xb", "auditor"}
 // storeZone moves a passport between two countries, watched by their witnesses, an auditor and a resolver.
 func storeZone(s *site) {
 	n := s.startNetwork()
-	shop := s.NewShop()
+	shop := s.RegisterCompany()
 	s.NewKeys("bob", "next")
 	bob := s.Run("passport create --registry %s --rotation bob.pem", n.xb)
 	s.Run("passport move --yes --registry %s --key bob.pem --to xa %s", n.xb, bob)
@@ -39,7 +39,7 @@ func storeZone(s *site) {
 // that they report must come from the old release's files.
 func openZone(s *site) {
 	for _, c := range []string{"xa", "xb"} {
-		s.Save(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s",
+		s.WriteFile(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s",
 			c, s.text(c+" cosigner")))
 	}
 	s.Run("zone propose --dir zone --renew --country xa.json --country xb.json --auditor %s --reason moved --decision 2 --out second.json",
@@ -64,7 +64,7 @@ func openZone(s *site) {
 	bob := s.text("bob")
 	record := "/v1/records/" + bob
 	moved := s.AwaitText(s.resumeNode("xa")+record+"?consistency=linearizable", "")
-	s.ExpectPreserved("the passport that moved:", s.notes.Shown["bob"], s.JSONValues(moved))
+	s.ExpectJSONSuperset("the passport that moved:", s.notes.Shown["bob"], s.JSONValues(moved))
 
 	s.raiseClusterVersion()
 	head := s.Run("passport rotate --yes --key bob.pem --rotation next.pem %s", bob)

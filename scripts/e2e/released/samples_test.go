@@ -91,7 +91,7 @@ func (s *site) expectRecordedOutput(line string, ignored ...string) {
 	if s.notes.Shown[line] == nil {
 		s.T.Fatalf("the sample has no note of %q", line)
 	}
-	s.ExpectPreserved(line, without(s.notes.Shown[line], ignored...), s.JSONValues(s.Run("%s -o json", line)))
+	s.ExpectJSONSuperset(line, without(s.notes.Shown[line], ignored...), s.JSONValues(s.Run("%s -o json", line)))
 }
 
 // without removes the members with these names from a JSON value, at any depth.
@@ -127,7 +127,7 @@ func (s *site) resumeNode(country string) (url string) {
 	s.StartNode(country + "/n1")
 	url = s.text(country)
 	s.Await(func() error {
-		_, err := s.Try("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)
+		_, err := s.TryRun("cluster confirm-clock --admin unix:%s/n1/data/admin.sock", country)
 		return err
 	})
 	s.AwaitText(url+"/readyz", "")

@@ -48,7 +48,7 @@ func (s *site) restartGate(name, readyz, program string) {
 }
 
 // Two gates on one database are upgraded one at a time, and one is downgraded again. The shop can read after each step.
-func TestGatesSharingADatabaseUpgradeOneAtATime(t *testing.T) {
+func TestGatesWithSharedDatabaseCanUpgradeInTurn(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	store := "--store " + storagetest.Postgres(t)(t) + " --upstream " + webDAV(t)

@@ -24,7 +24,7 @@ func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	n := s.startNetwork()
-	shop := s.NewShop()
+	shop := s.RegisterCompany()
 
 	// Upgrade only the nodes, and withhold a suspended company.
 	s.Program = s.current
@@ -49,7 +49,7 @@ func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
 		statement, err := registry.AcceptanceContent{Iss: registry.ID(vault), Sub: registry.ID(id), Strand: digest,
 			Accepted: new(true), Iat: time.Now().Unix()}.Sign(key, "sign-1")
 		s.Must(err)
-		s.post(node+wire.PathAcceptances, wire.TypeStatement, testkit.HighS(statement))
+		s.post(node+wire.PathAcceptances, wire.TypeStatement, testkit.WithHighSSignature(statement))
 		customers = append(customers, id)
 	}
 
@@ -61,7 +61,7 @@ func TestPreviousResolverAndCosignersAcceptCurrentRegistry(t *testing.T) {
 	s.AwaitText(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"suspended"`)
 }
 
-// newVaultWithHighS is like NewVault, but uses ES256 keys and a high-S signature. It also returns the signing key sign-1.
+// newVaultWithHighS is like RegisterProvider, but uses ES256 keys and a high-S signature. It also returns the signing key sign-1.
 func (s *site) newVaultWithHighS(node string) (id string, sign jws.PrivateKey) {
 	newKey := func(file string) jws.PrivateKey {
 		s.Run("key new --alg ES256 --out %s", file)
@@ -80,7 +80,7 @@ func (s *site) newVaultWithHighS(node string) (id string, sign jws.PrivateKey) {
 	}
 	op, err := registry.Content{Act: registry.Create, Country: "xa", Iat: time.Now().Unix(), Record: record}.Sign(rotation)
 	s.Must(err)
-	s.post(node+wire.PathOperations, wire.TypeOperation, testkit.HighS(op.Message())+"~")
+	s.post(node+wire.PathOperations, wire.TypeOperation, testkit.WithHighSSignature(op.Message())+"~")
 
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", op.ID)
 	return string(op.ID), sign

@@ -25,7 +25,7 @@ func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	node := s.StartSingleNode()
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT="+sitetest.Timeout.String())
 	s.NewKeys("first", "second")
-	s.Save("trust.txt", s.Run("trust"))
+	s.WriteFile("trust.txt", s.Run("trust"))
 	alice := s.Run("passport create --rotation first.pem")
 
 	// Copy the node's data, and then let the wallet verify a proof of a second operation.

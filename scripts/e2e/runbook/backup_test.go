@@ -166,7 +166,7 @@ func procedureNewServers(t *testing.T) {
 func (d *workspace) useBucket() {
 	d.t.Helper()
 	d.mustRun("mkdir -p objects/backups")
-	cmd := d.command(testkit.Tool(d.t, "minio"), "server", "--quiet", "--certs-dir", "tls", "--address", d.ip("laptop")+":9000", "objects")
+	cmd := d.command(testkit.ToolPath(d.t, "minio"), "server", "--quiet", "--certs-dir", "tls", "--address", d.ip("laptop")+":9000", "objects")
 	cmd.Env = append(cmd.Env, "HOME="+d.dir, "MINIO_ROOT_USER=registry", "MINIO_ROOT_PASSWORD=only-for-this-test",
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off")
 	proc.Start(d.t, cmd)

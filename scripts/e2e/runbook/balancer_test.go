@@ -42,9 +42,9 @@ listen stats
   stats uri /
 `
 
-// TestRollingRestartBehindHAProxyFailsNoLookup restarts each node while clients send lookups. No lookup may fail, although neither the clients
+// TestLookupsSurviveRollingRestartBehindHAProxy restarts each node while clients send lookups. No lookup may fail, although neither the clients
 // nor HAProxy retry.
-func TestRollingRestartBehindHAProxyFailsNoLookup(t *testing.T) {
+func TestLookupsSurviveRollingRestartBehindHAProxy(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	d := newWorkspace(t)
@@ -120,7 +120,7 @@ func (d *workspace) startHAProxy() {
 	if err := os.WriteFile(filepath.Join(d.dir, "haproxy.cfg"), []byte(text), 0o600); err != nil {
 		d.t.Fatal(err)
 	}
-	proc.Start(d.t, d.command(testkit.Tool(d.t, "haproxy"), "-db", "-n", "200", "-f", "haproxy.cfg"))
+	proc.Start(d.t, d.command(testkit.ToolPath(d.t, "haproxy"), "-db", "-n", "200", "-f", "haproxy.cfg"))
 	d.awaitBalanced()
 }
 

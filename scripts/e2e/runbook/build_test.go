@@ -42,7 +42,7 @@ func newSite(t *testing.T) *sitetest.Site {
 
 const wholeProgram = "install the whole program"
 
-func TestRegistryOnlyBuildPointsToFullBuildForAppCommands(t *testing.T) {
+func TestMissingAppCommandSuggestsFullBuild(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "gate.yaml"), "data: vault\nrevocations: journal\n")
@@ -64,7 +64,7 @@ func TestRegistryOnlyBuildPointsToFullBuildForAppCommands(t *testing.T) {
 
 // In the registry-only build, a help page points to the full build if and only if it mentions an application. No help page lists
 // a command that the build lacks.
-func TestRegistryOnlyBuildHelpOmitsAppCommands(t *testing.T) {
+func TestRegistryOnlyBuildOmitsAppsFromHelp(t *testing.T) {
 	t.Parallel()
 	for topic, lacks := range map[string]bool{
 		"": false, "verification": false, "serve": false, "providers": true, "holders": true, "trial": true, "passport create": true,

@@ -26,7 +26,7 @@ type hardwareSite struct {
 // This test moves a running registry's checkpoint key into a hardware security module (HSM). The witness, the accreditation key,
 // a gate and a connector also sign with the HSM. Then the ssh-agent dies and comes back, and all servers must recover without a
 // restart.
-func TestServersSignWithHSMAndRecoverFromSSHAgentRestart(t *testing.T) {
+func TestSigningWithHSMSurvivesSSHAgentRestart(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	h := newHardwareSite(t, map[string]string{
@@ -78,7 +78,7 @@ const readEmail = `curl -s -H "Authorization: Bearer $(cat connector/app.secret)
 // newHardwareSite generates one key in the HSM for each label in curves, and writes LABEL.pem for each.
 func newHardwareSite(t *testing.T, curves map[string]string) *hardwareSite {
 	for _, tool := range []string{"softhsm2-util", "pkcs11-tool", "ssh-agent", "ssh-add"} {
-		testkit.Tool(t, tool)
+		testkit.ToolPath(t, tool)
 	}
 
 	h := &hardwareSite{workspace: newWorkspace(t)}
@@ -139,7 +139,7 @@ func (h *hardwareSite) expectOutput(line, want string) {
 
 func (h *hardwareSite) awaitReadyz(url, what string, ok func(text string) bool) {
 	h.t.Helper()
-	testkit.Within(h.t, stepTimeout, func() error {
+	testkit.RetryWithin(h.t, stepTimeout, func() error {
 		answer, err := http.Get(url + "/readyz")
 		if err != nil {
 			return err

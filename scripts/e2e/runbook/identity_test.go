@@ -42,7 +42,7 @@ func TestProviderChangesIdentityWithoutOutage(t *testing.T) {
 	w := s.watch()
 
 	// Submit the approval to one follower, and check that another follower applies the whole change.
-	domain := sitetest.Localhost(strings.Split(s.Readyz, "/")[2])
+	domain := sitetest.UseLocalhostName(strings.Split(s.Readyz, "/")[2])
 	s.prepareChange("Renamed", "--role provider,attestor --domain "+domain)
 	s.lead("n1")
 	w.strict.Store(true)
@@ -182,11 +182,11 @@ func (s identityScene) submitBeside(name, other string) {
 	s.T.Helper()
 	var beside sync.WaitGroup
 	beside.Go(func() {
-		if _, err := s.Try("%s", other); err != nil {
+		if _, err := s.TryRun("%s", other); err != nil {
 			s.T.Error(err)
 		}
 	})
-	_, err := s.Try("submit %s.signed", name)
+	_, err := s.TryRun("submit %s.signed", name)
 	beside.Wait()
 
 	if named := s.isNamed(name); named != (err == nil) {

@@ -30,7 +30,7 @@ func awaitLog(s *sitetest.Site, name, pattern string) {
 }
 
 // Replacing a node must log no warning, but a dead voter must cause one.
-func TestJoinAndRemovalLogNoWarning(t *testing.T) {
+func TestReplacingNodeCausesNoWarning(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)

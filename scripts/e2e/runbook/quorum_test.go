@@ -74,7 +74,7 @@ func (c *auditedCountry) lose(server string) {
 }
 
 func (c *auditedCountry) writeEntry(flags string) {
-	c.Save("xa.json", c.Run("zone entry --cluster xa --operator Registry --contact ops@xa.example %s", flags))
+	c.WriteFile("xa.json", c.Run("zone entry --cluster xa --operator Registry --contact ops@xa.example %s", flags))
 }
 
 // decide proposes, signs and publishes a change to the root zone. It returns the text that the signing board member saw.
@@ -90,7 +90,7 @@ func (c *auditedCountry) changePolicy(flags string) {
 	name := c.newName()
 	c.Run("policy next --key xa/accreditation.pem --out %s %s", name, flags)
 	c.Await(func() error { // retry until the node has fetched the latest root zone
-		_, err := c.Try("policy submit --config xa/n1/node.yaml %s", name)
+		_, err := c.TryRun("policy submit --config xa/n1/node.yaml %s", name)
 		return err
 	})
 }
@@ -114,7 +114,7 @@ func TestVerifiersAcceptRestrictedAccreditationKey(t *testing.T) {
 	c.changePolicy("--accreditation xa/accreditation.pem,daily.pem --service daily.pem")
 
 	s.Env = append(s.Env, "DCANN_PROOF_WAIT=1m")
-	vault := s.NewVault()
+	vault := s.RegisterProvider()
 	const status = "org status --yes --accreditation-key daily.pem --status %s %s"
 	s.Run(status, "suspended", vault)
 	s.Run(status, "active", vault)
@@ -172,7 +172,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 	pem, err := os.ReadFile(c.Path("next.pem"))
 	c.Must(err)
 	for server := range c.auditors {
-		c.Save("xa/"+server+"/checkpoint-key.pem", string(pem))
+		c.WriteFile("xa/"+server+"/checkpoint-key.pem", string(pem))
 	}
 	for _, node := range []string{"xa/n1", "xa/n2"} {
 		c.Start(node, "%s", c.StopServer(node, syscall.SIGTERM))

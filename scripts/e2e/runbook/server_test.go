@@ -58,7 +58,7 @@ func (s *server) close() {
 		return
 	}
 	if t := s.workspace.t; t.Failed() {
-		t.Log(node.Report())
+		t.Log(node.Describe())
 	}
 	node.Close()
 }
@@ -179,7 +179,7 @@ func (s *server) start(ctx context.Context, block bool) error {
 	case <-s.notified:
 		return nil
 	case <-node.Done():
-		return errors.New(node.Report())
+		return errors.New(node.Describe())
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -194,7 +194,7 @@ func (s *server) stop() error {
 	node := s.process()
 	defer node.Close()
 	if node.Stop(syscall.SIGTERM) != 0 {
-		return errors.New(node.Report())
+		return errors.New(node.Describe())
 	}
 	return nil
 }

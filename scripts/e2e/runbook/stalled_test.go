@@ -42,7 +42,7 @@ func contextBeforeDeadline(t *testing.T) context.Context {
 // startFleet starts the initial voters, each on its own disk.
 func startFleet(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 	t.Helper()
-	f := fleet.New(sitetest.NewPlain(t, sitetest.Program(t)), fleet.Config{Disks: true, Env: env})
+	f := fleet.New(sitetest.NewWithDefaultSettings(t, sitetest.BinaryPath(t)), fleet.Config{Disks: true, Env: env})
 	t.Cleanup(func() {
 		for _, n := range f.VoterNodes() {
 			if text, err := os.ReadFile(n.LogFile()); err == nil && t.Failed() {
@@ -161,7 +161,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		return err == nil && bytes.Contains(text, []byte("its disk hangs: the process is ended"))
 	})
 
-	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.ExitBlockedOnDisk() || len(stalled.Exits()) > 0 })
+	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.IsExitBlockedOnDisk() || len(stalled.UnexpectedExits()) > 0 })
 	createPassports(others...)
 
 	// Once the disk works again, the node restarts, and all nodes have every passport.
@@ -169,8 +169,8 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		t.Fatal(err)
 	}
 	const unavailable = "exit status 3"
-	await(ctx, t, "the process is gone", func() bool { return len(stalled.Exits()) > 0 })
-	if exits := stalled.Exits(); exits[unavailable] != 1 || len(exits) != 1 {
+	await(ctx, t, "the process is gone", func() bool { return len(stalled.UnexpectedExits()) > 0 })
+	if exits := stalled.UnexpectedExits(); exits[unavailable] != 1 || len(exits) != 1 {
 		t.Errorf("%s ended with %v, want %s, once", stalled.Name, exits, unavailable)
 	}
 
@@ -186,7 +186,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		t.Errorf("cluster check after the recovery: %v", err)
 	}
 	for _, n := range others {
-		if exits := n.Exits(); len(exits) > 0 {
+		if exits := n.UnexpectedExits(); len(exits) > 0 {
 			t.Errorf("%s ended too: %v", n.Name, exits)
 		}
 	}

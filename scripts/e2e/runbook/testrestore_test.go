@@ -50,22 +50,22 @@ func startProduction(t *testing.T) *production {
 	p := &production{Site: newSite(t), endpoint: storagetest.MinIO(t), databases: []string{database(t), database(t)}}
 	p.Env = append(p.Env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
 
-	p.Save("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+
+	p.WriteFile("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+
 		"\nstore: "+p.databases[0])
 	p.Gate = p.StartGate("--config gate.yaml")
 
 	p.connector = p.StartConnector()
-	p.customers = p.Customers(p.connector.API)
+	p.customers = p.FetchCustomers(p.connector.API)
 	p.Run("connector backup --config connector/connector.yaml --to connector.backup")
 
 	// Move the connector from its file to PostgreSQL, by restoring its backup there.
 	line := p.StopServer("connector", syscall.SIGKILL)
 	p.Must(os.Remove(p.Path("connector/data/connector.db")))
-	p.Save("connector/connector.yaml", p.Read("connector/connector.yaml")+"\nstore: "+p.databases[1])
+	p.WriteFile("connector/connector.yaml", p.Read("connector/connector.yaml")+"\nstore: "+p.databases[1])
 
 	restored := proc.Run(t, p.Command("connector restore --config connector/connector.yaml connector.backup"))
 	p.Must(restored.Err())
-	for _, want := range []string{sitetest.Localhost(p.connector.Application) + "; events that wait: 1", "call the vault " + p.Vault} {
+	for _, want := range []string{sitetest.UseLocalhostName(p.connector.Application) + "; events that wait: 1", "call the vault " + p.Vault} {
 		if !strings.Contains(restored.Stderr, want) {
 			t.Errorf("the connector's restore says %q, want %q", restored.Stderr, want)
 		}
@@ -130,7 +130,7 @@ func (p *production) signalAll(signal syscall.Signal) {
 func (p *production) traced(format string, args ...any) (out string, calls []string) {
 	log := filepath.Join(p.T.TempDir(), "calls")
 	cmd := p.Command(fmt.Sprintf(format, args...))
-	cmd.Path = testkit.Tool(p.T, "strace")
+	cmd.Path = testkit.ToolPath(p.T, "strace")
 	cmd.Args = slices.Concat([]string{"strace", "-f", "-o", log, "-e", "trace=network"}, cmd.Args)
 	out = proc.Output(p.T, cmd)
 
@@ -141,7 +141,7 @@ func (p *production) traced(format string, args ...any) (out string, calls []str
 
 // A test restore (restore --rehearse) runs with the production settings. It must change no file, database or bucket, and must
 // open no connection.
-func TestTestRestoreLeavesProductionUntouched(t *testing.T) {
+func TestProductionIsUntouchedByTestRestore(t *testing.T) {
 	testkit.SkipIfShort(t)
 	p := startProduction(t)
 
@@ -153,7 +153,7 @@ func TestTestRestoreLeavesProductionUntouched(t *testing.T) {
 	}
 
 	// Make changes that the backups lack.
-	p.Save("later", "the file later")
+	p.WriteFile("later", "the file later")
 	p.Run("vault put purchases later")
 	p.Run("grant revoke %s", p.Revocable)
 
@@ -189,5 +189,5 @@ func TestTestRestoreLeavesProductionUntouched(t *testing.T) {
 	p.signalAll(syscall.SIGCONT)
 	p.AwaitText(p.Readyz, "")
 	p.ExpectOutput("the file later", "vault get purchases/later")
-	p.ExpectPreserved("customers", p.customers, p.Customers(p.connector.API))
+	p.ExpectJSONSuperset("customers", p.customers, p.FetchCustomers(p.connector.API))
 }

@@ -47,7 +47,7 @@ func newWorkspace(t *testing.T, tags ...string) *workspace {
 	t.Helper()
 	testkit.NeedRoot(t)
 	for _, tool := range []string{"curl", "haproxy", "ip", "nsenter"} {
-		testkit.Tool(t, tool)
+		testkit.ToolPath(t, tool)
 	}
 
 	// The user dcann must reach the directory, and TMPDIR may be private.
@@ -203,7 +203,7 @@ func (d *workspace) expectRefusal(line, because string) {
 
 func (d *workspace) await(what string, ok func() bool) {
 	d.t.Helper()
-	testkit.Within(d.t, stepTimeout, testkit.Condition(what, ok))
+	testkit.RetryWithin(d.t, stepTimeout, testkit.Condition(what, ok))
 }
 
 // overview fetches the cluster status from a node's admin socket. It avoids starting a process, because many parallel tests poll

@@ -38,7 +38,7 @@ func SetBlocked(ctx context.Context, s rows.Store, now func() time.Time, passpor
 		if blocked {
 			kind = journal.EntryBlock
 		}
-		counter := journal.RecordEntry(t, passport, now(), journal.Entry{Kind: kind, Subject: rows.Alias(string(passport))})
+		counter := journal.RecordEntry(t, passport, now(), journal.Entry{Kind: kind, Subject: rows.HashedAlias(string(passport))})
 
 		a = t.Account(passport) // reload: journal.RecordEntry has changed the account
 		a.Blocked = blocked

@@ -20,15 +20,15 @@ import (
 // maxAbsences is how many of a customer's latest absences the store keeps.
 const maxAbsences = 24
 
-// IsAway reports whether the customer's latest absence has not ended. Each element of c.Away is a pair of Unix times, start
+// HasLeftVault reports whether the customer's latest absence has not ended. Each element of c.Away is a pair of Unix times, start
 // and end. The end is 0 while the customer is away.
-func (c CustomerRow) IsAway() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
+func (c CustomerRow) HasLeftVault() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
-// SetAway records that a customer left (away) or came back at the given time. It does nothing if that state is already recorded.
-func SetAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
+// SetLeftVault records that a customer left (away) or came back at the given time. It does nothing if that state is already recorded.
+func SetLeftVault(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	c := ReadCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
-	case c.IsAway() == away:
+	case c.HasLeftVault() == away:
 		return
 	case away: // begin an absence, and drop the oldest if the list is full
 		c.Away = append(c.Away[max(0, len(c.Away)+1-maxAbsences):], [2]int64{at.Unix(), 0})
@@ -38,10 +38,10 @@ func SetAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
 	t.Put(rows.PrefixCustomer+string(holder), c)
 }
 
-// SetAwayIfNoFolders records that a customer has left, if their last folder is gone.
-func SetAwayIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
+// MarkLeftIfNoFolders records that a customer has left, if their last folder is gone.
+func MarkLeftIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
 	if t.Account(holder).Live.Places == 0 {
-		SetAway(t, holder, true, at)
+		SetLeftVault(t, holder, true, at)
 	}
 }
 
@@ -68,7 +68,7 @@ type DepartureChecker struct {
 // not be verified, so that customer's absences are unchanged.
 func (d *DepartureChecker) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
-		page, err := rows.Page[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
+		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
 		if err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (d *DepartureChecker) Each(ctx context.Context, after registry.ID, fn func(
 		if len(page) < rows.PageSize {
 			return nil
 		}
-		if err := storewalk.Pause(ctx); err != nil {
+		if err := storewalk.PauseBetweenPages(ctx); err != nil {
 			return err
 		}
 	}
@@ -121,7 +121,7 @@ func (d *DepartureChecker) checkPage(ctx context.Context, page []rows.KeyValue[r
 			}
 
 			unchecked[i] = holder.Unproved != nil
-			if holder.Unreachable() {
+			if holder.IsRegistryUnreachable() {
 				d.unreachable.Store(id.Country(), time.Now())
 			}
 			return ctx.Err()
@@ -131,10 +131,10 @@ func (d *DepartureChecker) checkPage(ctx context.Context, page []rows.KeyValue[r
 }
 
 // lookUp resolves a passport. It tries up to three times, because the registry may have a low rate limit.
-func (d *DepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.Resolved {
+func (d *DepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.ResolvedRecord {
 	for try := 1; ; try++ {
-		holder := d.Lookups.FindForWalk(ctx, id)
-		if !holder.Unreachable() || try == 3 {
+		holder := d.Lookups.FindThrottled(ctx, id)
+		if !holder.IsRegistryUnreachable() || try == 3 {
 			return holder
 		}
 		if !timeutil.Sleep(ctx, min(holder.Unproved.RetryAfter, 3*time.Second)) {
@@ -145,7 +145,7 @@ func (d *DepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.
 
 // updateAbsence records whether a customer is away. A customer is present while their registry record lists the strand of one of
 // their folders. A change is dated to the record's last update.
-func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, now time.Time) error {
+func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRecord, now time.Time) error {
 	at := holder.Updated
 	if at.Unix() <= 0 { // an erased passport has no history
 		at = now
@@ -162,7 +162,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, 
 		a := t.Account(holder.ID)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.
-		changed = a.Live.Places > 0 && !holder.OlderThan(a) && away != ReadCustomer(t, holder.ID).IsAway()
+		changed = a.Live.Places > 0 && !holder.OlderThan(a) && away != ReadCustomer(t, holder.ID).HasLeftVault()
 		return away, changed
 	}
 
@@ -177,7 +177,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.Resolved, 
 
 	return s.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		if away, changed := evaluate(t); changed {
-			SetAway(t, holder.ID, away, at)
+			SetLeftVault(t, holder.ID, away, at)
 		}
 		return nil
 	})

@@ -72,7 +72,7 @@ func (row *InvitationRow) expireIfInDoubt(t *rows.Txn) {
 	if len(row.Folders) == 0 {
 		return
 	}
-	if restored := rollback.ReadHistory(t).Incomplete; row.Created <= restored {
+	if restored := rollback.ReadLossHistory(t).Incomplete; row.Created <= restored {
 		row.Until = min(row.Until, restored)
 	}
 }
@@ -88,7 +88,7 @@ func hashOfCode(code string) string {
 
 // InvitationAlias returns the hash that identifies an invitation in the revocation journal, from which a restore replays
 // cancellations and redemptions. Its first 12 characters are the invitation's ID.
-func InvitationAlias(hash string) string { return rows.Alias(rows.PrefixInvitation, hash) }
+func InvitationAlias(hash string) string { return rows.HashedAlias(rows.PrefixInvitation, hash) }
 
 const idLength = 12
 
@@ -127,7 +127,7 @@ func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row 
 		if after == "" {
 			return nil
 		}
-		if err := storewalk.Pause(ctx); err != nil {
+		if err := storewalk.PauseBetweenPages(ctx); err != nil {
 			return err
 		}
 	}
@@ -137,13 +137,13 @@ func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row 
 // hash at which the page ends, or "" if no page follows.
 func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow, last string) {
 	// An invitation may have only one of its two rows, so scan both prefixes, and end the page at the lower of their last keys.
-	infos := rows.Scan[rows.Raw](t, rows.PrefixInvitationInfo, after, rows.PageSize)
+	infos := rows.Scan[rows.RawValue](t, rows.PrefixInvitationInfo, after, rows.PageSize)
 	end := ""
 	if len(infos) == rows.PageSize {
 		last = infos[len(infos)-1].Key
 		end = last + "\x00"
 	}
-	open := storage.Scan[rows.Raw](&t.Txn, rows.PrefixInvitation, after, end, rows.PageSize)
+	open := storage.Scan[rows.RawValue](&t.Txn, rows.PrefixInvitation, after, end, rows.PageSize)
 	if len(open) == rows.PageSize {
 		last = open[len(open)-1].Key
 	}
@@ -218,7 +218,7 @@ func (is *Invitations) Cancel(ctx context.Context, id string) error {
 	return is.Store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
 		var row InvitationRow
 		hasInfo := t.Get(rows.PrefixInvitationInfo+hash, &row)
-		if !hasInfo && !t.Get(rows.PrefixInvitation+hash, new(rows.Raw)) { // older releases leave a stale ID row behind
+		if !hasInfo && !t.Get(rows.PrefixInvitation+hash, new(rows.RawValue)) { // older releases leave a stale ID row behind
 			return errNoInvitation
 		}
 		if row.By != "" {
@@ -262,9 +262,9 @@ var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 var ErrBadCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 
-// Admit checks that a passport, whose account is a, may get a new folder. For a new or removed customer, it redeems the
+// AdmitCustomer checks that a passport, whose account is a, may get a new folder. For a new or removed customer, it redeems the
 // invitation code and applies the invitation's profile. If the gate does not require invitations, it ignores an invalid code.
-func (is *Invitations) Admit(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
+func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
 		return rows.ErrBlocked
 	}
@@ -315,7 +315,7 @@ func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_
 		return row.Folders, true, nil
 	case row.toAPI(hash, is.Now()).Status != statusOpen:
 		return nil, false, ErrBadCode
-	case row.Created <= rollback.ReadHistory(t).PurgeHoldStart(): // another gate's journal is still to be replayed
+	case row.Created <= rollback.ReadLossHistory(t).PurgeHoldStart(): // another gate's journal is still to be replayed
 		return nil, false, grant.Errorf(vault.Unavailable, "the vault has lost recent changes, and cannot tell yet whether this "+
 			"invitation was used: try again later, or ask the provider for a new one")
 	}

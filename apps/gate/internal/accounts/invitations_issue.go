@@ -57,7 +57,9 @@ const hasFolders = "has folders"
 // bulk run that included the account.
 type listedAccount struct{ Hash, Run string }
 
-func accountKey(label string) string { return rows.PrefixInvitedAccount + rows.Alias("account", label) }
+func accountKey(label string) string {
+	return rows.PrefixInvitedAccount + rows.HashedAlias("account", label)
+}
 
 // Issue stores a new invitation. For a bulk invitation list, run is a random ID that all invitations from one submission of the
 // list share. For a single invitation, it is empty.
@@ -69,7 +71,7 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 	} else {
-		row.Created = max(row.Created, rollback.ReadHistory(t).PurgeHoldStart()+1) // strictly after a restore in the same second
+		row.Created = max(row.Created, rollback.ReadLossHistory(t).PurgeHoldStart()+1) // strictly after a restore in the same second
 		t.Put(rows.PrefixInvitation+hash, hasFolders)
 	}
 	t.Put(rows.PrefixInvitationInfo+hash, row)
@@ -135,8 +137,8 @@ func (is *Invitations) latestOf(t *rows.Txn, label string) (last listedAccount, 
 	return last, row, found && row.toAPI(last.Hash, is.Now()).Status != statusExpired
 }
 
-// CheckUninvited returns an error if an open invitation carries this folder, one of its parents, or a folder inside it.
-func (is *Invitations) CheckUninvited(t *rows.Txn, folder string) error {
+// CheckFolderNotInInvitation returns an error if an open invitation carries this folder, one of its parents, or a folder inside it.
+func (is *Invitations) CheckFolderNotInInvitation(t *rows.Txn, folder string) error {
 	for above := range rows.PathPrefixes(folder + "/") {
 		if err := is.checkEntry(t, folder, above); err != nil {
 			return err
@@ -144,7 +146,7 @@ func (is *Invitations) CheckUninvited(t *rows.Txn, folder string) error {
 	}
 
 	for after := ""; ; {
-		inside := rows.Scan[rows.Raw](t, rows.PrefixInvitedFolder+folder+"/", after, 1)
+		inside := rows.Scan[rows.RawValue](t, rows.PrefixInvitedFolder+folder+"/", after, 1)
 		if len(inside) == 0 {
 			return nil
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// MonthRow is a customer's usage in one month, in bytes. Sent and Received include file contents and listings. The JSON tags also
+// MonthlyUsageRow is a customer's usage in one month, in bytes. Sent and Received include file contents and listings. The JSON tags also
 // name the members of the stored CBOR map.
-type MonthRow struct {
+type MonthlyUsageRow struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
 	Peak     int64  `json:"peakBytes"`      // the most bytes stored for the customer at one time, including the trash
 	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
@@ -24,17 +24,17 @@ type MonthRow struct {
 }
 
 // FailClosed zeroes a row that cannot be decoded, so that a damaged row bills nothing. The damage is logged.
-func (u *MonthRow) FailClosed() { *u = MonthRow{} }
+func (u *MonthlyUsageRow) FailClosed() { *u = MonthlyUsageRow{} }
 
 // MonthLayout is the time layout of a billing month.
 const MonthLayout = "2006-01"
 
-// Meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
+// UsageMeter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
 // its counts to the store once a minute, and when it closes.
-type Meter struct {
+type UsageMeter struct {
 	store       rows.Store
 	now         func() time.Time
-	earliestNow func() time.Time // lookups.Provider.EarliestNow
+	earliestNow func() time.Time // lookups.Provider.NowLowerBound
 
 	saving sync.Mutex // held by Save
 
@@ -44,12 +44,12 @@ type Meter struct {
 
 type traffic struct{ sent, received int64 }
 
-func NewMeter(s rows.Store, now, earliestNow func() time.Time) *Meter {
-	return &Meter{store: s, now: now, earliestNow: earliestNow, unsaved: map[registry.ID]traffic{}}
+func NewUsageMeter(s rows.Store, now, earliestNow func() time.Time) *UsageMeter {
+	return &UsageMeter{store: s, now: now, earliestNow: earliestNow, unsaved: map[registry.ID]traffic{}}
 }
 
 // Add adds to a customer's traffic counters in memory.
-func (m *Meter) Add(holder registry.ID, sent, received int64) {
+func (m *UsageMeter) Add(holder registry.ID, sent, received int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	old := m.unsaved[holder]
@@ -58,7 +58,7 @@ func (m *Meter) Add(holder registry.ID, sent, received int64) {
 
 // Save adds the in-memory counts to the current month's rows. After a failure, counts that were certainly not stored are kept for
 // the next call. If the outcome of a commit is unknown, its counts are dropped, so that nothing is billed twice.
-func (m *Meter) Save(ctx context.Context) error {
+func (m *UsageMeter) Save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
 
@@ -86,7 +86,7 @@ func (m *Meter) Save(ctx context.Context) error {
 }
 
 // saveBatch stores the counts of some holders in one transaction. mayBeStored is false if it certainly wrote nothing.
-func (m *Meter) saveBatch(ctx context.Context, month string, holders []registry.ID,
+func (m *UsageMeter) saveBatch(ctx context.Context, month string, holders []registry.ID,
 	counts map[registry.ID]traffic) (mayBeStored bool, _ error) {
 	reachedCommit := false
 	err := m.store.Update(ctx, rows.PrefixUsage, func(t *rows.Txn) error {
@@ -106,22 +106,22 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 		return
 	}
 
-	var u MonthRow
+	var u MonthlyUsageRow
 	key := rows.PrefixUsage + string(holder) + "/" + month
 	t.Get(key, &u)
-	t.Put(key, MonthRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
+	t.Put(key, MonthlyUsageRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
 // MonthlyPass returns the store walk that records each customer's stored bytes once a month. Without it, a customer with no
 // traffic would have no usage row for the month.
-func (m *Meter) MonthlyPass() storewalk.Pass {
-	due := func(ctx context.Context, _ storewalk.Row) (string, error) { return m.DueMonth(ctx) }
-	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.Stages}
+func (m *UsageMeter) MonthlyPass() storewalk.Pass {
+	due := func(ctx context.Context, _ storewalk.PassState) (string, error) { return m.DueMonth(ctx) }
+	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyPassStages}
 }
 
 // DueMonth returns the current month if its MonthlyPass is still due. It returns "" if that pass has finished, or if no registry
 // proof has yet confirmed that the month has begun.
-func (m *Meter) DueMonth(ctx context.Context) (string, error) {
+func (m *UsageMeter) DueMonth(ctx context.Context) (string, error) {
 	month := m.now().UTC().Format(MonthLayout)
 	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months
 		return "", nil
@@ -134,9 +134,9 @@ func (m *Meter) DueMonth(ctx context.Context) (string, error) {
 	return month, nil
 }
 
-// Stages returns the stages of MonthlyPass for the given month.
-func (m *Meter) Stages(month string) []storewalk.Stage {
-	record := storewalk.Walk(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+// MonthlyPassStages returns the stages of MonthlyPass for the given month.
+func (m *UsageMeter) MonthlyPassStages(month string) []storewalk.Stage {
+	record := storewalk.NewPrefixStage(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // Held includes the trash
@@ -151,9 +151,9 @@ func (m *Meter) Stages(month string) []storewalk.Stage {
 	return []storewalk.Stage{record, finish}
 }
 
-// RecordPeak records a customer's stored bytes before a purge lowers them. It does nothing if this month's MonthlyPass has
+// RecordPeakStorage records a customer's stored bytes before a purge lowers them. It does nothing if this month's MonthlyPass has
 // already finished.
-func (m *Meter) RecordPeak(ctx context.Context, holder registry.ID) error {
+func (m *UsageMeter) RecordPeakStorage(ctx context.Context, holder registry.ID) error {
 	if month, err := m.DueMonth(ctx); month == "" {
 		return err
 	}

@@ -64,7 +64,7 @@ func (c *CustomerRow) FailClosed() { *c = CustomerRow{} }
 // Alias returns the hash that identifies this customer in the revocation journal. A customer who joins again gets a new alias, so
 // that replaying their earlier erasure does not affect them.
 func (c CustomerRow) Alias(passport registry.ID) string {
-	return rows.Alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
+	return rows.HashedAlias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
 // ReadCustomer returns a customer's row, which is zero if there is none.
@@ -133,7 +133,7 @@ func (q Quota) CheckGrowth(t *rows.Txn, a rows.Account, growth rows.Usage) error
 // Items are purged oldest first, so freedAt adds up the oldest items until they reach that amount.
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
 	// An item is purged TrashRetention after its deletion. After the store has lost writes, that wait restarts for all items.
-	waitStart := rollback.ReadHistory(t).PurgeHoldStart()
+	waitStart := rollback.ReadLossHistory(t).PurgeHoldStart()
 	prefix := rows.PrefixTrash + string(holder) + "/"
 	after := ""
 	for over.AnyPositive() {

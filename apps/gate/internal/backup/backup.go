@@ -65,7 +65,7 @@ func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDi
 	defer names.Close()
 
 	out := frames.NewWriter(w, backupMagic)
-	out.Frame(frameHeader, "", header)
+	out.WriteFrame(frameHeader, "", header)
 	if err := backUpRows(ctx, d.Store, out, names, h.Files); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 				value, _ = cbor.Marshal(value)
 			}
 
-			out.Frame(frameRow, key, value)
+			out.WriteFrame(frameRow, key, value)
 			return out.Err == nil && listErr == nil
 		})
 		flushErr := buffered.Flush()
@@ -157,7 +157,7 @@ func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, nam
 		key := string(next.Key)
 		name := next.File.Blob
 		toFrames := damage.WriterFunc(func(b []byte) (int, error) {
-			out.Frame(frameBlob, name, b)
+			out.WriteFrame(frameBlob, name, b)
 			return len(b), cmp.Or(out.Err, ctx.Err())
 		})
 		_, err := d.CopyBlob(ctx, toFrames, next.File, buffer)
@@ -171,12 +171,12 @@ func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, nam
 			stillExists := d.RecordDamage(ctx, key, name, why)
 			if stillExists || why != damage.Missing {
 				value, _ := cbor.Marshal(damage.Row{Blob: name, Why: why, Since: d.Now().Unix()}) // strings and numbers always encode
-				out.Frame(frameRow, rows.PrefixDamage+key, value)
+				out.WriteFrame(frameRow, rows.PrefixDamage+key, value)
 			}
 		}
 
 		if why != damage.Missing {
-			out.Frame(frameBlob, name, nil) // the empty chunk ends the blob
+			out.WriteFrame(frameBlob, name, nil) // the empty chunk ends the blob
 		}
 	}
 	return out.Err

@@ -220,7 +220,7 @@ func (r *restore) begin(ctx context.Context) error {
 		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
 	}
 
-	var storeRow rows.Gate
+	var storeRow rows.StoreInfo
 	if found, err := r.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {
 		return err
 	} else if found && !storeRow.Restoring {
@@ -229,7 +229,7 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 
 	// Check that no gate is using the bucket. In a migration, the old read-only gate may still be running.
-	err = ownership.WatchHeartbeat(ctx, r.blobs, h.Provider, func(m ownership.Heartbeat) bool { return r.migrating && m.ReadOnly })
+	err = ownership.CheckBucketNotInUse(ctx, r.blobs, h.Provider, func(m ownership.Heartbeat) bool { return r.migrating && m.ReadOnly })
 	if errors.Is(err, ownership.ErrBucketInUse) {
 		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)
 	} else if err != nil {
@@ -240,7 +240,7 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return err
 	}
-	return rows.Each(ctx, r.store, "", func(key string, _ rows.Raw) error {
+	return rows.Each(ctx, r.store, "", func(key string, _ rows.RawValue) error {
 		return r.change(ctx, func(t *rows.Txn) {
 			if key != rows.KeyGate {
 				t.Delete(key)
@@ -249,9 +249,9 @@ func (r *restore) begin(ctx context.Context) error {
 	})
 }
 
-// writeGateRow writes the rows.Gate row, and flushes the batch. While that row has Restoring set, no gate starts on the store.
+// writeGateRow writes the rows.StoreInfo row, and flushes the batch. While that row has Restoring set, no gate starts on the store.
 func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
-	storeRow := rows.Gate{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
+	storeRow := rows.StoreInfo{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
 		Rehearsal: r.isTestRestore, Migrated: r.migrated}
 	r.changes = append(r.changes, func(t *rows.Txn) { t.Put(rows.KeyGate, storeRow) })
 	return r.flush(ctx)
@@ -289,7 +289,7 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 			return err
 		}
 	}
-	return r.change(ctx, func(t *rows.Txn) { t.Put(key, rows.Raw(value)) })
+	return r.change(ctx, func(t *rows.Txn) { t.Put(key, rows.RawValue(value)) })
 }
 
 // isUploadJob reports whether a row is the cleanup job of an upload that was in progress during the backup. A restore drops such

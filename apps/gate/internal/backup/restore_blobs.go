@@ -23,7 +23,7 @@ import (
 // the replay has scheduled for deletion.
 func (r *restore) copyBlobs(ctx context.Context) error {
 	erased := map[string]bool{}
-	err := rows.Each(ctx, r.store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+	err := rows.Each(ctx, r.store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
 		if j := rows.ParseJob(key); j.Kind == rows.JobDeleteBlob {
 			erased[j.Subject] = true
 		}
@@ -33,7 +33,7 @@ func (r *restore) copyBlobs(ctx context.Context) error {
 		return err
 	}
 
-	for r.backup.Kind != frames.End {
+	for r.backup.Kind != frames.KindEnd {
 		if err := r.copyBlob(ctx, erased); err != nil {
 			return err
 		}

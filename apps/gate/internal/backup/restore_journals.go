@@ -82,7 +82,7 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 // recordReplay stores three facts: how far each journal was replayed, that all other writes since the backup are lost, and that
 // the store is a restored copy.
 func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
-	past := rollback.ReadHistory(t)
+	past := rollback.ReadLossHistory(t)
 	if !r.migrating {
 		past.AddLostSpan(r.result.Time.Unix(), r.now()+1)
 	}
@@ -92,8 +92,8 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	}
 	t.Put(rows.KeyRollbacks, past)
 
-	var row ownership.CopyRow
-	wasCopy := t.Get(rows.KeyCopy, new(rows.Raw))
+	var row ownership.CopyFlagRow
+	wasCopy := t.Get(rows.KeyCopy, new(rows.RawValue))
 	if r.migrating && !wasCopy && len(journals) == 1 {
 		row.Heir = journals[0].id
 	}
@@ -127,12 +127,12 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 	}
 
 	r.changes = append(r.changes, func(t *rows.Txn) {
-		past := rollback.ReadHistory(t)
+		past := rollback.ReadLossHistory(t)
 		past.Incomplete = r.now()
 		t.Put(rows.KeyRollbacks, past)
 	})
 
-	return rows.Each(ctx, r.store, rows.PrefixGrant, func(key string, value rows.Raw) error {
+	return rows.Each(ctx, r.store, rows.PrefixGrant, func(key string, value rows.RawValue) error {
 		var row rows.Grant
 		if strings.Contains(key, "/") { // an access row, not the grant itself
 			return nil

@@ -57,7 +57,7 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 	// If a journal's gate has not run since an earlier restore, the journal has no offset row, so use the replayed position.
 	// Offset rows sort first, so they have all been read by now.
 	id := strings.TrimPrefix(key, rows.PrefixReplayed)
-	var replayed journal.Position
+	var replayed journal.ReplayPosition
 	if r.journalSizes[id] == 0 && rows.DecodeRow(key, value, &replayed) == nil {
 		r.journalSizes[id] = replayed.Offset
 	}
@@ -102,7 +102,7 @@ func (r *restore) reportJournals(ctx context.Context, given map[string]journalIn
 
 // neededJournals returns the sorted ids of the journals that may have entries which the backup lacks.
 func (r *restore) neededJournals(ctx context.Context, given map[string]journalInput) ([]string, error) {
-	var past rollback.History
+	var past rollback.LossHistory
 	if _, err := r.store.Read(ctx, rows.KeyRollbacks, &past); err != nil {
 		return nil, err
 	}

@@ -124,12 +124,12 @@ type Tracker struct {
 	count atomic.Int64 // the number of damaged files; Recount adds those that other gates have found
 }
 
-// MaxPreverifiedSize is the size up to which a file's digest is verified before its first byte is sent.
-const MaxPreverifiedSize = 256 << 10
+// MaxSizeVerifiedBeforeSend is the size up to which a file's digest is verified before its first byte is sent.
+const MaxSizeVerifiedBeforeSend = 256 << 10
 
 // OpenBlob opens the content of a file. If the blob is damaged, the error is a Kind.
 func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser, error) {
-	if storage.CheckName(f.Blob) != nil { // the row is damaged
+	if storage.CheckBlobName(f.Blob) != nil { // the row is damaged
 		return nil, Missing
 	}
 	content, err := d.Blobs.Open(ctx, f.Blob)
@@ -139,7 +139,7 @@ func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser,
 // VerifyForRead runs the checks that are cheap enough for every read: a small file's digest, or a large file's size. It returns
 // the content. If the blob is damaged, the error is a Kind.
 func VerifyForRead(f rows.File, content io.ReadSeeker) (io.ReadSeeker, error) {
-	if f.Size < 0 || f.Size > MaxPreverifiedSize {
+	if f.Size < 0 || f.Size > MaxSizeVerifiedBeforeSend {
 		size, err := content.Seek(0, io.SeekEnd)
 		if err == nil && size != f.Size {
 			err = WrongSize

@@ -62,7 +62,7 @@ func (s *IntegrityCheck) page(ctx context.Context, after string) (string, error)
 			from = ""
 		}
 
-		batch, err := rows.Page[rows.Raw](ctx, s.Store, prefix, from, rowsPerWorker*s.pace.workers)
+		batch, err := rows.ReadPage[rows.RawValue](ctx, s.Store, prefix, from, rowsPerWorker*s.pace.workers)
 		if err != nil {
 			return after, err
 		}
@@ -84,7 +84,7 @@ func (s *IntegrityCheck) page(ctx context.Context, after string) (string, error)
 }
 
 // checkRows checks rows in parallel until one check fails. It returns the key of the last row whose check was started.
-func (s *IntegrityCheck) checkRows(ctx context.Context, prefix string, rows []rows.KeyValue[rows.Raw]) (last string, _ error) {
+func (s *IntegrityCheck) checkRows(ctx context.Context, prefix string, rows []rows.KeyValue[rows.RawValue]) (last string, _ error) {
 	if cap(s.buffers) != s.pace.workers {
 		s.buffers = make(chan []byte, s.pace.workers)
 		for range s.pace.workers {
@@ -178,7 +178,7 @@ func (s *IntegrityCheck) checkFile(ctx context.Context, v FileVersion, buffer []
 	}
 
 	// The file is intact, so remove its damage row if it has one.
-	if marked, err := s.Store.Read(ctx, rows.PrefixDamage+v.key, new(rows.Raw)); !marked {
+	if marked, err := s.Store.Read(ctx, rows.PrefixDamage+v.key, new(rows.RawValue)); !marked {
 		return err
 	}
 	return s.deleteRow(ctx, v.key)

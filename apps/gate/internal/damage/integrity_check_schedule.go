@@ -66,7 +66,7 @@ func (s *BackgroundIntegrityCheck) Resume(ctx context.Context) error {
 			return err
 		}
 
-		var row rows.IntegrityCheck
+		var row rows.IntegrityCheckProgress
 		if _, err := s.Store.Read(ctx, rows.KeyIntegrityCheck, &row); err != nil || !s.mayRun(row) {
 			return err
 		}
@@ -75,7 +75,7 @@ func (s *BackgroundIntegrityCheck) Resume(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			row = rows.IntegrityCheck{After: row.After, Finished: row.Finished, Began: s.Now().Unix(), Size: size}
+			row = rows.IntegrityCheckProgress{After: row.After, Finished: row.Finished, Began: s.Now().Unix(), Size: size}
 		}
 
 		if err := s.advance(ctx, row); err != nil {
@@ -96,7 +96,7 @@ func (s *BackgroundIntegrityCheck) recheckDamaged(ctx context.Context) error {
 
 // mayRun reports whether a new pass is due, or a pass is in progress and not leased by another gate. If the last pass has a start
 // time in the future, a new pass is due.
-func (s *BackgroundIntegrityCheck) mayRun(row rows.IntegrityCheck) bool {
+func (s *BackgroundIntegrityCheck) mayRun(row rows.IntegrityCheckProgress) bool {
 	if row.After != "" {
 		return !row.Lease.HeldByOther(s.journal, s.Now())
 	}
@@ -106,7 +106,7 @@ func (s *BackgroundIntegrityCheck) mayRun(row rows.IntegrityCheck) bool {
 
 // measure returns the total storage usage of all customers.
 func (s *BackgroundIntegrityCheck) measure(ctx context.Context) (size rows.Usage, _ error) {
-	addUp := storewalk.Walk(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	addUp := storewalk.NewPrefixStage(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
@@ -122,7 +122,7 @@ func (s *BackgroundIntegrityCheck) measure(ctx context.Context) (size rows.Usage
 }
 
 // advance checks one page, and saves the position.
-func (s *BackgroundIntegrityCheck) advance(ctx context.Context, row rows.IntegrityCheck) error {
+func (s *BackgroundIntegrityCheck) advance(ctx context.Context, row rows.IntegrityCheckProgress) error {
 	s.pace = paceFor(row.Size, s.period)
 	next, failure := s.page(ctx, row.After)
 	if failure != nil && next == row.After {
@@ -136,13 +136,13 @@ func (s *BackgroundIntegrityCheck) advance(ctx context.Context, row rows.Integri
 		row.Finished = s.Now().Unix()
 	}
 	err := s.Store.Update(ctx, rows.KeyIntegrityCheck, func(t *rows.Txn) error {
-		var current rows.IntegrityCheck
+		var current rows.IntegrityCheckProgress
 		if t.Get(rows.KeyIntegrityCheck, &current) && !s.mayRun(current) { // another gate took the lease first
 			return nil
 		}
 
 		// Never save the key of a row that was deleted meanwhile: it may identify an erased customer.
-		if next == "" || t.Get(next, new(rows.Raw)) {
+		if next == "" || t.Get(next, new(rows.RawValue)) {
 			t.Put(rows.KeyIntegrityCheck, row)
 		}
 		return nil

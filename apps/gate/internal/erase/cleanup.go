@@ -25,7 +25,7 @@ import (
 type Cleanup struct {
 	Store    rows.Store
 	Provider registry.ID
-	Orphans  *files.Orphans
+	Orphans  *files.OrphanFinder
 	Deleter  *files.Deleter
 	Wiper    storage.Wiper // may be nil
 	Now      func() time.Time
@@ -59,7 +59,7 @@ func (c *Cleanup) Passes() []storewalk.Pass {
 // tagging the queued erasures with that string. The tagged erasures form the run's batch.
 func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
-	p.Due = func(ctx context.Context, last storewalk.Row) (string, error) {
+	p.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
 		if last.Items >= files.SmallStoreLimit && c.Now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
 			return "", nil
 		}
@@ -83,8 +83,8 @@ func (c *Cleanup) with(deleter *files.Deleter) *Cleanup {
 	return &other
 }
 
-// Finish handles all erasures in a queue immediately, without throttling.
-func (c *Cleanup) Finish(ctx context.Context, queue string) error {
+// DrainQueue handles all erasures in a queue immediately, without throttling.
+func (c *Cleanup) DrainQueue(ctx context.Context, queue string) error {
 	batch, err := c.load(ctx, queue, "")
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, e
 }
 
 func (c *Cleanup) tag(queue, goal string) storewalk.Stage {
-	return storewalk.Walk(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	return storewalk.NewPrefixStage(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		return c.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
 				var w QueuedErasure
@@ -156,7 +156,7 @@ func (b erasureBatch) times() map[string]int64 {
 // dropInvitations removes the invitations that the erased customers had redeemed.
 func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased := batch.times()
-	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	visit := func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
 			var row accounts.InvitationRow
 			if rows.DecodeRow("", e.Value, &row) != nil || erased[rows.PassportAlias(row.By)] == 0 {
@@ -176,13 +176,13 @@ func (c *Cleanup) dropInvitations(ctx context.Context, batch erasureBatch, after
 		}
 		return nil
 	}
-	return storewalk.Walk(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
+	return storewalk.NewPrefixStage(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
 }
 
 // dropJobs removes the jobs that name an erased customer or their folders. It keeps the jobs of a customer who has joined again.
 func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step storewalk.StepFunc) error {
 	erased := batch.times()
-	visit := func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	visit := func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		var keys []string
 		err := c.Store.View(ctx, func(t *rows.Txn) error {
 			for _, e := range page {
@@ -197,7 +197,7 @@ func (c *Cleanup) dropJobs(ctx context.Context, batch erasureBatch, after string
 		}
 		return c.Store.DeleteAll(ctx, keys)
 	}
-	return storewalk.Walk(c.Store, rows.PrefixJob, visit)(ctx, after, step)
+	return storewalk.NewPrefixStage(c.Store, rows.PrefixJob, visit)(ctx, after, step)
 }
 
 // isLeftOver reports whether a job has nothing left to do, and may identify an erased customer.
@@ -205,11 +205,11 @@ func isLeftOver(t *rows.Txn, j rows.Job, erased map[string]int64) bool {
 	switch j.Kind {
 	case rows.JobPurge:
 		passport, _, _ := strings.Cut(j.Subject, "/")
-		return erased[rows.Alias(passport)] != 0 && !t.Get(rows.PrefixTrash+j.Subject, new(rows.Raw))
+		return erased[rows.HashedAlias(passport)] != 0 && !t.Get(rows.PrefixTrash+j.Subject, new(rows.RawValue))
 	case rows.JobErase:
 		return !t.Account(registry.ID(j.Subject)).Erasing
 	case rows.JobDropUnused, rows.JobAccept:
-		return !t.Get(rows.PrefixStrandFolder+j.Subject, new(rows.Raw))
+		return !t.Get(rows.PrefixStrandFolder+j.Subject, new(rows.RawValue))
 	}
 	return false
 }

@@ -22,10 +22,10 @@ type Eraser struct {
 	Store    rows.Store
 	Lookups  *lookups.Resolver
 	Provider *lookups.Provider
-	Grants   *grants.Set
+	Grants   *grants.Service
 	Trash    *trash.Bin
 	Deleter  *files.Deleter
-	Orphans  *files.Orphans
+	Orphans  *files.OrphanFinder
 	Upstream files.UpstreamFolders
 	Cleanup  *Cleanup
 	Now      func() time.Time
@@ -51,7 +51,7 @@ func (er *Eraser) Erase(ctx context.Context, passport registry.ID) (known bool, 
 	}
 
 	err = er.Store.Update(ctx, passport, func(t *rows.Txn) error {
-		t.Schedule(er.Provider.EarliestNow().Add(time.Minute), rows.JobErase, string(passport))
+		t.ScheduleJob(er.Provider.NowLowerBound().Add(time.Minute), rows.JobErase, string(passport))
 		return nil
 	})
 	return true, cmp.Or(err, ending)
@@ -69,7 +69,7 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 		// The journal may contain a block of this passport. Record an unblock, or a replay would block the customer after they
 		// join again.
 		if a.BlockAct != 0 {
-			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.Alias(string(passport))})
+			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.HashedAlias(string(passport))})
 		}
 
 		// The alias changes if the customer joins again, so replaying this entry does not erase their new data.
@@ -82,8 +82,8 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 		a.BlockAct = counter
 		t.PutAccount(passport, a)
 
-		// This job resumes the erasure after a failure. EarliestNow keeps a fast local clock from postponing it.
-		t.Schedule(er.Provider.EarliestNow().Add(10*time.Minute), rows.JobErase, string(passport))
+		// This job resumes the erasure after a failure. NowLowerBound keeps a fast local clock from postponing it.
+		t.ScheduleJob(er.Provider.NowLowerBound().Add(10*time.Minute), rows.JobErase, string(passport))
 		return nil
 	})
 }
@@ -101,7 +101,7 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 		return err
 	}
 
-	ending := er.Grants.EndForProvider(ctx, passport, grants.AllFolders)
+	ending := er.Grants.EndBeforeFolderRemoval(ctx, passport, grants.AllFolders)
 	undecided := errors.Is(ending, grants.ErrUndecided)
 	if ending != nil && !undecided {
 		return ending
@@ -136,7 +136,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 	}
 
 	if search && !found {
-		origin := files.Origin{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
+		origin := files.NameOwner{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
 		orphans, err := er.Orphans.Find(ctx, origin.Matches)
 		if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot be listed has no orphans
 			return false, nil
@@ -162,12 +162,12 @@ func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
 
 // CleanFiles deletes the orphans of all erased customers now.
 func (er *Eraser) CleanFiles(ctx context.Context) error {
-	return er.Cleanup.with(er.Deleter.ForOperatorRequest()).Finish(ctx, rows.PrefixErasedFiles)
+	return er.Cleanup.with(er.Deleter.ForOperatorRequest()).DrainQueue(ctx, rows.PrefixErasedFiles)
 }
 
-// CleanRows removes the residual data of all erased customers from the store now.
-func (er *Eraser) CleanRows(ctx context.Context) error {
-	return er.Cleanup.Finish(ctx, rows.PrefixErasedRows)
+// DeleteResidualRows removes the residual data of all erased customers from the store now.
+func (er *Eraser) DeleteResidualRows(ctx context.Context) error {
+	return er.Cleanup.DrainQueue(ctx, rows.PrefixErasedRows)
 }
 
 // Resume finishes an erasure that failed or returned grants.ErrUndecided. It is the handler for rows.JobErase.

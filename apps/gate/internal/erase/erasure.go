@@ -41,7 +41,7 @@ type erasure struct {
 // only the files, and leaves the rest to a job.
 func Replay(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
-	undecided, err := grants.HasLive(ctx, s, passport, now())
+	undecided, err := grants.HasLiveGrant(ctx, s, passport, now())
 	if err != nil {
 		return err
 	}
@@ -57,16 +57,16 @@ func Replay(ctx context.Context, s rows.Store, now func() time.Time, passport re
 		a.Blocked = true
 		a.Erasing = true
 		t.PutAccount(passport, a)
-		t.Schedule(rows.DueImmediately, rows.JobErase, string(passport))
+		t.ScheduleJob(rows.DueImmediately, rows.JobErase, string(passport))
 	})
 }
 
 // QueuedErasure is the row of an erased customer whose residual data Cleanup has yet to scan for.
 type QueuedErasure struct {
-	Customer, Period string // as in files.Origin; Period is empty if the store had no such customer
+	Customer, Period string // as in files.NameOwner; Period is empty if the store had no such customer
 	Replayed         bool
 	Time             int64
-	Restored         int64  // the value of rows.Gate.Restored when the erasure was queued
+	Restored         int64  // the value of rows.StoreInfo.Restored when the erasure was queued
 	Run              string // the goal of the cleanup run that handles this erasure
 }
 
@@ -75,7 +75,7 @@ func (w *QueuedErasure) FailClosed() { *w = QueuedErasure{} }
 
 // Enqueue adds an erasure to the cleanup queue with the given key prefix.
 func Enqueue(t *rows.Txn, queue string, w QueuedErasure, now time.Time) {
-	var storeRow rows.Gate
+	var storeRow rows.StoreInfo
 	t.Get(rows.KeyGate, &storeRow)
 	w.Time = now.Unix()
 	w.Restored = storeRow.Restored
@@ -133,7 +133,7 @@ func (e erasure) update(ctx context.Context, fn func(*rows.Txn)) error {
 // receipts. It reports whether it found any.
 func (e erasure) dropBatch(t *rows.Txn) bool {
 	holderKey := string(e.holder) + "/"
-	if batch := rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+holderKey, "", rows.PageSize); len(batch) > 0 {
+	if batch := rows.Scan[rows.RawValue](t, rows.PrefixHolderGrant+holderKey, "", rows.PageSize); len(batch) > 0 {
 		for _, g := range batch {
 			e.stripGrant(t, grant.Name(g.Key))
 		}
@@ -165,7 +165,7 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 func isCompany(t *rows.Txn, id registry.ID) bool {
 	var text string
 	var row rows.Grant
-	first := rows.Scan[rows.Raw](t, rows.PrefixReceipt+string(id)+"/", "", 1)
+	first := rows.Scan[rows.RawValue](t, rows.PrefixReceipt+string(id)+"/", "", 1)
 	if len(first) == 0 || rows.DecodeRow("", first[0].Value, &text) != nil {
 		return false
 	}
@@ -179,14 +179,14 @@ func isCompany(t *rows.Txn, id registry.ID) bool {
 // later.
 func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	var row rows.Grant
-	var signed rows.GrantTexts
+	var signed rows.SignedGrantAndReceipts
 	key := string(name)
 	t.Get(rows.PrefixGrant+key, &row)
 	t.Get(rows.PrefixGrantTexts+key, &signed)
 
 	if row.IsLive() {
 		journal.ApplyEnding(t, journal.GrantEnding{Grant: name}, &row)
-		t.Schedule(rows.DueImmediately, rows.JobReceipt, key) // signs the receipt of the revocation
+		t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, key) // signs the receipt of the revocation
 	}
 
 	t.DeleteBatch(rows.PrefixGrant + key + "/") // the access counts
@@ -196,7 +196,7 @@ func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	row.Deposit.Time = 0
 
 	t.Put(rows.PrefixGrant+key, row)
-	t.Put(rows.PrefixGrantTexts+key, rows.GrantTexts{Ended: signed.Ended})
+	t.Put(rows.PrefixGrantTexts+key, rows.SignedGrantAndReceipts{Ended: signed.Ended})
 	t.Put(rows.PrefixStripped+key, e.now().Add(keepEndings).Unix())
 	t.Delete(rows.PrefixHolderGrant + string(e.holder) + "/" + key)
 }
@@ -210,7 +210,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	Enqueue(t, rows.PrefixErasedRows, waiting, e.now())
 	Enqueue(t, rows.PrefixErasedFiles, waiting, e.now())
 
-	for _, remains := range t.LeftoversOf(e.holder) {
+	for _, remains := range t.LeftoverFoldersOf(e.holder) {
 		if remains.Value == rows.LeftByMove { // by now the folder is deleted, or tracked by a claim
 			t.DeleteLeftovers(e.holder, remains.Key)
 		}
@@ -237,7 +237,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 // rewindIntegrityCheck resets the saved position of the integrity check if the position has this prefix. The position is a row
 // key, and so could identify the erased customer. The check restarts at the first row of the same type.
 func rewindIntegrityCheck(t *rows.Txn, prefix string) {
-	if at := (rows.IntegrityCheck{}); t.Get(rows.KeyIntegrityCheck, &at) && strings.HasPrefix(at.After, prefix) {
+	if at := (rows.IntegrityCheckProgress{}); t.Get(rows.KeyIntegrityCheck, &at) && strings.HasPrefix(at.After, prefix) {
 		at.After = prefix[:2] // the row type, such as "f/"
 		t.Put(rows.KeyIntegrityCheck, at)
 	}

@@ -24,7 +24,7 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 		err := er.Store.Update(ctx, passport, func(t *rows.Txn) error {
 			inUse = t.UpstreamFolderInUse(folder)
 			if inUse && !t.Account(passport).Erasing { // a 0.21.0 gate has assigned the folder to another customer
-				journal.ReleaseFolder(t, passport, folder, er.Now())
+				journal.ReleaseFolderClaim(t, passport, folder, er.Now())
 			}
 			return nil
 		})
@@ -39,19 +39,19 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 }
 
 // deleteFolder deletes p's folder at the upstream. If the folder may belong to another customer, it reserves the folder instead,
-// and UpstreamFolders.CheckErased then asks the provider to decide.
+// and UpstreamFolders.CheckFilesErased then asks the provider to decide.
 func (er *Eraser) deleteFolder(ctx context.Context, deleter *files.Deleter, p rows.Folder) error {
-	if !deleter.AtUpstream() {
+	if !deleter.UsesUpstream() {
 		return nil
 	}
 
 	var keep bool
 	err := er.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		folder := t.UpstreamFolder(p.Path)
-		c := t.ClaimOn(p.Holder, folder)
-		createdForHolder := files.Origin{Provider: er.Provider.ID, Customer: c.Customer}.Matches(path.Base(folder))
+		c := t.ClaimOnFolder(p.Holder, folder)
+		createdForHolder := files.NameOwner{Provider: er.Provider.ID, Customer: c.Customer}.Matches(path.Base(folder))
 		_, hasRival := t.ConflictingClaim(p.Holder, folder)
-		keep = hasRival || !createdForHolder && files.IsOwnerInDoubt(t, c, p.Created)
+		keep = hasRival || !createdForHolder && files.IsFolderOwnerUncertain(t, c, p.Created)
 
 		passedOn := hasRival && c.State == rows.ClaimReleased // the journal shows that the folder has a new owner
 		if keep && !passedOn && c.Name == "" {

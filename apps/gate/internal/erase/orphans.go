@@ -13,17 +13,17 @@ import (
 // This file holds the stages of Cleanup that scan the file storage.
 
 // origins returns a set that matches the blob and folder names generated for the customers in batch.
-func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.OriginSet, error) {
-	var storeRow rows.Gate
+func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.NameOwnerSet, error) {
+	var storeRow rows.StoreInfo
 	_, err := c.Store.Read(ctx, rows.KeyGate, &storeRow)
 
-	set := files.NewOriginSet(c.Provider)
+	set := files.NewNameOwnerSet(c.Provider)
 	for _, w := range batch {
 		// After lost writes, the store may not know that the customer has joined again. Their newer files then look like orphans,
 		// but must be kept.
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
-		case w.Customer == "", w.Replayed && c.Deleter.AtUpstream(): // a replay never contacts an upstream
+		case w.Customer == "", w.Replayed && c.Deleter.UsesUpstream(): // a replay never contacts an upstream
 		case lostWrites && w.Period == "":
 			c.Log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again",
 				"customer", w.Customer)
@@ -62,7 +62,7 @@ func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after str
 // name can match by chance.
 func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.StepFunc) error {
 	var names, keys []string
-	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.Raw) error {
+	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.RawValue) error {
 		names = append(names, name)
 		keys = append(keys, rows.PrefixSuspect+name)
 		return nil
@@ -71,7 +71,7 @@ func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _
 		return err
 	}
 
-	orphans, err := c.Orphans.Among(ctx, names)
+	orphans, err := c.Orphans.FindAmong(ctx, names)
 	if err != nil {
 		return err
 	}

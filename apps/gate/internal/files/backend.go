@@ -23,23 +23,23 @@ import (
 // one. A target is a file or a subfolder within a customer's folder.
 type Backend interface {
 	// Read serves a GET or HEAD request.
-	Read(w http.ResponseWriter, r *http.Request, at rows.Target) error
+	Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error
 	// list returns a page of a folder's listing, in the gate's format.
-	list(ctx context.Context, at rows.Target, q listQuery) (vault.Listing, error)
+	list(ctx context.Context, at rows.FileLocation, q listQuery) (vault.Listing, error)
 	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
 	// that ignores case. For a target that does not exist, either result is allowed.
-	hasExactName(ctx context.Context, at rows.Target) (bool, error)
+	hasExactName(ctx context.Context, at rows.FileLocation) (bool, error)
 	// Write serves a holder's PUT or DELETE of a file. body is nil for a DELETE.
-	Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error
+	Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) error
 	// add stores a new file, and keeps it only if done.commit succeeds.
-	add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error
+	add(ctx context.Context, at rows.FileLocation, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
-	remove(ctx context.Context, at rows.Target) error
-	// ClearFolder disposes of a folder's files after the folder was deleted, other than by a move. It returns ErrMayRemain if it
+	remove(ctx context.Context, at rows.FileLocation) error
+	// ClearFolder disposes of a folder's files after the folder was deleted, other than by a move. It returns ErrFilesMayRemain if it
 	// cannot confirm that the files are gone.
 	ClearFolder(ctx context.Context, p rows.Folder) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
-	has(ctx context.Context, at rows.Target) (bool, error)
+	has(ctx context.Context, at rows.FileLocation) (bool, error)
 	// isEmpty reports whether a customer's folder has no files.
 	isEmpty(ctx context.Context, p rows.Folder) (bool, error)
 }
@@ -76,7 +76,7 @@ func parseListQuery(r *http.Request) (q listQuery, err error) {
 }
 
 // serveListing responds to a request for a folder with a listing in the gate's own format.
-func serveListing(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target) error {
+func serveListing(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation) error {
 	q, err := parseListQuery(r)
 	if err != nil {
 		return err

@@ -59,7 +59,7 @@ func givenTime(h http.Header) (*int64, error) {
 	return new(given.Unix()), nil
 }
 
-func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
+func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error {
 	if at.IsFolder() {
 		return serveListing(w, r, s, at)
 	}
@@ -88,9 +88,9 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Targe
 }
 
 // Serve sends a file. If the error is a damage.Kind, it has not written to w.
-func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.Target, f rows.File) error {
+func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.FileLocation, f rows.File) error {
 	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
-	if f.Size > damage.MaxPreverifiedSize {
+	if f.Size > damage.MaxSizeVerifiedBeforeSend {
 		var m damage.Row
 		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.Route(), &m); err != nil {
 			return err
@@ -123,7 +123,7 @@ func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.Targ
 }
 
 // list scans only the rows in the range of the query's prefix, so its cost does not grow with the folder.
-func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
+func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuery) (l vault.Listing, _ error) {
 	after := q.after
 	end := ""
 	maxItems := cmp.Or(q.limit, rows.PageSize)
@@ -136,7 +136,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 	}
 
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
-		anyDamaged := len(rows.Scan[rows.Raw](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
+		anyDamaged := len(rows.Scan[rows.RawValue](t, rows.PrefixDamage+rows.PrefixFile+at.Route(), "", 1)) > 0
 		for len(l.Items) < maxItems {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // skips the contents of that subfolder
@@ -169,9 +169,9 @@ func (s *BlobBackend) list(ctx context.Context, at rows.Target, q listQuery) (l 
 	return l, err
 }
 
-func (*BlobBackend) hasExactName(context.Context, rows.Target) (bool, error) { return true, nil }
+func (*BlobBackend) hasExactName(context.Context, rows.FileLocation) (bool, error) { return true, nil }
 
-func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) error {
+func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) error {
 	status := http.StatusNoContent
 	check := func(old *rows.File) error {
 		status = http.StatusNoContent
@@ -242,7 +242,7 @@ func listsTag(h http.Header, name string, tags ...string) bool {
 	return false
 }
 
-func (s *BlobBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
+func (s *BlobBackend) add(ctx context.Context, at rows.FileLocation, body *uploads.Upload, done *completion) error {
 	isNew := func(old *rows.File) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
 	_, err := s.put(ctx, at, body, nil, isNew, done)
 	return err
@@ -252,7 +252,7 @@ func (s *BlobBackend) add(ctx context.Context, at rows.Target, body *uploads.Upl
 // crash leaves nothing behind.
 //
 // given is the modification time that the holder set, or nil. check is the precondition. done may be nil.
-func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload, given *int64, check func(old *rows.File) error,
+func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploads.Upload, given *int64, check func(old *rows.File) error,
 	done *completion) (rows.File, error) {
 	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}
 	began := s.Now()
@@ -265,8 +265,8 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 		if err != nil {
 			return err
 		}
-		f.Blob = OriginFor(t, s.Provider, at.Holder).NewName()
-		cleanupJob = t.Schedule(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
+		f.Blob = NameOwnerFor(t, s.Provider, at.Holder).NewName()
+		cleanupJob = t.ScheduleJob(began.Add(24*time.Hour), rows.JobDeleteBlob, f.Blob)
 		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.LimitSize(room, errOverQuota)
 	})
@@ -298,7 +298,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 		}
 
 		t.Delete(cleanupJob)
-		s.Trash.Replace(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
+		s.Trash.ReplaceFile(t, at, &f, rows.Usage{Files: 1, Bytes: f.Size})
 		if done != nil {
 			return done.commit(t)
 		}
@@ -316,7 +316,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.Target, body *uploads.Upl
 // explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the new
 // error says when that space will be free. Since the upload's size is unknown, it assumes the largest size that the quota could
 // allow.
-func (s *BlobBackend) explainFull(ctx context.Context, at rows.Target, body *uploads.Upload) {
+func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, body *uploads.Upload) {
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
 		return q.CheckGrowth(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
@@ -327,7 +327,7 @@ func (s *BlobBackend) explainFull(ctx context.Context, at rows.Target, body *upl
 }
 
 // quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
-func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accounts.Quota) {
+func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.FileLocation) (rows.Account, accounts.Quota) {
 	a := t.Account(at.Holder)
 	if old := t.File(at); old != nil {
 		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size})
@@ -336,7 +336,7 @@ func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.Target) (rows.Account, accou
 }
 
 // admit checks that f may be stored at the target. It returns the largest size that the quota allows.
-func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
+func (s *BlobBackend) admit(t *rows.Txn, at rows.FileLocation, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
 	if err := t.CheckWritable(at); err != nil {
 		return 0, err
 	}
@@ -354,7 +354,7 @@ func (s *BlobBackend) admit(t *rows.Txn, at rows.Target, f rows.File, check func
 	return room, q.CheckGrowth(t, a, rows.Usage{Files: 1, Bytes: f.Size})
 }
 
-func (s *BlobBackend) delete(ctx context.Context, at rows.Target, check func(old *rows.File) error) error {
+func (s *BlobBackend) delete(ctx context.Context, at rows.FileLocation, check func(old *rows.File) error) error {
 	return s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		old := t.File(at)
 		if old == nil {
@@ -367,16 +367,16 @@ func (s *BlobBackend) delete(ctx context.Context, at rows.Target, check func(old
 			return err
 		}
 
-		s.Trash.Replace(t, at, nil, rows.Usage{}) // no new version, and no added usage
+		s.Trash.ReplaceFile(t, at, nil, rows.Usage{}) // no new version, and no added usage
 		return nil
 	})
 }
 
-func (s *BlobBackend) remove(ctx context.Context, at rows.Target) error {
+func (s *BlobBackend) remove(ctx context.Context, at rows.FileLocation) error {
 	return s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Move the live version to the trash, and then drop all of the file's versions from there.
 		if t.File(at) != nil {
-			s.Trash.Replace(t, at, nil, rows.Usage{})
+			s.Trash.ReplaceFile(t, at, nil, rows.Usage{})
 		}
 
 		prefix := rows.PrefixTrash + string(at.Holder) + "/"

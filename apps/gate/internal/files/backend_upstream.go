@@ -33,7 +33,7 @@ const (
 
 // toUpstream translates a target's path to the path at the upstream. The two differ only if the provider has assigned the
 // customer an existing upstream folder whose name is not a valid path, such as anna@example.org.
-func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows.Target, err error) {
+func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.FileLocation) (_ rows.FileLocation, err error) {
 	if strings.HasPrefix(at.Path, rows.MappedPathPrefix) {
 		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.UpstreamFolder(at.Path) })
 	}
@@ -41,7 +41,7 @@ func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.Target) (_ rows
 }
 
 // listAll lists a folder. It trusts an empty listing only if the upstream has not lost its disk.
-func (p UpstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstream.Item, error) {
+func (p UpstreamBackend) listAll(ctx context.Context, at rows.FileLocation) ([]upstream.Item, error) {
 	remote, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (p UpstreamBackend) listAll(ctx context.Context, at rows.Target) ([]upstrea
 }
 
 // toUpstreamForWrite is like toUpstream, but first checks that the upstream has not lost its disk.
-func (p UpstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.Target) (rows.Target, error) {
+func (p UpstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.FileLocation) (rows.FileLocation, error) {
 	if err := p.verify(ctx); err != nil {
 		return at, err
 	}
@@ -68,7 +68,7 @@ func (p UpstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.Target)
 }
 
 // delete deletes a file. check is the precondition, and may be nil.
-func (p UpstreamBackend) delete(ctx context.Context, at rows.Target, check func(*upstream.File) error) error {
+func (p UpstreamBackend) delete(ctx context.Context, at rows.FileLocation, check func(*upstream.File) error) error {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (p UpstreamBackend) delete(ctx context.Context, at rows.Target, check func(
 
 // forward proxies a request to the upstream. The proxy panics with http.ErrAbortHandler if the transfer is interrupted, and
 // forward turns that panic into an error. A part of the response may have been sent by then.
-func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows.Target) (err error) {
+func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows.FileLocation) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
 			err = wrapUpstreamError(errors.New("the transfer was interrupted"))
@@ -124,7 +124,7 @@ func (c *checkedAbsence) WriteHeader(status int) {
 
 // Read proxies requests for files, and for listings in one of the upstream's formats, such as Turtle. It serves all other
 // listings in the gate's own format.
-func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Target) error {
+func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
 	if !at.IsFolder() || !acceptsJSON {
@@ -133,9 +133,9 @@ func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.Ta
 	return serveListing(w, r, p, at)
 }
 
-func (p UpstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) (l vault.Listing, _ error) {
+func (p UpstreamBackend) list(ctx context.Context, at rows.FileLocation, q listQuery) (l vault.Listing, _ error) {
 	items, err := p.listAll(ctx, at)
-	if errors.Is(err, upstream.ErrLostFolder) { // keep other subfolders readable, but flag the listing as incomplete
+	if errors.Is(err, upstream.ErrListedFolderMissing) { // keep other subfolders readable, but flag the listing as incomplete
 		return vault.Listing{Omitted: 1}, nil
 	}
 	if err != nil {
@@ -162,7 +162,7 @@ func (p UpstreamBackend) list(ctx context.Context, at rows.Target, q listQuery) 
 	return l, nil
 }
 
-func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.Target) (bool, error) {
+func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.FileLocation) (bool, error) {
 	at, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return false, err
@@ -175,7 +175,7 @@ func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.Target) (bool
 	return found, wrapUpstreamError(err)
 }
 
-func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.Target, body *uploads.Upload) (err error) {
+func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) (err error) {
 	var f upstream.File
 	var created bool
 	if body == nil {
@@ -225,7 +225,7 @@ func conditions(h http.Header) func(*upstream.File) error {
 }
 
 // put uploads a file to the upstream, and records its revision.
-func (p UpstreamBackend) put(ctx context.Context, at rows.Target, body *uploads.Upload,
+func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *uploads.Upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
@@ -260,7 +260,7 @@ func (a deadlineLifter) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (p UpstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.Upload, done *completion) error {
+func (p UpstreamBackend) add(ctx context.Context, at rows.FileLocation, body *uploads.Upload, done *completion) error {
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
@@ -276,7 +276,7 @@ func (p UpstreamBackend) add(ctx context.Context, at rows.Target, body *uploads.
 	return err
 }
 
-func (p UpstreamBackend) remove(ctx context.Context, at rows.Target) error {
+func (p UpstreamBackend) remove(ctx context.Context, at rows.FileLocation) error {
 	if err := p.delete(ctx, at, nil); err != nil {
 		return err
 	}
@@ -285,7 +285,7 @@ func (p UpstreamBackend) remove(ctx context.Context, at rows.Target) error {
 
 func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) error {
 	path := folder.Path
-	at, err := p.toUpstreamForWrite(ctx, rows.Target{Path: path})
+	at, err := p.toUpstreamForWrite(ctx, rows.FileLocation{Path: path})
 	if err != nil {
 		return err
 	}
@@ -313,13 +313,13 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 		return wrapUpstreamError(fmt.Errorf("delete the upstream's folder for %s: %w", path, err))
 	}
 	return p.Store.Update(ctx, folder.Holder, func(t *rows.Txn) error {
-		journal.ReleaseFolder(t, folder.Holder, at.Path, p.Now())
+		journal.ReleaseFolderClaim(t, folder.Holder, at.Path, p.Now())
 		return nil
 	})
 }
 
 func (p UpstreamBackend) isEmpty(ctx context.Context, at rows.Folder) (bool, error) {
-	items, err := p.listAll(ctx, rows.Target{Holder: at.Holder, Path: at.Path})
+	items, err := p.listAll(ctx, rows.FileLocation{Holder: at.Holder, Path: at.Path})
 	if errors.Is(err, errors.ErrUnsupported) { // without a listing, assume that files may exist
 		return false, nil
 	}

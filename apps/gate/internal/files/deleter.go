@@ -33,13 +33,13 @@ func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *
 // refused.
 func (d *Deleter) CheckAllowed(ctx context.Context) error { return d.mayDelete(ctx) }
 
-// AtUpstream reports whether the files are at an upstream, and not in blobs.
-func (d *Deleter) AtUpstream() bool { return d.blobs == nil }
+// UsesUpstream reports whether the files are at an upstream, and not in blobs.
+func (d *Deleter) UsesUpstream() bool { return d.blobs == nil }
 
 // ForOperatorRequest returns the deleter for an erasure that the operator has just requested. At an upstream, this deleter skips
 // the check, and so deletes even on a copy of the gate. Background jobs must not call ForOperatorRequest.
 func (d *Deleter) ForOperatorRequest() *Deleter {
-	if !d.AtUpstream() {
+	if !d.UsesUpstream() {
 		return d
 	}
 	return NewDeleter(func(context.Context) error { return nil }, nil, d.upstream, d.backend)
@@ -60,7 +60,7 @@ func (d *Deleter) ifAllowed(ctx context.Context, deletion func() error) error {
 
 // DeleteBlob deletes a blob that no row refers to.
 func (d *Deleter) DeleteBlob(ctx context.Context, name string) error {
-	if d.AtUpstream() || storage.CheckName(name) != nil { // an invalid name comes from a damaged row
+	if d.UsesUpstream() || storage.CheckBlobName(name) != nil { // an invalid name comes from a damaged row
 		return nil
 	}
 	return d.ifAllowed(ctx, func() error { return d.blobs.Delete(ctx, name) })
@@ -69,7 +69,7 @@ func (d *Deleter) DeleteBlob(ctx context.Context, name string) error {
 // DeleteOrphan deletes a blob or an upstream folder that Orphans has found.
 func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 	return d.ifAllowed(ctx, func() error {
-		if d.AtUpstream() {
+		if d.UsesUpstream() {
 			return wrapUpstreamError(d.upstream.RemoveAll(ctx, name))
 		}
 		return d.blobs.Delete(ctx, name)
@@ -77,14 +77,14 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 }
 
 // DeleteFolder deletes a customer's folder from the upstream. It does nothing for blobs, each of which has its own deletion job.
-// It ignores ErrMayRemain, because a retry would not help, and UpstreamFolders.CheckErased reports such folders.
+// It ignores ErrFilesMayRemain, because a retry would not help, and UpstreamFolders.CheckFilesErased reports such folders.
 func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Folder) error {
-	if !d.AtUpstream() {
+	if !d.UsesUpstream() {
 		return nil
 	}
 
 	err := d.ifAllowed(ctx, func() error { return d.backend.ClearFolder(ctx, p) })
-	if errors.Is(err, ErrMayRemain) {
+	if errors.Is(err, ErrFilesMayRemain) {
 		return nil
 	}
 	return err
@@ -93,7 +93,7 @@ func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Folder) error {
 // CheckEmpty reports whether a folder has no files. At an upstream it needs permission to delete, because listing the folder also
 // deletes old scratch files.
 func (d *Deleter) CheckEmpty(ctx context.Context, p rows.Folder) (empty bool, _ error) {
-	if !d.AtUpstream() {
+	if !d.UsesUpstream() {
 		return d.backend.isEmpty(ctx, p)
 	}
 

@@ -18,9 +18,9 @@ import (
 // A holder has one folder for each strand. A route is the folder's path, a slash and a file's name. A target is a route that has
 // been split into these parts, together with the holder.
 
-// Set implements the file operations that are the same for both backends: locating a file, appending a file under a grant, and
+// Service implements the file operations that are the same for both backends: locating a file, appending a file under a grant, and
 // removing a file for the provider.
-type Set struct {
+type Service struct {
 	Store   rows.Store
 	Backend Backend
 	Access  *grants.Checker
@@ -32,23 +32,23 @@ type Set struct {
 type AppendLimits struct{ Files, Bytes int64 }
 
 // Locate returns the file or subfolder that a route names in one of the holder's own folders.
-func (fs *Set) Locate(ctx context.Context, holder registry.ID, route string) (at rows.Target, _ error) {
+func (fs *Service) Locate(ctx context.Context, holder registry.ID, route string) (at rows.FileLocation, _ error) {
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
 		for path := range rows.PathPrefixes(route) {
 			if _, ok := t.FolderOf(holder, path); ok {
-				at, err = rows.TargetOf(holder, path, route)
+				at, err = rows.LocateFile(holder, path, route)
 				return err
 			}
 		}
-		return rows.ErrNotYours
+		return rows.ErrNotYourFolder
 	})
 	return at, err
 }
 
 // Append stores a company's upload as a new file, and generates the name if name is empty. The grant is checked again in the same
 // transaction that writes the receipt, under the holder's lock.
-func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
-	body *uploads.Upload) (at rows.Target, receipt string, _ error) {
+func (fs *Service) Append(ctx context.Context, a *grants.Access, name string,
+	body *uploads.Upload) (at rows.FileLocation, receipt string, _ error) {
 	limits := fs.Limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
 		limits.Files, limits.Bytes)
@@ -58,12 +58,12 @@ func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
 	if err := body.LimitSize(limits.Bytes-a.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.Watch(fs.Access.TransferChecks(ctx, a)) // aborts the upload if the grant ends
+	body.Watch(fs.Access.ChecksDuringTransfer(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
 		name = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.Extension()
 	}
-	at = rows.Target{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
+	at = rows.FileLocation{Holder: a.Row.Content.Iss, Path: a.Facts.Path, Name: name}
 	if err := fs.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) }); err != nil {
 		return at, "", err
 	}
@@ -83,14 +83,14 @@ func (fs *Set) Append(ctx context.Context, a *grants.Access, name string,
 }
 
 // addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
-func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Target, body *uploads.Upload,
+func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows.FileLocation, body *uploads.Upload,
 	usedUp error) (receipt string, _ error) {
 	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}
 	var presigned *grant.Receipt
 	var signErr error
 	prepare := func() {
 		content.S256 = body.Digest()
-		presigned, signErr = fs.Access.Presign(a, content)
+		presigned, signErr = fs.Access.PresignReceipt(a, content)
 	}
 
 	commit := func(t *rows.Txn) error {
@@ -121,14 +121,14 @@ func (fs *Set) addWithReceipt(ctx context.Context, a *grants.Access, at rows.Tar
 }
 
 // Remove permanently removes the file at a route, whichever holder owns it.
-func (fs *Set) Remove(ctx context.Context, route string) error {
-	var at rows.Target
+func (fs *Service) Remove(ctx context.Context, route string) error {
+	var at rows.FileLocation
 	route = strings.TrimPrefix(route, "/")
 
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
 		for path := range rows.PathPrefixes(route) {
 			if p := (rows.Folder{}); t.Get(rows.PrefixStrandFolder+path, &p) {
-				at, err = rows.TargetOf(p.Holder, path, route)
+				at, err = rows.LocateFile(p.Holder, path, route)
 				return err
 			}
 		}

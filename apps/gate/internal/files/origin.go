@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Origin identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The origin is encoded
+// NameOwner identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The origin is encoded
 // in the object's name, so that erasing a customer finds their objects even if the store has lost the rows that refer to them. A
 // name has 26 characters:
 //
@@ -19,7 +19,7 @@ import (
 //
 // A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so two
 // names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
-type Origin struct {
+type NameOwner struct {
 	Provider registry.ID
 	Customer string // a hash of the passport (rows.PassportAlias); empty matches any
 	Period   string // a hash of the passport and the time of joining; empty matches any
@@ -36,21 +36,21 @@ const (
 
 var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
-// OriginFor returns the origin for a holder's new blobs and folders.
-func OriginFor(t *rows.Txn, provider, holder registry.ID) Origin {
-	return Origin{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
+// NameOwnerFor returns the origin for a holder's new blobs and folders.
+func NameOwnerFor(t *rows.Txn, provider, holder registry.ID) NameOwner {
+	return NameOwner{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
 }
 
 // NewName returns a new random name with this origin. All fields of o must be set.
-func (o Origin) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
+func (o NameOwner) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
 
 // Matches reports whether a name has this origin.
-func (o Origin) Matches(name string) bool {
-	return storage.CheckName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
+func (o NameOwner) Matches(name string) bool {
+	return storage.CheckBlobName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
 }
 
 // extend appends the hash of each field to the random characters in name, and stops at the first empty field.
-func (o Origin) extend(name string) string {
+func (o NameOwner) extend(name string) string {
 	parts := []struct {
 		text  string
 		chars int
@@ -66,27 +66,27 @@ func (o Origin) extend(name string) string {
 	return name
 }
 
-// OriginSet matches names against many origins of one provider.
-type OriginSet struct {
+// NameOwnerSet matches names against many origins of one provider.
+type NameOwnerSet struct {
 	provider registry.ID
 	periods  map[string][]string // by customer
 }
 
-func NewOriginSet(provider registry.ID) OriginSet {
-	return OriginSet{provider: provider, periods: map[string][]string{}}
+func NewNameOwnerSet(provider registry.ID) NameOwnerSet {
+	return NameOwnerSet{provider: provider, periods: map[string][]string{}}
 }
 
-func (s OriginSet) Empty() bool { return len(s.periods) == 0 }
+func (s NameOwnerSet) Empty() bool { return len(s.periods) == 0 }
 
 // Add adds an origin, given as in Origin.Customer and Origin.Period. An empty period matches any.
-func (s OriginSet) Add(customer, period string) {
+func (s NameOwnerSet) Add(customer, period string) {
 	s.periods[customer] = append(s.periods[customer], period)
 }
 
 // Matches reports whether a name has one of the origins. Each name has its own salt, so this costs one hash per customer, and the
 // loop therefore avoids allocations.
-func (s OriginSet) Matches(name string) bool {
-	if !(Origin{Provider: s.provider}).Matches(name) {
+func (s NameOwnerSet) Matches(name string) bool {
+	if !(NameOwner{Provider: s.provider}).Matches(name) {
 		return false
 	}
 
@@ -103,7 +103,7 @@ func (s OriginSet) Matches(name string) bool {
 		}
 
 		for _, period := range periods {
-			if (Origin{s.provider, customer, period}).Matches(name) {
+			if (NameOwner{s.provider, customer, period}).Matches(name) {
 				return true
 			}
 		}

@@ -29,8 +29,8 @@ type Orphan struct {
 	Traceable bool `json:"traceable"`
 }
 
-// Orphans finds stored blobs and upstream folders that no row refers to.
-type Orphans struct {
+// OrphanFinder finds stored blobs and upstream folders that no row refers to.
+type OrphanFinder struct {
 	Store    rows.Store
 	Blobs    storage.Blobs // nil with an upstream
 	Upstream UpstreamFolders
@@ -39,7 +39,7 @@ type Orphans struct {
 
 // List calls fn for every blob, or for every customer's folder at the upstream, orphaned or not. The error is
 // errors.ErrUnsupported if the upstream cannot list the folders. position resumes a listing, as in storage.Blobs.
-func (o *Orphans) List(ctx context.Context, position string, fn func(name, position string) error) error {
+func (o *OrphanFinder) List(ctx context.Context, position string, fn func(name, position string) error) error {
 	if o.Blobs != nil {
 		return o.Blobs.ListFrom(ctx, position, fn)
 	}
@@ -56,7 +56,7 @@ func (o *Orphans) List(ctx context.Context, position string, fn func(name, posit
 	}
 
 	for _, item := range items {
-		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
+		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckBlobName(name) == nil {
 			if err := fn(rows.GeneratedPathPrefix+"/"+name, ""); err != nil {
 				return err
 			}
@@ -66,7 +66,7 @@ func (o *Orphans) List(ctx context.Context, position string, fn func(name, posit
 }
 
 // eachReference calls fn with the name of every blob or folder that a row refers to.
-func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error {
+func (o *OrphanFinder) eachReference(ctx context.Context, fn func(name string)) error {
 	add := func(key string, value []byte) bool {
 		name := path.Base(key) // a job's subject, such as the blob of a running upload
 		if v, ok := damage.DecodeFileVersion(key, value); ok {
@@ -74,7 +74,7 @@ func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error
 		} else if rest, ok := strings.CutPrefix(key, rows.PrefixStrandFolder+rows.GeneratedPathPrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")
 		} else if strings.HasPrefix(key, rows.PrefixLeftovers) {
-			var cause rows.Leftovers
+			var cause rows.LeftoverReason
 			if rows.DecodeRow(key, value, &cause) == nil && cause == rows.FailedDeletion {
 				return true // leave it an orphan, so that its deletion is retried
 			}
@@ -95,7 +95,7 @@ func (o *Orphans) eachReference(ctx context.Context, fn func(name string)) error
 
 // referenced returns a function that reports whether any row refers to a blob or folder. To save memory it keeps only
 // a 64-bit hash per row. A collision merely hides an orphan.
-func (o *Orphans) referenced(ctx context.Context) (func(name string) bool, error) {
+func (o *OrphanFinder) referenced(ctx context.Context) (func(name string) bool, error) {
 	var hashes []uint64
 	seed := maphash.MakeSeed()
 	err := o.eachReference(ctx, func(name string) { hashes = append(hashes, maphash.String(seed, name)) })
@@ -108,7 +108,7 @@ func (o *Orphans) referenced(ctx context.Context) (func(name string) bool, error
 }
 
 // Find returns the orphans among the names for which include returns true.
-func (o *Orphans) Find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
+func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
 	var names []string
 	err := o.List(ctx, "", func(name, _ string) error {
 		if include(path.Base(name)) {
@@ -119,12 +119,12 @@ func (o *Orphans) Find(ctx context.Context, include func(name string) bool) ([]O
 	if err != nil {
 		return nil, err
 	}
-	return o.Among(ctx, names)
+	return o.FindAmong(ctx, names)
 }
 
-// Among returns the given names that are orphans, sorted. The names must come from a listing made before the call. A row is
+// FindAmong returns the given names that are orphans, sorted. The names must come from a listing made before the call. A row is
 // written before its blob or folder, so a new upload is then never mistaken for an orphan.
-func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ error) {
+func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (found []Orphan, _ error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -138,13 +138,13 @@ func (o *Orphans) Among(ctx context.Context, names []string) (found []Orphan, _ 
 	}
 
 	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
-		found = append(found, Orphan{name, Origin{Provider: o.Provider}.Matches(path.Base(name))})
+		found = append(found, Orphan{name, NameOwner{Provider: o.Provider}.Matches(path.Base(name))})
 	}
 	return found, nil
 }
 
 // FindByPassport returns the orphans of a passport, or all orphans if passport is empty.
-func (o *Orphans) FindByPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+func (o *OrphanFinder) FindByPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	if passport != "" {
 		return o.ofPassport(ctx, passport)
 	}
@@ -158,8 +158,8 @@ func (o *Orphans) FindByPassport(ctx context.Context, passport registry.ID) ([]O
 }
 
 // ofPassport returns the orphans whose names have the passport's Origin, plus the unused folders that a claim reserves for it.
-func (o *Orphans) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	found, err := o.Find(ctx, Origin{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
+func (o *OrphanFinder) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+	found, err := o.Find(ctx, NameOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
 	if err != nil {
 		return nil, err
 	}
@@ -182,8 +182,8 @@ func (o *Orphans) ofPassport(ctx context.Context, passport registry.ID) ([]Orpha
 // SmallStoreLimit is the number of rows, and of blobs, below which a full scan takes no noticeable time.
 const SmallStoreLimit = 2 * rows.PageSize
 
-// IsSmall reports whether the store and the file storage both have fewer than SmallStoreLimit entries.
-func (o *Orphans) IsSmall(ctx context.Context) (bool, error) {
+// IsStoreSmall reports whether the store and the file storage both have fewer than SmallStoreLimit entries.
+func (o *OrphanFinder) IsStoreSmall(ctx context.Context) (bool, error) {
 	count := 0
 	next := func() error {
 		count++
@@ -193,7 +193,7 @@ func (o *Orphans) IsSmall(ctx context.Context) (bool, error) {
 		return nil
 	}
 
-	err := rows.Each(ctx, o.Store, "", func(string, rows.Raw) error { return next() })
+	err := rows.Each(ctx, o.Store, "", func(string, rows.RawValue) error { return next() })
 	if o.Blobs != nil && err == nil {
 		count = 0
 		err = o.Blobs.ListFrom(ctx, "", func(string, string) error { return next() })

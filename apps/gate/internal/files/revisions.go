@@ -26,8 +26,8 @@ type revisionRow struct {
 	Validator string // see validatorOf
 }
 
-func revisionKey(at rows.Target) string {
-	return rows.PrefixRevision + at.Path + " " + rows.Alias(at.Path, at.Name)
+func revisionKey(at rows.FileLocation) string {
+	return rows.PrefixRevision + at.Path + " " + rows.HashedAlias(at.Path, at.Name)
 }
 
 // validatorOf returns a hash that identifies the state of an upstream's file, and so changes when anybody writes the file.
@@ -40,18 +40,18 @@ func validatorOf(t *rows.Txn, f upstream.File) string {
 		return ""
 	}
 
-	var storeRow rows.Gate
-	var lostWrites rows.Raw
+	var storeRow rows.StoreInfo
+	var lostWrites rows.RawValue
 	t.Get(rows.KeyGate, &storeRow)
 	t.Get(rows.KeyRollbacks, &lostWrites)
 	tag := strings.TrimPrefix(f.ETag, "W/") // Apache marks an ETag as weak for a second after the write
-	return rows.Alias(storeRow.StoreID(), string(lostWrites), tag,
+	return rows.HashedAlias(storeRow.StoreID(), string(lostWrites), tag,
 		strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
 // recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
 // begins a new one.
-func recordRevision(ctx context.Context, s rows.Store, at rows.Target, replaced, written upstream.File, sum []byte) {
+func recordRevision(ctx context.Context, s rows.Store, at rows.FileLocation, replaced, written upstream.File, sum []byte) {
 	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Leave no row behind if the file's folder was deleted meanwhile, or its holder is being erased.
 		if _, live := t.FolderOf(at.Holder, at.Path); !live || t.Account(at.Holder).Erasing {
@@ -69,12 +69,12 @@ func recordRevision(ctx context.Context, s rows.Store, at rows.Target, replaced,
 	})
 }
 
-func dropRevision(ctx context.Context, s rows.Store, at rows.Target) {
+func dropRevision(ctx context.Context, s rows.Store, at rows.FileLocation) {
 	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error { t.Delete(revisionKey(at)); return nil })
 }
 
 // SetRevisionHeader sets the revision header of a response, if the file has a revision.
-func SetRevisionHeader(ctx context.Context, s rows.Store, at rows.Target, h http.Header) {
+func SetRevisionHeader(ctx context.Context, s rows.Store, at rows.FileLocation, h http.Header) {
 	var last revisionRow
 	if found, _ := s.Read(ctx, revisionKey(at), &last); found {
 		h.Set(vault.HeaderRevision, last.Revision.String())

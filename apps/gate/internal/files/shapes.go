@@ -18,9 +18,9 @@ import (
 // purchase/current.ndjson. The gate therefore filters by name, and never reads content. Permission.Shows reports whether a grant
 // covers a name.
 
-// ReadFiltered serves a GET or HEAD under a grant that is limited to certain shapes (record types). A file that p does not cover
+// ServeFilteredByShape serves a GET or HEAD under a grant that is limited to certain shapes (record types). A file that p does not cover
 // appears not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
-func ReadFiltered(w http.ResponseWriter, r *http.Request, backend Backend, at rows.Target, p grant.Permission) error {
+func ServeFilteredByShape(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation, p grant.Permission) error {
 	ctx := r.Context()
 	if !at.IsFolder() {
 		if !p.Shows(at.Name) {
@@ -55,7 +55,7 @@ func ReadFiltered(w http.ResponseWriter, r *http.Request, backend Backend, at ro
 }
 
 // listShapeFolder lists the files in a shape's folder that p covers.
-func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p grant.Permission,
+func listShapeFolder(ctx context.Context, backend Backend, at rows.FileLocation, p grant.Permission,
 	q listQuery) (vault.Listing, error) {
 	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.Name, "/")) {
 		return vault.Listing{}, nil
@@ -74,7 +74,7 @@ func listShapeFolder(ctx context.Context, backend Backend, at rows.Target, p gra
 
 // listShapes lists the top level of a strand's folder. It includes a shape's subfolder only if p covers a file in it. Otherwise
 // the listing would reveal that there are records from earlier months.
-func listShapes(ctx context.Context, backend Backend, at rows.Target, p grant.Permission,
+func listShapes(ctx context.Context, backend Backend, at rows.FileLocation, p grant.Permission,
 	q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
 		at.Name = shape + "/"

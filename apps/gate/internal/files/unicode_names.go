@@ -22,7 +22,7 @@ import (
 //
 // If there is no such file, the result is the name for creating it. Folders that exist keep their stored form. The other
 // segments stay as the client sent them, except that a segment which mixes both forms becomes NFC.
-func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.Target) (rows.Target, error) {
+func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.FileLocation) (rows.FileLocation, error) {
 	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) { // only one form, as for ASCII
 		return at, nil
 	}
@@ -30,7 +30,7 @@ func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.Target) (r
 		return at, err
 	}
 
-	name, _, err := resolveBelow(ctx, backend, rows.Target{Holder: at.Holder, Path: at.Path, Name: ""}, at.Name)
+	name, _, err := resolveBelow(ctx, backend, rows.FileLocation{Holder: at.Holder, Path: at.Path, Name: ""}, at.Name)
 	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // the other form may be too long
 		at.Name = name
 	}
@@ -39,7 +39,7 @@ func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.Target) (r
 
 // resolveBelow resolves a relative path inside an existing folder, one segment at a time. It returns the full name, and whether
 // that file or folder exists.
-func resolveBelow(ctx context.Context, backend Backend, folder rows.Target, rest string) (name string, found bool, _ error) {
+func resolveBelow(ctx context.Context, backend Backend, folder rows.FileLocation, rest string) (name string, found bool, _ error) {
 	if rest == "" {
 		return folder.Name, true, nil
 	}
@@ -47,7 +47,7 @@ func resolveBelow(ctx context.Context, backend Backend, folder rows.Target, rest
 	first := strings.SplitAfterN(rest, "/", 2)[0]
 	forms := []string{first, norm.NFC.String(first), norm.NFD.String(first)}
 	for i, form := range forms {
-		at := rows.Target{Holder: folder.Holder, Path: folder.Path, Name: folder.Name + form}
+		at := rows.FileLocation{Holder: folder.Holder, Path: folder.Path, Name: folder.Name + form}
 		alreadyTried := slices.Index(forms, form) < i
 		if alreadyTried || vault.CheckName(strings.TrimSuffix(at.Name, "/")) != nil {
 			continue
@@ -88,14 +88,14 @@ func normalizeMixed(name string) string {
 	return strings.Join(parts, "/")
 }
 
-func (s *BlobBackend) has(ctx context.Context, at rows.Target) (bool, error) {
+func (s *BlobBackend) has(ctx context.Context, at rows.FileLocation) (bool, error) {
 	if at.IsFolder() {
 		return s.Store.HasRows(ctx, rows.PrefixFile+at.Route())
 	}
-	return s.Store.Read(ctx, rows.PrefixFile+at.Route(), new(rows.Raw))
+	return s.Store.Read(ctx, rows.PrefixFile+at.Route(), new(rows.RawValue))
 }
 
-func (p UpstreamBackend) has(ctx context.Context, at rows.Target) (bool, error) {
+func (p UpstreamBackend) has(ctx context.Context, at rows.FileLocation) (bool, error) {
 	if at.IsFolder() {
 		items, err := p.listAll(ctx, at)
 		if errors.Is(err, errors.ErrUnsupported) { // without listings, only the exact name sent can be found

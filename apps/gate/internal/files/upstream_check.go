@@ -34,10 +34,10 @@ const maxFolders = 16
 // maxFolderRows limits how many rows one data-loss check reads, because after an accepted loss all of them may be obsolete.
 const maxFolderRows = 10 * rows.PageSize
 
-// KnownFolders returns up to maxFolders folders that the upstream should have.
-func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
+// ExpectedUpstreamFolders returns up to maxFolders folders that the upstream should have.
+func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 	err := s.View(ctx, func(t *rows.Txn) error {
-		lossAcceptedUntil := t.AcceptedLoss()
+		lossAcceptedUntil := t.LossAcceptedAt()
 		scanned := 0
 		for after := ""; len(known) < maxFolders && scanned < maxFolderRows; {
 			next := rows.Scan[int64](t, rows.PrefixFolderSeen, after, maxFolders-len(known))
@@ -64,7 +64,7 @@ func KnownFolders(ctx context.Context, s rows.Store) (known []string, _ error) {
 // trusting an upstream response that something does not exist.
 func (u UpstreamFolders) verify(ctx context.Context) error {
 	for {
-		known, err := KnownFolders(ctx, u.Store)
+		known, err := ExpectedUpstreamFolders(ctx, u.Store)
 		if err != nil || len(known) == 0 {
 			return err
 		}
@@ -78,12 +78,12 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 		}
 
 		// None was found. If the list has changed, a folder was deleted during the check, so check again.
-		still, err := KnownFolders(ctx, u.Store)
+		still, err := ExpectedUpstreamFolders(ctx, u.Store)
 		if err != nil {
 			return err
 		}
 		if slices.Equal(still, known) {
-			return wrapUpstreamError(rollback.WrongStoreError(u.Now(), rollback.Loss{Part: rollback.PartFiles, Cause: lostFolders}))
+			return wrapUpstreamError(rollback.WrongStoreError(u.Now(), rollback.MissingData{Part: rollback.PartFiles, Cause: lostFolders}))
 		}
 	}
 }
@@ -96,12 +96,12 @@ const lostFolders = "the upstream lacks the customers' folders. Mount its disk, 
 // The argument "expected" is the caller's guess: true after an upload, for example, and false after a deletion. RecordFolder is
 // called after ordinary requests, so it queries the upstream only if the record differs from that guess. It always records the
 // upstream's response, never the guess.
-func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expected bool) {
+func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.FileLocation, expected bool) {
 	var known bool
 	var folder string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		var seen int64
-		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.AcceptedLoss()
+		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.LossAcceptedAt()
 		folder = t.UpstreamFolder(at.Path)
 		return nil
 	})
@@ -122,19 +122,19 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.Target, expec
 		} else if live && !t.Account(at.Holder).Erasing {
 			// Sightings up to the accepted loss are ignored. The folder exists now, so record a later time, even if the loss is
 			// dated ahead of this gate's clock.
-			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.AcceptedLoss()+1))
+			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.LossAcceptedAt()+1))
 		}
 		return nil
 	})
 }
 
-// RecordFirstFolders calls RecordFolder for the first few customers' folders. It initialises the stores of earlier releases,
+// RecordSampleFolders calls RecordFolder for the first few customers' folders. It initialises the stores of earlier releases,
 // which recorded no upstream folders.
-func (u UpstreamFolders) RecordFirstFolders(ctx context.Context) {
-	first, _ := rows.Page[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolder
+func (u UpstreamFolders) RecordSampleFolders(ctx context.Context) {
+	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolder
 	for _, e := range first {
 		const expected = true
-		u.RecordFolder(ctx, rows.Target{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
+		u.RecordFolder(ctx, rows.FileLocation{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
 	}
 }
 

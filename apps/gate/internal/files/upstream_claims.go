@@ -15,27 +15,27 @@ import (
 
 // This file handles upstream folders whose rows a restore has lost or brought back. See rows/claims.go.
 
-// IsOwnerInDoubt reports whether a claimed upstream folder may belong to another customer by now. That is possible if the store
+// IsFolderOwnerUncertain reports whether a claimed upstream folder may belong to another customer by now. That is possible if the store
 // lost a revocation journal after the claim was last recorded. created is the folder's creation time, or 0.
-func IsOwnerInDoubt(t *rows.Txn, c rows.Claim, created int64) bool {
-	journalMissed := rollback.ReadHistory(t).PurgeHoldStart()
+func IsFolderOwnerUncertain(t *rows.Txn, c rows.FolderClaim, created int64) bool {
+	journalMissed := rollback.ReadLossHistory(t).PurgeHoldStart()
 	lastRecord := max(created, time.UnixMicro(c.Counter).Unix())
 	return c.State == rows.ClaimUncertain || journalMissed != 0 && lastRecord <= journalMissed
 }
 
 // reservedClaims returns the claims that reserve a folder for a passport.
-func reservedClaims(t *rows.Txn, passport registry.ID) []rows.Claim {
-	return slices.DeleteFunc(t.ClaimsOf(passport), func(c rows.Claim) bool { return !c.Reserved })
+func reservedClaims(t *rows.Txn, passport registry.ID) []rows.FolderClaim {
+	return slices.DeleteFunc(t.ClaimsOf(passport), func(c rows.FolderClaim) bool { return !c.Reserved })
 }
 
 // ReservedFolders returns the upstream folders that claims reserve for a passport. It omits a folder whose name it cannot find,
-// and CheckErased then reports that claim.
+// and CheckFilesErased then reports that claim.
 func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	if u.Vault == nil {
 		return nil, nil
 	}
 
-	claims, err := rows.Query(ctx, u.Store, func(t *rows.Txn) []rows.Claim { return reservedClaims(t, passport) })
+	claims, err := rows.Query(ctx, u.Store, func(t *rows.Txn) []rows.FolderClaim { return reservedClaims(t, passport) })
 	for _, c := range claims {
 		if c.Name == "" {
 			c.Name = u.findFolder(ctx, c.Folder)
@@ -65,13 +65,13 @@ func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
 	return strings.TrimSuffix(dir, "/")
 }
 
-// claimsError returns an ErrMayRemain for each claim that is still reserved after an erasure, or nil if there is none.
-func claimsError(claims []rows.Claim) error {
+// claimsError returns an ErrFilesMayRemain for each claim that is still reserved after an erasure, or nil if there is none.
+func claimsError(claims []rows.FolderClaim) error {
 	var errs []error
 	for _, c := range claims {
 		if c.Name == "" {
 			errs = append(errs, fmt.Errorf("%w in a folder whose name was lost in a restore, and that the gate does not find in the "+
-				"upstream's listings: your own records show which folder you have assigned to this customer", ErrMayRemain))
+				"upstream's listings: your own records show which folder you have assigned to this customer", ErrFilesMayRemain))
 		} else {
 			errs = append(errs, mayRemain([]string{c.Name}, errInDoubt))
 		}

@@ -17,18 +17,18 @@ import (
 // This file tracks leftovers: files that may remain at an upstream whose deletions the gate cannot rely on. Their rows outlast an
 // erasure, which is not complete until the files are gone.
 
-// ErrMayRemain means that the gate has deleted a folder, but the upstream may still have its files.
-var ErrMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
+// ErrFilesMayRemain means that the gate has deleted a folder, but the upstream may still have its files.
+var ErrFilesMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
 
 func mayRemain(folders []string, why error) error {
-	return fmt.Errorf("%w under %s/, because %v", ErrMayRemain, strings.Join(folders, "/, "), why)
+	return fmt.Errorf("%w under %s/, because %v", ErrFilesMayRemain, strings.Join(folders, "/, "), why)
 }
 
-// recordLeftovers records that p's upstream folder may still have files, and returns ErrMayRemain.
+// recordLeftovers records that p's upstream folder may still have files, and returns ErrFilesMayRemain.
 func (u UpstreamFolders) recordLeftovers(ctx context.Context, p rows.Folder, folder string, why error) error {
 	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		t.PutLeftovers(p.Holder, folder, rows.FailedDeletion)
-		journal.RecordClaim(t, t.ClaimOn(p.Holder, folder), rows.ClaimLeftovers, u.Now())
+		journal.RecordClaim(t, t.ClaimOnFolder(p.Holder, folder), rows.ClaimLeftovers, u.Now())
 		return nil
 	})
 	if err != nil {
@@ -40,22 +40,22 @@ func (u UpstreamFolders) recordLeftovers(ctx context.Context, p rows.Folder, fol
 	return mayRemain([]string{folder}, why)
 }
 
-// CheckErased returns ErrMayRemain, naming the folders, if the upstream may still have files of an erased customer. It stops
+// CheckFilesErased returns ErrFilesMayRemain, naming the folders, if the upstream may still have files of an erased customer. It stops
 // tracking folders that have a new owner and, if the upstream now passes the gate's test, folders that are empty.
-func (u UpstreamFolders) CheckErased(ctx context.Context, passport registry.ID) error {
+func (u UpstreamFolders) CheckFilesErased(ctx context.Context, passport registry.ID) error {
 	if u.Vault == nil {
 		return nil
 	}
 
-	claims, err := rows.Query(ctx, u.Store, func(t *rows.Txn) []rows.Claim { return reservedClaims(t, passport) })
+	claims, err := rows.Query(ctx, u.Store, func(t *rows.Txn) []rows.FolderClaim { return reservedClaims(t, passport) })
 	return errors.Join(err, claimsError(claims), u.checkLeftoverRows(ctx, passport))
 }
 
-// checkLeftoverRows is the part of CheckErased that handles the folders under rows.PrefixLeftovers.
+// checkLeftoverRows is the part of CheckFilesErased that handles the folders under rows.PrefixLeftovers.
 func (u UpstreamFolders) checkLeftoverRows(ctx context.Context, passport registry.ID) error {
 	var folders, settled []string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
-		for _, e := range t.LeftoversOf(passport) {
+		for _, e := range t.LeftoverFoldersOf(passport) {
 			switch erasing := t.Account(passport).Erasing; {
 			case erasing && e.Value == rows.LeftByMove: // the erasure has yet to delete it, and a listing may hide its files
 			case !erasing && t.UpstreamFolderInUse(e.Key):
@@ -81,7 +81,7 @@ func (u UpstreamFolders) checkLeftoverRows(ctx context.Context, passport registr
 	}
 	err = u.Store.Update(ctx, passport, func(t *rows.Txn) error {
 		for _, folder := range settled {
-			journal.ReleaseFolder(t, passport, folder, u.Now())
+			journal.ReleaseFolderClaim(t, passport, folder, u.Now())
 		}
 		return nil
 	})
@@ -110,9 +110,9 @@ func (u UpstreamFolders) ConfirmLeftoversDeleted(ctx context.Context, passport r
 		if t.Account(passport).Customer {
 			return nil
 		}
-		for _, e := range t.LeftoversOf(passport) {
+		for _, e := range t.LeftoverFoldersOf(passport) {
 			folders = append(folders, e.Key+"/")
-			journal.ReleaseFolder(t, passport, e.Key, u.Now())
+			journal.ReleaseFolderClaim(t, passport, e.Key, u.Now())
 		}
 		for _, c := range reservedClaims(t, passport) {
 			folders = append(folders, cmp.Or(c.Name, "a folder whose name was lost"))

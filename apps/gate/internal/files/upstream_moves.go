@@ -12,8 +12,8 @@ import (
 // names the files to delete. No folder is deleted, since a server may do that recursively. An incomplete listing can then leave a
 // file behind, but cannot destroy it.
 
-// RemoveCopied deletes the named files, which a move has copied to another vault, from a folder at the upstream.
-func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Folder, names []string) error {
+// RemoveCopiedFiles deletes the named files, which a move has copied to another vault, from a folder at the upstream.
+func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, p rows.Folder, names []string) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
 	if err != nil {
 		return err
@@ -34,9 +34,9 @@ func (u UpstreamFolders) RemoveCopied(ctx context.Context, p rows.Folder, names 
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
 }
 
-// CheckLeftovers checks whether a folder still has files at the end of its move. Remaining files are an error if the wallet
+// CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error if the wallet
 // reports that it copied everything and the folder is not yet deleted. Otherwise they are only logged.
-func (u UpstreamFolders) CheckLeftovers(ctx context.Context, p rows.Folder, copied vault.Copied) error {
+func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, p rows.Folder, copied vault.Copied) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func (u UpstreamFolders) cachedOrNewResult(ctx context.Context, m *cachedTest, f
 	if current && m.result != nil {
 		return m.result
 	}
-	if folder != "" && m.paging < upstream.FullPagingFiles && u.Vault.PagingTestSize(ctx, folder) > m.paging {
+	if folder != "" && m.paging < upstream.FullPagingFiles && u.Vault.FilesNeededToTestPaging(ctx, folder) > m.paging {
 		m.paging = upstream.FullPagingFiles
 		current = false
 	}
@@ -96,7 +96,7 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 		return 0, err
 	}
 
-	err := u.Vault.VerifyContract(ctx, folder, paging)
+	err := u.Vault.VerifyListAndDelete(ctx, folder, paging)
 	if err == nil || errors.Is(err, upstream.ErrNoListing) {
 		u.Tester.failed.Store(false)
 		if err != nil { // cache briefly: listings may be enabled at any time, and this test was cheap

@@ -21,9 +21,9 @@ import (
 
 // This file confirms to a registry that this vault stores a holder's strand.
 
-// Acceptor signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
+// AcceptanceSubmitter signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
 // that it stores a strand.
-type Acceptor struct {
+type AcceptanceSubmitter struct {
 	Provider  *lookups.Provider
 	Trust     resolver.Trust
 	Transport http.RoundTripper // shared with the gate's resolver
@@ -37,7 +37,7 @@ type Acceptor struct {
 //
 // A private strand gets no acceptance. The holder's record hides which provider has such a strand, and an acceptance logged
 // seconds after the strand was added would give the provider away.
-func (ar *Acceptor) accept(ctx context.Context, holder *lookups.Resolved, p *rows.Folder) error {
+func (ar *AcceptanceSubmitter) accept(ctx context.Context, holder *lookups.ResolvedRecord, p *rows.Folder) error {
 	listed := p.StrandInRecord(holder.Record)
 	if listed == nil || !listed.Public {
 		return nil
@@ -62,7 +62,7 @@ func (ar *Acceptor) accept(ctx context.Context, holder *lookups.Resolved, p *row
 }
 
 // submit signs an acceptance of a strand, and sends it to the registry of the holder's country.
-func (ar *Acceptor) submit(ctx context.Context, holder *lookups.Resolved, strand registry.Digest) error {
+func (ar *AcceptanceSubmitter) submit(ctx context.Context, holder *lookups.ResolvedRecord, strand registry.Digest) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 
@@ -87,7 +87,7 @@ func (ar *Acceptor) submit(ctx context.Context, holder *lookups.Resolved, strand
 }
 
 // fetchBundle returns the proof of the provider's record, which a registry in another country needs.
-func (ar *Acceptor) fetchBundle(ctx context.Context) ([]byte, error) {
+func (ar *AcceptanceSubmitter) fetchBundle(ctx context.Context) ([]byte, error) {
 	home, err := ar.registryOf(ctx, ar.Provider.ID.Country())
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (ar *Acceptor) fetchBundle(ctx context.Context) ([]byte, error) {
 }
 
 // registryOf returns a client for a country's registry. It uses the same nodes and connections as the gate's resolver.
-func (ar *Acceptor) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
+func (ar *AcceptanceSubmitter) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
 	r, err := ar.Trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err

@@ -56,14 +56,14 @@ type Filter struct {
 }
 
 // Each calls fn for each folder that the filter selects, ordered by passport.
-func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
+func (ps *Service) Each(ctx context.Context, filter Filter, fn func(Info) error) error {
 	prefix := rows.PrefixHolderFolder
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
 	}
 
 	var unproved error
-	err := rows.Each(ctx, ps.Store, prefix, func(key string, _ rows.Raw) error {
+	err := rows.Each(ctx, ps.Store, prefix, func(key string, _ rows.RawValue) error {
 		// The row's full key is rows.PrefixHolderFolder + passport + "/" + path.
 		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderFolder):], "/")
 		var p rows.Folder
@@ -87,7 +87,7 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 			if holder.Unproved != nil {
 				unproved = holder.Unproved
 			}
-			if !holder.Gone() {
+			if !holder.IsGone() {
 				return nil
 			}
 		}
@@ -104,10 +104,10 @@ func (ps *Set) Each(ctx context.Context, filter Filter, fn func(Info) error) err
 	return err
 }
 
-// RequirePassport returns an error unless the registry proves that id is an active passport. No proof is needed if the passport
+// RequireActivePassport returns an error unless the registry proves that id is an active passport. No proof is needed if the passport
 // already has the folder. That exception lets the provider confirm the folder's owner after a restore, as an erasure requires,
 // even if the passport is closed.
-func (ps *Set) RequirePassport(ctx context.Context, id registry.ID, folder string) error {
+func (ps *Service) RequireActivePassport(ctx context.Context, id registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
 	}
@@ -121,10 +121,10 @@ func (ps *Set) RequirePassport(ctx context.Context, id registry.ID, folder strin
 	switch err := lookups.RequireProved(holder.Party); {
 	case err != nil:
 		return grant.Errorf(grant.ReasonOf(err), "no folder was assigned, because the passport cannot be verified: %v",
-			ps.Lookups.WithCause(id, err))
+			ps.Lookups.AddFailureCause(id, err))
 	case holder.Closed:
 		return grant.Errorf(vault.NotFound, "no folder was assigned, because the passport %s is closed", id)
-	case holder.Gone():
+	case holder.IsGone():
 		return grant.Errorf(vault.NotFound, "no folder was assigned, because the registry has no passport %s: check its spelling", id)
 	case holder.Record.Kind != registry.Passport:
 		return grant.Errorf(vault.Invalid, "%s is an organisation: expected the customer's passport", id)
@@ -135,13 +135,13 @@ func (ps *Set) RequirePassport(ctx context.Context, id registry.ID, folder strin
 // hasFolder reports whether a passport has exactly this folder, or a claim on it. A folder that 0.21.0 assigned has no claim.
 func hasFolder(t *rows.Txn, passport registry.ID, folder string) bool {
 	matches := func(p rows.Folder) bool { return p.Deleted == "" && t.UpstreamFolder(p.Path) == folder }
-	return t.ClaimOn(passport, folder).IsHeld() || slices.ContainsFunc(t.FoldersOf(passport), matches)
+	return t.ClaimOnFolder(passport, folder).IsHeld() || slices.ContainsFunc(t.FoldersOf(passport), matches)
 }
 
 const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
 
-// AddAt gives a passport a folder at a location that the provider chooses. It is idempotent.
-func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder string) (Assignment, error) {
+// Assign gives a passport a folder at a location that the provider chooses. It is idempotent.
+func (ps *Service) Assign(ctx context.Context, passport registry.ID, id, folder string) (Assignment, error) {
 	folder = strings.Trim(folder, "/")
 	if err := cmp.Or(CheckID(id), checkFolder(folder)); err != nil {
 		return Assignment{}, err
@@ -155,8 +155,8 @@ func (ps *Set) AddAt(ctx context.Context, passport registry.ID, id, folder strin
 	return Assignment{Path: path, Folder: folder}, err
 }
 
-// assign is AddAt within a transaction that holds the passport's lock. It returns the folder's path at the gate.
-func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
+// assign is Assign within a transaction that holds the passport's lock. It returns the folder's path at the gate.
+func (ps *Service) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
 	t.Lock(rows.PrefixStrandFolder) // so that two passports cannot get overlapping folders at the same time
 	for _, p := range t.FoldersOf(passport) {
 		if p.ID != id || p.Deleted != "" {
@@ -166,7 +166,7 @@ func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (pat
 			return "", grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
 				"choose another id"+orUnassign, id, t.UpstreamFolder(p.Path))
 		}
-		if files.IsOwnerInDoubt(t, t.ClaimOn(passport, folder), p.Created) {
+		if files.IsFolderOwnerUncertain(t, t.ClaimOnFolder(passport, folder), p.Created) {
 			return p.Path, ps.claim(t, passport, folder)
 		}
 		return p.Path, nil
@@ -190,7 +190,7 @@ func (ps *Set) assign(t *rows.Txn, passport registry.ID, id, folder string) (pat
 }
 
 // checkFree returns an error unless the folder can be assigned to the passport. The caller holds the lock rows.PrefixStrandFolder.
-func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
+func (ps *Service) checkFree(t *rows.Txn, passport registry.ID, folder string) error {
 	if alias, left := t.OverlappingLeftovers(folder); left != "" && (left != folder || alias != rows.PassportAlias(passport)) {
 		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the server log is %s: "+
 			`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
@@ -199,12 +199,12 @@ func (ps *Set) checkFree(t *rows.Txn, passport registry.ID, folder string) error
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
 			folder)
 	}
-	return ps.Invitations.CheckUninvited(t, folder)
+	return ps.Invitations.CheckFolderNotInInvitation(t, folder)
 }
 
 // claim records in the revocation journal that an upstream folder belongs to a passport. It fails if the journal assigns the
 // folder to another passport.
-func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
+func (ps *Service) claim(t *rows.Txn, passport registry.ID, folder string) error {
 	if !ps.Moves.Upstream {
 		return nil
 	}
@@ -212,7 +212,7 @@ func (ps *Set) claim(t *rows.Txn, passport registry.ID, folder string) error {
 	if err := checkUnclaimed(t, passport, folder); err != nil {
 		return err
 	}
-	journal.RecordClaim(t, t.ClaimOn(passport, folder), rows.ClaimAssigned, ps.Now())
+	journal.RecordClaim(t, t.ClaimOnFolder(passport, folder), rows.ClaimAssigned, ps.Now())
 	return nil
 }
 
@@ -247,7 +247,7 @@ func checkFolder(folder string) error {
 }
 
 // folderAt returns the folder with this path or upstream location, whichever holder owns it.
-func (ps *Set) folderAt(ctx context.Context, path string) (p rows.Folder, _ error) {
+func (ps *Service) folderAt(ctx context.Context, path string) (p rows.Folder, _ error) {
 	path = strings.Trim(path, "/")
 	if _, err := ps.Store.Read(ctx, rows.PrefixFolderPath+path, &path); err != nil { // maps an upstream location to its path
 		return p, err
@@ -261,13 +261,13 @@ func (ps *Set) folderAt(ctx context.Context, path string) (p rows.Folder, _ erro
 }
 
 // RemoveAt removes the folder with this path or upstream location, together with its files.
-func (ps *Set) RemoveAt(ctx context.Context, path string) error {
+func (ps *Service) RemoveAt(ctx context.Context, path string) error {
 	p, err := ps.folderAt(ctx, path)
 	if err != nil {
 		return err
 	}
 
-	err = ps.remove(ctx, p, journal.ByProvider)
+	err = ps.remove(ctx, p, journal.DeletedByProvider)
 	if errors.Is(err, grants.ErrUndecided) {
 		return grant.Errorf(grant.CountryUnreachable, notRemoved+` or "dcann gate customer erase"`, err)
 	}
@@ -276,12 +276,12 @@ func (ps *Set) RemoveAt(ctx context.Context, path string) error {
 
 const notRemoved = `the folder has live grants, and was not removed: %v. To stop all access now, use "dcann gate block"`
 
-// UnassignAt permanently takes the folder with this path or upstream location away from its customer, and leaves the files at the
+// UnassignByPath permanently takes the folder with this path or upstream location away from its customer, and leaves the files at the
 // upstream untouched. It leaves no row in the trash, because that row would reserve the folder, and erasing the passport would
 // then delete the files.
 //
 // It records a deletion and a purge in the revocation journal, which every release replays without contacting the upstream.
-func (ps *Set) UnassignAt(ctx context.Context, path string) error {
+func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 	p, err := ps.folderAt(ctx, path)
 	if errors.Is(err, vault.NotFound) {
 		return ps.releaseClaims(ctx, strings.Trim(path, "/"), err)
@@ -291,7 +291,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 	}
 
 	err = ps.Store.View(ctx, func(t *rows.Txn) error {
-		if t.IsLeftByMove(p) {
+		if t.HasLeftoversFromMove(p) {
 			return errLeftovers(t.UpstreamFolder(p.Path))
 		}
 		return nil
@@ -301,7 +301,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 	}
 
 	for done := false; !done; {
-		done, err = ps.tryRemove(ctx, p, journal.ByProvider)
+		done, err = ps.tryRemove(ctx, p, journal.DeletedByProvider)
 		if errors.Is(err, grants.ErrUndecided) {
 			return grant.Errorf(grant.CountryUnreachable, notRemoved, err)
 		}
@@ -318,7 +318,7 @@ func (ps *Set) UnassignAt(ctx context.Context, path string) error {
 				return grant.Errorf(vault.Conflict, "the folder has changed meanwhile: run the command again")
 			}
 
-			journal.ReleaseFolder(t, p.Holder, t.UpstreamFolder(p.Path), ps.Now())
+			journal.ReleaseFolderClaim(t, p.Holder, t.UpstreamFolder(p.Path), ps.Now())
 			done = ps.Trash.DropFolder(t, current)
 			if done {
 				t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
@@ -338,9 +338,9 @@ func errLeftovers(folder string) error {
 		`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, folder)
 }
 
-// releaseClaims is UnassignAt for an upstream folder that has no row in the store. It returns notFound if no claim reserves the
+// releaseClaims is UnassignByPath for an upstream folder that has no row in the store. It returns notFound if no claim reserves the
 // folder.
-func (ps *Set) releaseClaims(ctx context.Context, folder string, notFound error) error {
+func (ps *Service) releaseClaims(ctx context.Context, folder string, notFound error) error {
 	return ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		result := notFound
 		for _, c := range t.OverlappingReservedClaims(folder) {

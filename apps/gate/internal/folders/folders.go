@@ -21,22 +21,22 @@ import (
 
 const maxDisclosures = 64 // per folder
 
-// Set manages customers' folders and their disclosures. Each folder stores one strand. The holder's registry record lists each
+// Service manages customers' folders and their disclosures. Each folder stores one strand. The holder's registry record lists each
 // strand by a digest, and a disclosure is the plain text behind that digest. A folder is ready once the record contains one of
 // its disclosed strands.
 //
 // A wallet first creates the folder, and then discloses the strand and adds it to the record. For a public strand the gate then
 // sends the registry an acceptance, which confirms that this vault stores the strand.
-type Set struct {
+type Service struct {
 	Store       rows.Store
 	Guard       *rollback.Guard
 	Lookups     *lookups.Resolver
 	Provider    *lookups.Provider
-	Grants      *grants.Set
+	Grants      *grants.Service
 	Trash       *trash.Bin
 	Backend     files.Backend  // deletes files for requests
 	Deleter     *files.Deleter // deletes files for background jobs
-	Acceptor    *Acceptor
+	Acceptor    *AcceptanceSubmitter
 	Invitations *accounts.Invitations
 	Moves       *Moves
 	Now         func() time.Time
@@ -52,7 +52,7 @@ func CheckID(id string) error {
 }
 
 // Create returns the holder's folder with this ID. If there is none, it creates one at a random path.
-func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
+func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, id string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
 	if vault.HasFolders(r.Invitation) { // only wallets up to 0.21.0 send such a code here
 		return vault.Place{}, false, grant.Errorf(vault.Invalid, `%s: upgrade your wallet, and redeem it with "dcann vault join CODE", `+
@@ -79,15 +79,15 @@ func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 		// The folder will be at the upstream. Encode the customer in its name, so that erasing the customer finds the folder even
 		// if the store loses this row.
 		if ps.Moves.Upstream {
-			p.Path = rows.GeneratedPathPrefix + "/" + files.OriginFor(t, ps.Provider.ID, holder.ID).NewName()
+			p.Path = rows.GeneratedPathPrefix + "/" + files.NameOwnerFor(t, ps.Provider.ID, holder.ID).NewName()
 		}
 		a := t.Account(holder.ID)
-		if err := ps.Invitations.Admit(t, holder.ID, a, r.Invitation); err != nil {
+		if err := ps.Invitations.AdmitCustomer(t, holder.ID, a, r.Invitation); err != nil {
 			return err
 		}
 		holder.CopyKeysTo(&a)
 
-		t.Schedule(ps.Now().Add(24*time.Hour), rows.JobDropUnused, p.Path)
+		t.ScheduleJob(ps.Now().Add(24*time.Hour), rows.JobDropUnused, p.Path)
 		if err := ps.Moves.applyRequest(t, &p, r); err != nil {
 			return err
 		}
@@ -97,7 +97,7 @@ func (ps *Set) Create(ctx context.Context, holder *lookups.Resolved, id string,
 }
 
 // add stores a new folder if the quota allows it, and makes its holder a customer. a is the holder's account.
-func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
+func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
@@ -117,7 +117,7 @@ func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 		c.Since = now.UnixMicro()
 		t.Put(rows.PrefixCustomer+string(p.Holder), c)
 	}
-	accounts.SetAway(t, p.Holder, false, now)
+	accounts.SetLeftVault(t, p.Holder, false, now)
 
 	a.Customer = true
 	a.Removed = false
@@ -130,9 +130,9 @@ func (ps *Set) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	return nil
 }
 
-// Disclose stores the disclosure of a folder's strand, and submits an acceptance if the strand is public. d is the parsed form of
+// StoreDisclosure stores the disclosure of a folder's strand, and submits an acceptance if the strand is public. d is the parsed form of
 // text.
-func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string, d registry.Disclosure,
+func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.ResolvedRecord, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
 	var p rows.Folder
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
@@ -140,7 +140,7 @@ func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string
 		var ok bool
 		p, ok = t.FolderOf(holder.ID, d.Strand.Path)
 		if !ok || p.ID != id {
-			return rows.ErrNotYours
+			return rows.ErrNotYourFolder
 		}
 
 		// A move to another vault freezes the folder. A disclosure unfreezes it if the record still points to it, as when a
@@ -151,7 +151,7 @@ func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string
 
 		// The strand cannot be accepted before the record has it, so try again later.
 		if strand.Public && !strand.In(holder.Record) {
-			t.Schedule(ps.Now().Add(time.Minute), rows.JobAccept, p.Path)
+			t.ScheduleJob(ps.Now().Add(time.Minute), rows.JobAccept, p.Path)
 		}
 
 		return ps.addDisclosure(t, &p, holder, strand, text)
@@ -166,7 +166,7 @@ func (ps *Set) Disclose(ctx context.Context, holder *lookups.Resolved, id string
 //
 // A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a recovery.
 // So an old disclosure is kept until the record has lacked its strand for accounts.TrashRetention, and that change is final.
-func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.Resolved, strand grant.Strand, text string) error {
+func (ps *Service) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.ResolvedRecord, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
 		t.Put(rows.PrefixDisclosure+p.Path+" "+string(strand.Digest), text)
@@ -198,8 +198,8 @@ func (ps *Set) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.Resolv
 	return nil
 }
 
-// AcceptAt submits the acceptance for the folder at path, if the holder's record lists its public strand by now.
-func (ps *Set) AcceptAt(ctx context.Context, path string) error {
+// SubmitAcceptance submits the acceptance for the folder at path, if the holder's record lists its public strand by now.
+func (ps *Service) SubmitAcceptance(ctx context.Context, path string) error {
 	var p rows.Folder
 	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
@@ -209,14 +209,14 @@ func (ps *Set) AcceptAt(ctx context.Context, path string) error {
 
 // Delete deletes a holder's folder. It also succeeds if the holder has no such folder, and so reveals nothing about other
 // holders' folders. copied is set only if the deletion ends a move. Such a deletion removes no file at an upstream: see
-// RemoveCopied.
-func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
+// RemoveCopiedFiles.
+func (ps *Service) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
 	var p rows.Folder
 	var keepFolder bool
 	err := ps.Store.View(ctx, func(t *rows.Txn) error {
 		if t.Get(rows.PrefixStrandFolder+path, &p) && p.Deleted != "" {
 			_, hasNewOwner := t.ConflictingClaim(p.Holder, t.UpstreamFolder(p.Path))
-			keepFolder = hasNewOwner || t.IsLeftByMove(p)
+			keepFolder = hasNewOwner || t.HasLeftoversFromMove(p)
 		}
 		return nil
 	})
@@ -228,15 +228,15 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, 
 	}
 
 	if copied != "" && ps.Moves.Upstream {
-		if err := ps.Moves.Folders.CheckLeftovers(ctx, p, copied); err != nil {
+		if err := ps.Moves.Folders.CheckEmptyAfterMove(ctx, p, copied); err != nil {
 			return err
 		}
-		return ps.remove(ctx, p, journal.ByMove)
+		return ps.remove(ctx, p, journal.DeletedByMove)
 	}
 
 	const byHolder = ""
 	err = ps.remove(ctx, p, byHolder)
-	if !errors.Is(err, files.ErrMayRemain) {
+	if !errors.Is(err, files.ErrFilesMayRemain) {
 		return err
 	}
 	if p.Deleted != "" { // a retry: the holder was warned, and the wallet needs a success to drop the strand
@@ -246,15 +246,15 @@ func (ps *Set) Delete(ctx context.Context, holder registry.ID, id, path string, 
 		"have the files: ask its provider to delete them. Then repeat this step to finish")
 }
 
-// remove ends a folder's grants, and moves the folder to the trash. The argument "by" is journal.ByProvider, journal.ByMove, or
+// remove ends a folder's grants, and moves the folder to the trash. The argument "by" is journal.DeletedByProvider, journal.DeletedByMove, or
 // empty for the holder's own request.
-func (ps *Set) remove(ctx context.Context, p rows.Folder, by string) error {
+func (ps *Service) remove(ctx context.Context, p rows.Folder, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
 		if err != nil {
 			return err
 		}
-		if done && by == journal.ByMove {
+		if done && by == journal.DeletedByMove {
 			return nil
 		}
 		if done {
@@ -265,15 +265,15 @@ func (ps *Set) remove(ctx context.Context, p rows.Folder, by string) error {
 
 // tryRemove is one attempt of remove. It keeps the folder and returns false if the holder deposited a grant during the attempt,
 // because that grant may not have ended.
-func (ps *Set) tryRemove(ctx context.Context, p rows.Folder, by string) (done bool, _ error) {
+func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (done bool, _ error) {
 	var before rows.Account
 	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
 		return false, err
 	}
 
 	endGrants := ps.Grants.RevokeAll
-	if by == journal.ByProvider {
-		endGrants = ps.Grants.EndForProvider
+	if by == journal.DeletedByProvider {
+		endGrants = ps.Grants.EndBeforeFolderRemoval
 	}
 	if err := endGrants(ctx, p.Holder, p.Path); err != nil {
 		return false, err
@@ -287,15 +287,15 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Folder, by string) (done bo
 			entry.Version = by // for a folder, this field records who deleted it
 			current.Act = journal.RecordEntry(t, p.Holder, ps.Now(), entry)
 			ps.Trash.DeleteFolder(t, current, by)
-		} else if p.Deleted != "" && by == journal.ByMove && !a.Erasing {
+		} else if p.Deleted != "" && by == journal.DeletedByMove && !a.Erasing {
 			// An earlier deletion of the folder may have failed at the upstream.
 			t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
 		}
 
-		if done && by == journal.ByMove && t.IsLeftByMove(p) {
-			journal.RecordClaim(t, t.ClaimOn(p.Holder, t.UpstreamFolder(p.Path)), rows.ClaimLeftovers, ps.Now())
+		if done && by == journal.DeletedByMove && t.HasLeftoversFromMove(p) {
+			journal.RecordClaim(t, t.ClaimOnFolder(p.Holder, t.UpstreamFolder(p.Path)), rows.ClaimLeftovers, ps.Now())
 		}
-		if by == journal.ByProvider {
+		if by == journal.DeletedByProvider {
 			trash.MarkCustomerRemoved(t, p.Holder)
 		}
 		return nil
@@ -304,7 +304,7 @@ func (ps *Set) tryRemove(ctx context.Context, p rows.Folder, by string) (done bo
 }
 
 // DropUnused permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a move.
-func (ps *Set) DropUnused(ctx context.Context, path string) error {
+func (ps *Service) DropUnused(ctx context.Context, path string) error {
 	var p rows.Folder
 	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
@@ -315,7 +315,7 @@ func (ps *Set) DropUnused(ctx context.Context, path string) error {
 	}
 	if len(p.Strands) > 0 { // the record may list its strand by now
 		holder := ps.Lookups.Get(ctx, p.Holder)
-		err := lookups.RequireProved(holder.WithMaxAge(lookups.MaxProofAge, ps.Now()))
+		err := lookups.RequireProved(holder.PartyIfFresh(lookups.MaxProofAge, ps.Now()))
 		if err != nil || p.StrandInRecord(holder.Record) != nil {
 			return err
 		}
@@ -331,20 +331,20 @@ func (ps *Set) DropUnused(ctx context.Context, path string) error {
 
 		if !trash.HasTrashedFiles(t, current) { // none of its files is in the trash
 			ps.Trash.DropFolder(t, current)
-			accounts.SetAwayIfNoFolders(t, p.Holder, ps.Now())
+			accounts.MarkLeftIfNoFolders(t, p.Holder, ps.Now())
 		}
 		return nil
 	})
 }
 
 // ListFoldersAndGrants returns a holder's folders and a page of their grants, from one consistent view of the store.
-func (ps *Set) ListFoldersAndGrants(ctx context.Context, holder *lookups.Resolved, after string) (vault.Holder, error) {
+func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.ResolvedRecord, after string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows.Txn) error {
 		ownFolders := t.FoldersOf(holder.ID)
 
 		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
-		all = vault.Holder{Lost: rollback.ReadHistory(t).LostSpansFor(ownFolders, ps.Now())}
+		all = vault.Holder{Lost: rollback.ReadLossHistory(t).LostSpansFor(ownFolders, ps.Now())}
 		for _, p := range ownFolders {
 			if p.Deleted != "" {
 				continue
@@ -370,6 +370,6 @@ func (ps *Set) ListFoldersAndGrants(ctx context.Context, holder *lookups.Resolve
 	if err := ps.Guard.ReadVerified(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
-	ps.Grants.ResignEndings(ctx, all.Grants)
+	ps.Grants.ReissueFinalReceipts(ctx, all.Grants)
 	return all, nil
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass AddAt's checks
+// This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass Assign's checks
 // both when it is invited and when it is redeemed.
 
 // MaxInvitedFolders is the maximum number of folders in one invitation.
@@ -51,7 +51,7 @@ type InvitationResult struct {
 }
 
 // Invite issues a batch of invitations, and returns a result for each request. A rejected request does not affect the others.
-func (ps *Set) Invite(ctx context.Context, b InvitationBatch) ([]InvitationResult, error) {
+func (ps *Service) Invite(ctx context.Context, b InvitationBatch) ([]InvitationResult, error) {
 	if b.Valid <= 0 {
 		return nil, grant.Errorf(vault.Invalid,
 			"the invitation would be valid for %s: expected a positive duration, such as 48h", b.Valid)
@@ -89,7 +89,7 @@ type checkedRequest struct {
 
 // checkFolders looks up each request's folders at the upstream, and records an absent one in checkedRequest.missing. It skips the
 // accounts that will get no new invitation.
-func (ps *Set) checkFolders(ctx context.Context, b InvitationBatch, requests []checkedRequest) error {
+func (ps *Service) checkFolders(ctx context.Context, b InvitationBatch, requests []checkedRequest) error {
 	if b.Run != "" {
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
 			for i, r := range requests {
@@ -102,7 +102,7 @@ func (ps *Set) checkFolders(ctx context.Context, b InvitationBatch, requests []c
 		}
 	}
 
-	finder := ps.Moves.Folders.Vault.NewFinder()
+	finder := ps.Moves.Folders.Vault.NewExistenceCache()
 	checks, ctx := errgroup.WithContext(ctx)
 	checks.SetLimit(8)
 	for i, r := range requests {
@@ -113,7 +113,7 @@ func (ps *Set) checkFolders(ctx context.Context, b InvitationBatch, requests []c
 	return checks.Wait()
 }
 
-func (ps *Set) invite(t *rows.Txn, b InvitationBatch, r checkedRequest) InvitationResult {
+func (ps *Service) invite(t *rows.Txn, b InvitationBatch, r checkedRequest) InvitationResult {
 	if r.invalid != nil {
 		return InvitationResult{Refusal: r.invalid}
 	}
@@ -151,7 +151,7 @@ func (ps *Set) invite(t *rows.Txn, b InvitationBatch, r checkedRequest) Invitati
 var secretForm = regexp.MustCompile(`^[a-z0-9]{26,64}$`)
 
 // normalise validates a request, fills in its defaults, and converts its folders to their stored form.
-func (ps *Set) normalise(r accounts.InvitationRequest, classes classNames) (accounts.InvitationRequest, error) {
+func (ps *Service) normalise(r accounts.InvitationRequest, classes classNames) (accounts.InvitationRequest, error) {
 	r.Secret = cmp.Or(r.Secret, rows.RandomName())
 	switch {
 	case !secretForm.MatchString(r.Secret):
@@ -188,14 +188,14 @@ func (c classNames) find(typed string) (string, error) {
 	if name, known := c[typed]; known {
 		return name, nil
 	}
-	name, err := input.Classes.Term(typed)
+	name, err := input.Classes.ParseTerm(typed)
 	if err == nil {
 		c[typed] = name
 	}
 	return name, err
 }
 
-func (ps *Set) normaliseFolder(typed accounts.Folder, classes classNames) (accounts.Folder, error) {
+func (ps *Service) normaliseFolder(typed accounts.Folder, classes classNames) (accounts.Folder, error) {
 	f := accounts.Folder{Path: strings.Trim(typed.Path, "/"), Strand: cmp.Or(typed.Strand, "files")}
 	if err := cmp.Or(checkFolder(f.Path), CheckID(f.Strand)); err != nil {
 		return f, err
@@ -228,7 +228,7 @@ func (ps *Set) normaliseFolder(typed accounts.Folder, classes classNames) (accou
 
 // findMissing checks that the upstream has the folders of a request, and sets r.missing if not. The names must match exactly,
 // because a case-insensitive server would otherwise give one folder to two customers.
-func findMissing(ctx context.Context, finder *upstream.Finder, r *checkedRequest) error {
+func findMissing(ctx context.Context, finder *upstream.ExistenceCache, r *checkedRequest) error {
 	for _, folder := range r.Folders {
 		found, err := finder.Has(ctx, folder.Path+"/")
 		if err != nil && !errors.Is(err, upstream.ErrPath) {
@@ -243,7 +243,7 @@ func findMissing(ctx context.Context, finder *upstream.Finder, r *checkedRequest
 
 // Redeem atomically gives a holder all the folders of an invitation. If the same holder repeats the call, it returns the
 // invitation's folders that the holder still has.
-func (ps *Set) Redeem(ctx context.Context, holder *lookups.Resolved, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
+func (ps *Service) Redeem(ctx context.Context, holder *lookups.ResolvedRecord, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
 	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return redeemed, err
 	}
@@ -272,14 +272,14 @@ func (ps *Set) Redeem(ctx context.Context, holder *lookups.Resolved, r vault.Red
 	}
 
 	for _, p := range redeemed.Places {
-		ps.Moves.Folders.RecordFolder(ctx, rows.Target{Holder: holder.ID, Path: p.Path}, files.ExpectFolder)
+		ps.Moves.Folders.RecordFolder(ctx, rows.FileLocation{Holder: holder.ID, Path: p.Path}, files.ExpectFolder)
 	}
 	return redeemed, nil
 }
 
 // assignInvited assigns an invitation's folders to the holder. Each folder gets a new ID, which avoids both the IDs listed in
 // taken and those of the holder's other folders.
-func (ps *Set) assignInvited(t *rows.Txn, holder *lookups.Resolved, folders []accounts.Folder, taken []string) error {
+func (ps *Service) assignInvited(t *rows.Txn, holder *lookups.ResolvedRecord, folders []accounts.Folder, taken []string) error {
 	a := t.Account(holder.ID)
 	holder.CopyKeysTo(&a)
 	t.PutAccount(holder.ID, a)

@@ -116,9 +116,9 @@ func (ms *Moves) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) error {
 	return err
 }
 
-// Step applies one step of a move to an existing folder. It holds the holder's lock, as every write does when it commits, so no
+// ApplyStep applies one step of a move to an existing folder. It holds the holder's lock, as every write does when it commits, so no
 // write is acknowledged after the folder is frozen.
-func (ms *Moves) Step(ctx context.Context, holder *lookups.Resolved, id string, r vault.PlaceRequest) (vault.Place, error) {
+func (ms *Moves) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, id string, r vault.PlaceRequest) (vault.Place, error) {
 	if err := ms.allow(ctx, holder.ID, id, r); err != nil {
 		return vault.Place{}, err
 	}
@@ -128,7 +128,7 @@ func (ms *Moves) Step(ctx context.Context, holder *lookups.Resolved, id string, 
 		var ok bool
 		p, ok = t.FolderOf(holder.ID, r.Path)
 		if !ok || p.ID != id {
-			return rows.ErrNotYours
+			return rows.ErrNotYourFolder
 		}
 
 		switch {
@@ -171,9 +171,9 @@ func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vau
 	return ms.Folders.CheckMoveAllowed(ctx, folder.Path)
 }
 
-// RemoveCopied deletes files that the holder's wallet has copied to another vault, even from a frozen folder, and returns their
+// RemoveCopiedFiles deletes files that the holder's wallet has copied to another vault, even from a frozen folder, and returns their
 // names. Without an upstream it deletes nothing, since the files go into the trash with their folder.
-func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
+func (ms *Moves) RemoveCopiedFiles(ctx context.Context, holder registry.ID, id string, r vault.CopiedFiles) ([]string, error) {
 	if len(r.Names) > vault.MaxCopied {
 		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)
 	}
@@ -183,7 +183,7 @@ func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string
 		return nil, err
 	}
 	if !p.BelongsTo(holder) || p.ID != id {
-		return nil, rows.ErrNotYours
+		return nil, rows.ErrNotYourFolder
 	}
 	if !ms.Upstream {
 		return nil, nil
@@ -192,11 +192,11 @@ func (ms *Moves) RemoveCopied(ctx context.Context, holder registry.ID, id string
 	if err := ms.Folders.CheckDeletionAllowed(ctx, p); err != nil {
 		return nil, err
 	}
-	return r.Names, ms.Folders.RemoveCopied(ctx, p, r.Names)
+	return r.Names, ms.Folders.RemoveCopiedFiles(ctx, p, r.Names)
 }
 
 // CheckWritable returns an error if a target's folder does not exist or is frozen.
-func (ms *Moves) CheckWritable(ctx context.Context, at rows.Target) error {
+func (ms *Moves) CheckWritable(ctx context.Context, at rows.FileLocation) error {
 	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) })
 }
 

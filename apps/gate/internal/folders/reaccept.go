@@ -17,17 +17,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Reacceptor submits new acceptances for the vault's public strands after the provider has reported a signing key as stolen. That
+// AcceptanceRenewer submits new acceptances for the vault's public strands after the provider has reported a signing key as stolen. That
 // report voids the key's acceptances, and lookups then show no endpoint for those strands.
 //
 // One pass visits all folders. If a folder fails, as when its holder's country is unreachable, it gets a row under
 // rows.PrefixUnaccepted, and a second pass retries those rows.
-type Reacceptor struct {
+type AcceptanceRenewer struct {
 	Store     rows.Store
 	Lookups   *lookups.Resolver
 	Provider  *lookups.Provider
-	Acceptor  *Acceptor
-	Ownership *ownership.Claim
+	Acceptor  *AcceptanceSubmitter
+	Ownership *ownership.DeletionGuard
 }
 
 const (
@@ -46,16 +46,16 @@ func theftsOf(ring registry.Keyring) string {
 	if thefts == nil {
 		return ""
 	}
-	return rows.Alias(thefts...)
+	return rows.HashedAlias(thefts...)
 }
 
 // Passes returns the pass over all folders, and the pass that retries its failures.
-func (r *Reacceptor) Passes() []storewalk.Pass {
+func (r *AcceptanceRenewer) Passes() []storewalk.Pass {
 	all := storewalk.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
 	all.Stages = func(string) []storewalk.Stage {
-		return []storewalk.Stage{storewalk.Walk(r.Store, rows.PrefixHolderFolder, r.visit)}
+		return []storewalk.Stage{storewalk.NewPrefixStage(r.Store, rows.PrefixHolderFolder, r.visit)}
 	}
-	all.Due = func(ctx context.Context, last storewalk.Row) (string, error) {
+	all.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
 		if thefts := theftsOf(r.Lookups.Get(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
 			return thefts, nil
 		}
@@ -64,9 +64,9 @@ func (r *Reacceptor) Passes() []storewalk.Pass {
 
 	failed := storewalk.Pass{Name: "failed-acceptances", Poll: time.Minute, Hold: r.hold}
 	failed.Stages = func(string) []storewalk.Stage {
-		return []storewalk.Stage{storewalk.Walk(r.Store, rows.PrefixUnaccepted, r.visit)}
+		return []storewalk.Stage{storewalk.NewPrefixStage(r.Store, rows.PrefixUnaccepted, r.visit)}
 	}
-	failed.Due = func(ctx context.Context, _ storewalk.Row) (string, error) {
+	failed.Due = func(ctx context.Context, _ storewalk.PassState) (string, error) {
 		if found, err := r.Store.HasRows(ctx, rows.PrefixUnaccepted); !found {
 			return "", err
 		}
@@ -76,7 +76,7 @@ func (r *Reacceptor) Passes() []storewalk.Pass {
 }
 
 // hold returns the reason why the gate may not sign acceptances now, or nil. One reason is that it still uses the stolen key.
-func (r *Reacceptor) hold(ctx context.Context) error {
+func (r *AcceptanceRenewer) hold(ctx context.Context) error {
 	if err := r.Ownership.CheckMayDelete(ctx); err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (r *Reacceptor) hold(ctx context.Context) error {
 }
 
 // visit handles a page of rows whose keys are passport + "/" + path.
-func (r *Reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+func (r *AcceptanceRenewer) visit(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 	var workers errgroup.Group
 	workers.SetLimit(reacceptWorkers)
 	for _, e := range page {
@@ -93,10 +93,10 @@ func (r *Reacceptor) visit(ctx context.Context, page []rows.KeyValue[rows.Raw]) 
 	return workers.Wait()
 }
 
-func (r *Reacceptor) visitFolder(ctx context.Context, key string) error {
+func (r *AcceptanceRenewer) visitFolder(ctx context.Context, key string) error {
 	passport, path, _ := strings.Cut(key, "/")
 	failure := r.accept(ctx, path)
-	failedBefore, err := r.Store.Read(ctx, rows.PrefixUnaccepted+key, new(rows.Raw))
+	failedBefore, err := r.Store.Read(ctx, rows.PrefixUnaccepted+key, new(rows.RawValue))
 	if err != nil || failedBefore == (failure != nil) {
 		return err
 	}
@@ -107,7 +107,7 @@ func (r *Reacceptor) visitFolder(ctx context.Context, key string) error {
 	return r.Store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
 		if failure == nil {
 			t.Delete(rows.PrefixUnaccepted + key)
-		} else if t.Get(rows.PrefixHolderFolder+key, new(rows.Raw)) { // otherwise the folder was erased meanwhile
+		} else if t.Get(rows.PrefixHolderFolder+key, new(rows.RawValue)) { // otherwise the folder was erased meanwhile
 			t.Put(rows.PrefixUnaccepted+key, true)
 		}
 		return nil
@@ -115,7 +115,7 @@ func (r *Reacceptor) visitFolder(ctx context.Context, key string) error {
 }
 
 // accept submits an acceptance for the folder at path, if its strand is public and has no valid acceptance.
-func (r *Reacceptor) accept(ctx context.Context, path string) error {
+func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	var p rows.Folder
 	if found, err := r.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
 		return err
@@ -124,8 +124,8 @@ func (r *Reacceptor) accept(ctx context.Context, path string) error {
 		return nil
 	}
 
-	holder := *r.Lookups.FindForWalk(ctx, p.Holder)
-	if err := lookups.RequireProved(holder.Party); err != nil || holder.Gone() {
+	holder := *r.Lookups.FindThrottled(ctx, p.Holder)
+	if err := lookups.RequireProved(holder.Party); err != nil || holder.IsGone() {
 		return err
 	}
 
@@ -143,13 +143,13 @@ func (r *Reacceptor) accept(ctx context.Context, path string) error {
 
 // Warnings returns a readiness warning for gate.Gate.Checks while strands still lack a new acceptance. own is the provider's
 // record.
-func (r *Reacceptor) Warnings(ctx context.Context, own *lookups.Resolved) []string {
+func (r *AcceptanceRenewer) Warnings(ctx context.Context, own *lookups.ResolvedRecord) []string {
 	thefts := theftsOf(own.OrgKeyring)
 	if thefts == "" {
 		return nil
 	}
 
-	var row storewalk.Row
+	var row storewalk.PassState
 	_, readErr := r.Store.Read(ctx, rows.PrefixPass+reacceptPass, &row)
 	failed, scanErr := r.Store.HasRows(ctx, rows.PrefixUnaccepted)
 	const prefix = "a sign key was reported as stolen, and "

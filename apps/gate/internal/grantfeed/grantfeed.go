@@ -31,18 +31,18 @@ type Feed struct {
 	Log    *slog.Logger
 }
 
-// CountPending is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure the row is
-// kept, and CountAllPending retries it.
-func (nf *Feed) CountPending(ctx context.Context, key string, _ <-chan struct{}) {
+// CountPendingChanges is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure the row is
+// kept, and CountAllPendingChanges retries it.
+func (nf *Feed) CountPendingChanges(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
 	timeutil.Sleep(ctx, noticeGap) // coalesces the many writes of an import
 }
 
-// CountAllPending counts the pending changes that a crash, an outage or a repair of the store has left behind.
-func (nf *Feed) CountAllPending(ctx context.Context) error {
-	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.Raw) error { return nf.count(ctx, key) })
+// CountAllPendingChanges counts the pending changes that a crash, an outage or a repair of the store has left behind.
+func (nf *Feed) CountAllPendingChanges(ctx context.Context) error {
+	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
 }
 
 // count adds the pending changes under key to the grant's total if the grant is valid, and drops them if it is not. If the
@@ -126,7 +126,7 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, sho
 		t.Get(changed+"~", &newest) // this row holds the time of the list's last entry
 
 		restoredSince := cursor.restored != "" && cursor.restored != restored
-		receiptLost := cursor.receipt != "" && !t.Get(receipts+"/"+cursor.receipt, new(rows.Raw))
+		receiptLost := cursor.receipt != "" && !t.Get(receipts+"/"+cursor.receipt, new(rows.RawValue))
 		changeLost := cursor.change > rows.TimeKey(time.UnixMicro(newest))
 		n = vault.News{Reset: restoredSince || receiptLost || changeLost}
 
@@ -176,12 +176,12 @@ const clockMargin = time.Minute
 // an existing receipt, or the next page would be a Reset too.
 func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor {
 	known, _ := strconv.ParseInt(c.restored, 10, 64)
-	from, lost := rollback.ReadHistory(t).FirstLossAfter(known)
+	from, lost := rollback.ReadLossHistory(t).FirstLossAfter(known)
 	if !lost && !receiptLost {
 		return c
 	}
 	if !lost { // a migration loses only the receipts of revocations at the read-only gate
-		var storeRow rows.Gate
+		var storeRow rows.StoreInfo
 		t.Get(rows.KeyGate, &storeRow)
 		from = time.UnixMicro(storeRow.Migrated).Unix()
 	}

@@ -32,7 +32,7 @@ type Checker struct {
 	Receipts *Receipts
 	Now      func() time.Time
 	Outage   time.Duration // gate.Config.Outage
-	ReadOnly rows.ReadOnly
+	ReadOnly rows.ReadOnlyMode
 	BlockErr atomic.Pointer[error] // if set, every access fails with this error
 
 	reads singleflight.Group // keyed by grant, so that parallel reads share one signature
@@ -64,7 +64,7 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
 
-		f.Deposit = ac.Guard.EffectiveDeposit(name, &a.Row)
+		f.Deposit = ac.Guard.EffectiveGrantState(name, &a.Row)
 		f.Path = choose(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
@@ -77,7 +77,7 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 		switch p := (rows.Folder{}); {
 		case holder.Blocked: // no strands, so the check fails
 		case content.LinksAlone(): // the grant names no path, so any of the holder's strands qualifies
-			p = t.MergedFolder(content.Iss)
+			p = t.MergeAllFolders(content.Iss)
 			f.Strands = p.GrantStrands()
 		case rows.GetCached(t, rows.PrefixStrandFolder+f.Path, &p) && p.BelongsTo(content.Iss):
 			f.Strands = p.GrantStrands()
@@ -97,11 +97,11 @@ func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multi
 	}
 
 	provider, _ := ac.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
-	f.Provider = provider.WithMaxAge(maxAge, f.Now)
-	f.Holder = ac.Lookups.GetAtLeast(ctx, content.Iss, holder).WithMaxAge(maxAge, f.Now)
+	f.Provider = provider.PartyIfFresh(maxAge, f.Now)
+	f.Holder = ac.Lookups.GetNotOlderThan(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
 	if !content.Open() {
 		company := ac.Lookups.Get(ctx, content.Grantee.ID)
-		f.Grantee = ac.Lookups.AtEpoch(ctx, company, content.Grantee.Epoch).WithMaxAge(maxAge, f.Now)
+		f.Grantee = ac.Lookups.RefreshToEpoch(ctx, company, content.Grantee.Epoch).PartyIfFresh(maxAge, f.Now)
 	}
 
 	return a, grant.Check(content, f)
@@ -112,8 +112,8 @@ func (a *Access) accessesKey() string {
 	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
 }
 
-// PathContaining returns a choose function for Authorize that picks the grant path that contains route.
-func PathContaining(route string) func([]string) string {
+// ChoosePathContaining returns a choose function for Authorize that picks the grant path that contains route.
+func ChoosePathContaining(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
 			if rest, ok := strings.CutPrefix(route, path); ok && strings.HasPrefix(rest, "/") {
@@ -131,13 +131,13 @@ var ErrNoToken = grant.Errorf(vault.Unauthorised,
 // maxOpenGrants limits the open grants (grants to anyone) of a strand. A request without a token tries each of them.
 const maxOpenGrants = 8
 
-// AuthorizeOpen finds an open grant (a grant to anyone) that allows reading the route without a token.
-func (ac *Checker) AuthorizeOpen(ctx context.Context, route string) (*Access, error) {
-	var open []rows.KeyValue[rows.Raw]
+// AuthorizeAnonymousRead finds an open grant (a grant to anyone) that allows reading the route without a token.
+func (ac *Checker) AuthorizeAnonymousRead(ctx context.Context, route string) (*Access, error) {
+	var open []rows.KeyValue[rows.RawValue]
 	err := ac.Store.View(ctx, func(t *rows.Txn) error {
 		for path := range rows.PathPrefixes(route) {
 			if len(open) == 0 && registry.ValidPath(path) {
-				open = rows.Scan[rows.Raw](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)
+				open = rows.Scan[rows.RawValue](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)
 			}
 		}
 		return nil
@@ -149,7 +149,7 @@ func (ac *Checker) AuthorizeOpen(ctx context.Context, route string) (*Access, er
 	refusal := error(ErrNoToken)
 	for _, e := range open {
 		const noTokenKey = ""
-		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, PathContaining(route))
+		a, err := ac.Authorize(ctx, grant.Name(e.Key), noTokenKey, grant.Read, ChoosePathContaining(route))
 		if err == nil {
 			return a, nil
 		}
@@ -167,12 +167,12 @@ func (ac *Checker) Recheck(t *rows.Txn, a *Access) error {
 	t.Get(a.accessesKey(), &a.Facts.Accesses)
 
 	a.Facts.Now = ac.Now()
-	a.Facts.Deposit = ac.Guard.EffectiveDeposit(a.Name, &a.Row)
+	a.Facts.Deposit = ac.Guard.EffectiveGrantState(a.Name, &a.Row)
 	return grant.Check(&a.Row.Content, &a.Facts)
 }
 
-// Presign signs an access's receipt before the transaction starts. The caller passes the result in rows.Txn.Presigned.
-func (ac *Checker) Presign(a *Access, c grant.ReceiptContent) (*grant.Receipt, error) {
+// PresignReceipt signs an access's receipt before the transaction starts. The caller passes the result in rows.Txn.Presigned.
+func (ac *Checker) PresignReceipt(a *Access, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return ac.Receipts.presign(a.Name, &a.Row, c)
 }
 
@@ -229,7 +229,7 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 	}
 
 	receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.Facts.Path}
-	signed, err := ac.Presign(a, receipt)
+	signed, err := ac.PresignReceipt(a, receipt)
 	if err != nil {
 		return err
 	}
@@ -247,9 +247,9 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 	})
 }
 
-// TransferChecks returns two checks to repeat during a long transfer: ended cheaply checks whether the grant has ended, and
+// ChecksDuringTransfer returns two checks to repeat during a long transfer: ended cheaply checks whether the grant has ended, and
 // allowed runs the full authorisation. Both read the store, so they see changes made by other gates.
-func (ac *Checker) TransferChecks(ctx context.Context, a *Access) (ended, allowed func() error) {
+func (ac *Checker) ChecksDuringTransfer(ctx context.Context, a *Access) (ended, allowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path
 	key := a.Facts.TokenKey
@@ -265,7 +265,7 @@ func (ac *Checker) TransferChecks(ctx context.Context, a *Access) (ended, allowe
 				return err
 			}
 
-			facts := grant.Facts{Now: ac.Now(), Deposit: ac.Guard.EffectiveDeposit(a.Name, &row), Path: path}
+			facts := grant.Facts{Now: ac.Now(), Deposit: ac.Guard.EffectiveGrantState(a.Name, &row), Path: path}
 			return grant.CheckScope(&content, &facts)
 		})
 	}

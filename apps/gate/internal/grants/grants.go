@@ -19,9 +19,9 @@ import (
 // by the path of the strand's folder in this vault. A grant for "links alone" shares only identity links, and names no folder.
 // The gate signs a receipt for each event of a grant.
 
-// Set manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
+// Service manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
 // (revoke.go).
-type Set struct {
+type Service struct {
 	Store     rows.Store
 	Exclusive bool // true if no other gate can share the store
 	Guard     *rollback.Guard
@@ -40,7 +40,7 @@ type Limits struct {
 }
 
 // Deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
-func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *lookups.Resolved,
+func (gs *Service) Deposit(ctx context.Context, from limit.Source, holder *lookups.ResolvedRecord,
 	g *grant.Grant) (receipt string, known bool, err error) {
 	switch {
 	case g.Iss != holder.ID:
@@ -57,7 +57,7 @@ func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *lookups.R
 		return "", false, err
 	}
 
-	var company *lookups.Resolved
+	var company *lookups.ResolvedRecord
 	var presigned *grant.Receipt
 	if !known {
 		row.Deposit, company, err = gs.checkDeposit(ctx, from, holder, g)
@@ -84,8 +84,8 @@ func (gs *Set) Deposit(ctx context.Context, from limit.Source, holder *lookups.R
 }
 
 // checkDeposit validates a new grant. It returns the company's record, or nil for an open grant.
-func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *lookups.Resolved,
-	g *grant.Grant) (d grant.Deposit, company *lookups.Resolved, _ error) {
+func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *lookups.ResolvedRecord,
+	g *grant.Grant) (d grant.Deposit, company *lookups.ResolvedRecord, _ error) {
 	now := gs.Now()
 	key, err := g.Verify(holder.Record)
 	switch {
@@ -110,13 +110,13 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *look
 
 	provider, _ := gs.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
-		Provider: provider.WithMaxAge(lookups.MaxProofAge, now)}
+		Provider: provider.PartyIfFresh(lookups.MaxProofAge, now)}
 
 	// check runs grant.Check for each folder, and uses resolve to get the company's record.
-	check := func(resolve func(context.Context, registry.ID) *lookups.Resolved) error {
+	check := func(resolve func(context.Context, registry.ID) *lookups.ResolvedRecord) error {
 		if !g.Open() {
-			company = gs.Lookups.AtEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
-			f.Grantee = company.WithMaxAge(lookups.MaxProofAge, now)
+			company = gs.Lookups.RefreshToEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
+			f.Grantee = company.PartyIfFresh(lookups.MaxProofAge, now)
 		}
 		for _, p := range all {
 			f.Path = p.Path
@@ -136,7 +136,7 @@ func (gs *Set) checkDeposit(ctx context.Context, from limit.Source, holder *look
 }
 
 // checkPredecessor rejects g if it replaces one of the holder's grants at this vault, but was issued after that grant expired.
-func (gs *Set) checkPredecessor(ctx context.Context, g *grant.Grant) error {
+func (gs *Service) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 	if g.Replaces == "" {
 		return nil
 	}
@@ -149,10 +149,10 @@ func (gs *Set) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 }
 
 // grantedFolders returns the folders that a grant covers. Each must be the holder's, and have a strand in the holder's record.
-func (gs *Set) grantedFolders(ctx context.Context, holder *lookups.Resolved, g *grant.Grant) (all []rows.Folder, _ error) {
+func (gs *Service) grantedFolders(ctx context.Context, holder *lookups.ResolvedRecord, g *grant.Grant) (all []rows.Folder, _ error) {
 	err := gs.Store.View(ctx, func(t *rows.Txn) error {
 		if g.LinksAlone() {
-			all = []rows.Folder{t.MergedFolder(holder.ID)}
+			all = []rows.Folder{t.MergeAllFolders(holder.ID)}
 			if all[0].StrandInRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
 			}
@@ -172,7 +172,7 @@ func (gs *Set) grantedFolders(ctx context.Context, holder *lookups.Resolved, g *
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company *lookups.Resolved) (string, error) {
+func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company *lookups.ResolvedRecord) (string, error) {
 	name := string(g.Name)
 	a := t.Account(holder.ID)
 	l := gs.Limits
@@ -187,8 +187,8 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company
 	case a.Blocked:
 		return "", rows.ErrBlocked
 	case g.LinksAlone() && len(t.FoldersOf(holder.ID)) == 0: // the holder was erased since checkDeposit
-		return "", rows.ErrNotYours
-	case t.Get(rows.PrefixGrantTexts+name, new(rows.Raw)):
+		return "", rows.ErrNotYourFolder
+	case t.Get(rows.PrefixGrantTexts+name, new(rows.RawValue)):
 		// The grant's text is stored, but its state row is lost. That row may have recorded a revocation.
 		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
 			"and cannot tell whether it was revoked: issue a new grant")
@@ -202,7 +202,7 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company
 	for _, path := range g.Paths {
 		p, ok := t.FolderOf(holder.ID, path)
 		if !ok {
-			return "", rows.ErrNotYours
+			return "", rows.ErrNotYourFolder
 		}
 
 		// Mark the folder as used, because unused folders are removed automatically.
@@ -214,7 +214,7 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company
 		if !g.Open() {
 			continue
 		}
-		if len(rows.Scan[rows.Raw](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)) == maxOpenGrants {
+		if len(rows.Scan[rows.RawValue](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)) == maxOpenGrants {
 			return "", grant.Errorf(vault.Quota, "a strand may have at most %d open grants (that let anyone read): "+
 				"revoke one", maxOpenGrants)
 		}
@@ -235,16 +235,16 @@ func (gs *Set) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company
 	}
 
 	t.Put(rows.PrefixHolderGrant+string(holder.ID)+"/"+name, true)
-	t.Schedule(time.Unix(g.Exp, 0), rows.JobExpire, name)
+	t.ScheduleJob(time.Unix(g.Exp, 0), rows.JobExpire, name)
 	receipt, err := gs.Receipts.add(t, g.Name, &rows.Grant{Content: g.Content, Deposit: d},
 		grant.ReceiptContent{Event: grant.EventGranted})
-	t.Put(rows.PrefixGrantTexts+name, rows.GrantTexts{Grant: g.Text(), Granted: receipt})
+	t.Put(rows.PrefixGrantTexts+name, rows.SignedGrantAndReceipts{Grant: g.Text(), Granted: receipt})
 	return receipt, err
 }
 
 // replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full, up
 // to twice the quota, because the old grant can be ended only after the new one is stored.
-func (gs *Set) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
+func (gs *Service) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 	if g.Replaces == "" || a.Grants > 2*gs.Limits.Grants {
 		return false
 	}
@@ -260,20 +260,20 @@ func (gs *Set) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 //
 // It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup, or
 // after a rollback (a loss of commits). By depositing the grant again, the holder confirms that it is not revoked.
-func (gs *Set) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, error) {
+func (gs *Service) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, error) {
 	if row.Deposit.Stopped == grant.Paused { // a restore records the pause in the row
 		row.Deposit.Stopped = ""
 		t.Put(rows.PrefixGrant+string(g.Name), row)
 	}
-	if gs.Guard.EffectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback's pause is not in the row
+	if gs.Guard.EffectiveGrantState(g.Name, &row).Stopped == grant.Paused { // a rollback's pause is not in the row
 		if err := gs.Receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
 			return "", err
 		}
 	}
 
-	var signed rows.GrantTexts
+	var signed rows.SignedGrantAndReceipts
 	t.Get(rows.PrefixGrantTexts+string(g.Name), &signed)
-	f := grant.Facts{Now: gs.Now(), Deposit: gs.Guard.EffectiveDeposit(g.Name, &row)}
+	f := grant.Facts{Now: gs.Now(), Deposit: gs.Guard.EffectiveGrantState(g.Name, &row)}
 	if !g.LinksAlone() {
 		f.Path = g.Paths[0]
 	}
@@ -281,15 +281,15 @@ func (gs *Set) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string, err
 }
 
 // List returns a page of a holder's grants, and the cursor for the next page.
-func (gs *Set) List(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
+func (gs *Service) List(t *rows.Txn, holder registry.ID, after string) (all []vault.Held, next string) {
 	const maxItems = 500
-	for _, e := range rows.Scan[rows.Raw](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
+	for _, e := range rows.Scan[rows.RawValue](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
 		var row rows.Grant
-		var signed rows.GrantTexts
+		var signed rows.SignedGrantAndReceipts
 		t.Get(rows.PrefixGrant+e.Key, &row)
 		t.Get(rows.PrefixGrantTexts+e.Key, &signed)
 
-		d := gs.Guard.EffectiveDeposit(grant.Name(e.Key), &row)
+		d := gs.Guard.EffectiveGrantState(grant.Name(e.Key), &row)
 		if row.IsLive() && gs.Now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}

@@ -142,7 +142,7 @@ func (rl *Receipts) List(ctx context.Context, id registry.ID, q ReceiptQuery) ([
 			return ReceiptsBefore(t, id, q.Before, q.Limit)
 		})
 	}
-	return rows.Page[string](ctx, rl.Store, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
+	return rows.ReadPage[string](ctx, rl.Store, rows.PrefixReceipt+string(id)+"/", q.After, q.Limit)
 }
 
 // MaxTimeKey is the greatest possible result of rows.TimeKey.
@@ -156,7 +156,7 @@ const MaxTimeKey = "ffffffffffffff"
 func ReceiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
 	prefix := rows.PrefixReceipt + string(id) + "/"
 	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps
-	oldest := rows.Scan[rows.Raw](t, prefix, "", 1)
+	oldest := rows.Scan[rows.RawValue](t, prefix, "", 1)
 	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(id)+"~", &last) {
 		return nil
 	}

@@ -38,11 +38,11 @@ var (
 	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
 )
 
-// EndForProvider ends a holder's live grants before the provider removes the folder at path, or AllFolders. It revokes a grant if
+// EndBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, or AllFolders. It revokes a grant if
 // the passport still lists the removed strand, or if the passport is gone. Otherwise the holder has moved away, and the grant is
 // only stopped with grant.StrandGone, once none of its strands remains in this vault. The error may be ErrUndecided; with
 // AllFolders, that happens only during a registry outage.
-func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path string) error {
+func (gs *Service) EndBeforeFolderRemoval(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil || len(live) == 0 {
 		return err
@@ -71,7 +71,7 @@ func (gs *Set) EndForProvider(ctx context.Context, holder registry.ID, path stri
 }
 
 // RevokeAll revokes the live grants that cover the folder at path. It is called when the holder deletes that folder.
-func (gs *Set) RevokeAll(ctx context.Context, holder registry.ID, path string) error {
+func (gs *Service) RevokeAll(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil {
 		return err
@@ -86,7 +86,7 @@ func (gs *Set) RevokeAll(ctx context.Context, holder registry.ID, path string) e
 }
 
 // revokeOne revokes a grant, and leaves its receipt to a job if the signer is down.
-func (gs *Set) revokeOne(ctx context.Context, name grant.Name) error {
+func (gs *Service) revokeOne(ctx context.Context, name grant.Name) error {
 	_, err := gs.End(ctx, journal.GrantEnding{Grant: name})
 	if errors.Is(err, errEndedUnsigned) {
 		return nil
@@ -94,9 +94,9 @@ func (gs *Set) revokeOne(ctx context.Context, name grant.Name) error {
 	return err
 }
 
-// HasLive reports whether a holder has a live grant that is unexpired at now. It checks the expiry itself, because the revocation
+// HasLiveGrant reports whether a holder has a live grant that is unexpired at now. It checks the expiry itself, because the revocation
 // journal does not record expiries.
-func HasLive(ctx context.Context, s rows.Store, holder registry.ID, now time.Time) (bool, error) {
+func HasLiveGrant(ctx context.Context, s rows.Store, holder registry.ID, now time.Time) (bool, error) {
 	live, err := liveOn(ctx, s, holder, AllFolders)
 	return slices.ContainsFunc(live, func(g liveGrant) bool { return now.Unix() < g.exp }), err
 }
@@ -108,7 +108,7 @@ type liveGrant struct {
 
 // liveOn returns a holder's live grants that cover the folder at path.
 func liveOn(ctx context.Context, s rows.Store, holder registry.ID, path string) (live []liveGrant, _ error) {
-	err := rows.Each(ctx, s, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.Raw) error {
+	err := rows.Each(ctx, s, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.RawValue) error {
 		var row rows.Grant
 		if _, err := s.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 			return err
@@ -122,7 +122,7 @@ func liveOn(ctx context.Context, s rows.Store, holder registry.ID, path string) 
 }
 
 // proveHolder returns a passport's current record, or nil if it is proved to be gone.
-func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.Record, error) {
+func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*registry.Record, error) {
 	lookup, cancel := context.WithTimeout(ctx, removalLookupTimeout)
 	defer cancel()
 	const fresh = true
@@ -138,10 +138,10 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 		return nil, nil
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrRegistryTimeout
-	case p.Unreachable() && p.Unproved != lookups.ErrUnknownLog:
-		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Lookups.WithCause(holder, err))
+	case p.IsRegistryUnreachable() && p.Unproved != lookups.ErrUnknownLog:
+		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Lookups.AddFailureCause(holder, err))
 	case err != nil:
-		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Lookups.WithCause(holder, err))
+		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Lookups.AddFailureCause(holder, err))
 	case (p.Record != nil || p.Closed) && p.OlderThan(a):
 		return nil, fmt.Errorf("%w, and its registry shows an older version than this gate has seen", errUnusableResponse)
 	}
@@ -150,7 +150,7 @@ func (gs *Set) proveHolder(ctx context.Context, holder registry.ID) (*registry.R
 
 // stopIfLeft reports whether the holder has moved the grant's strands in the removed folder to another vault. If the holder has
 // moved all of the grant's strands, stopIfLeft also stops the grant permanently. record is nil if the passport is gone.
-func (gs *Set) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
+func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {
 	if record == nil {
 		return false, nil
@@ -180,7 +180,7 @@ func (gs *Set) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Na
 // qualifies.
 func listsStrand(t *rows.Txn, record *registry.Record, g *grant.Content, path string) bool {
 	if g.LinksAlone() {
-		all := t.MergedFolder(g.Iss)
+		all := t.MergeAllFolders(g.Iss)
 		return all.StrandInRecord(record) != nil
 	}
 	return slices.ContainsFunc(g.Paths, func(granted string) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Retention removes old grants with their receipts: those of erased customers, and those that expired more than
+// Pruner removes old grants with their receipts: those of erased customers, and those that expired more than
 // gate.Config.KeepGrants ago.
 //
 // A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept a chain
@@ -20,9 +20,9 @@ import (
 //
 // When a customer is erased, each grant is stripped down to the fields that prevent its reuse. A row under rows.PrefixStripped
 // then records when retention should revisit that grant.
-type Retention struct {
+type Pruner struct {
 	Store rows.Store
-	Now   func() time.Time // lookups.Provider.EarliestNow
+	Now   func() time.Time // lookups.Provider.NowLowerBound
 	Keep  time.Duration    // gate.Config.KeepGrants
 }
 
@@ -37,7 +37,7 @@ type oldGrant struct {
 }
 
 // Stages returns the walks that find and remove old grants.
-func (rt *Retention) Stages() []storewalk.Stage {
+func (rt *Pruner) Stages() []storewalk.Stage {
 	stages := []storewalk.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.Keep != 0 {
 		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))
@@ -46,7 +46,7 @@ func (rt *Retention) Stages() []storewalk.Stage {
 }
 
 // oldStripped returns the erased customer's grant that e refers to, and whether it is due for removal.
-func (rt *Retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
+func (rt *Pruner) oldStripped(ctx context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
 	var until int64
 	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.Now().Unix() {
 		return row, false, nil
@@ -56,7 +56,7 @@ func (rt *Retention) oldStripped(ctx context.Context, e rows.KeyValue[rows.Raw])
 }
 
 // longExpired decodes the grant in a row, and reports whether it expired at least rt.Keep ago.
-func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (row rows.Grant, old bool, _ error) {
+func (rt *Pruner) longExpired(_ context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
 	// Skip access rows and damaged rows.
 	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil {
 		return row, false, nil
@@ -67,11 +67,11 @@ func (rt *Retention) longExpired(_ context.Context, e rows.KeyValue[rows.Raw]) (
 
 // dropOld returns a stage that walks the rows with a prefix, and removes old grants in batches. The function examine decides
 // whether a grant is old.
-func (rt *Retention) dropOld(prefix string,
-	examine func(context.Context, rows.KeyValue[rows.Raw]) (rows.Grant, bool, error)) storewalk.Stage {
+func (rt *Pruner) dropOld(prefix string,
+	examine func(context.Context, rows.KeyValue[rows.RawValue]) (rows.Grant, bool, error)) storewalk.Stage {
 	return func(ctx context.Context, done string, step storewalk.StepFunc) error {
 		batch := map[grant.Name]oldGrant{}
-		collect := storewalk.Walk(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+		collect := storewalk.NewPrefixStage(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 			for _, e := range page {
 				row, old, err := examine(ctx, e)
 				if err != nil {
@@ -108,7 +108,7 @@ func (rt *Retention) dropOld(prefix string,
 // drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of a
 // listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an interrupted
 // removal. It calls pace for each receipt that it reads.
-func (rt *Retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
+func (rt *Pruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
 	for name, g := range old {
@@ -140,10 +140,10 @@ func (rt *Retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace
 }
 
 // dropReceipts deletes the receipts of the old grants from one party's list, newest first.
-func (rt *Retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
+func (rt *Pruner) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
 	var keys []string
 	list := rows.PrefixReceipt + string(id) + "/"
-	err := rows.EachReadable(ctx, rt.Store, list, func(cursor, text string) error {
+	err := rows.EachUndamaged(ctx, rt.Store, list, func(cursor, text string) error {
 		if r, err := grant.ParseReceipt(text); err == nil {
 			if _, ok := old[r.Grant]; ok {
 				keys = append(keys, list+cursor)

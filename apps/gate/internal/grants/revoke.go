@@ -20,7 +20,7 @@ import (
 
 // Revoke ends a grant at the request of its holder or its company, and returns the receipt. If replace is set, ending must name a
 // successor. asHolder means that the client has a holder's token.
-func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.GrantEnding,
+func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.GrantEnding,
 	replace bool) (receipt string, _ error) {
 	var row rows.Grant
 	if _, err := gs.Store.Read(ctx, rows.PrefixGrant+string(ending.Grant), &row); err != nil {
@@ -50,7 +50,7 @@ func (gs *Set) Revoke(ctx context.Context, who registry.ID, asHolder bool, endin
 
 // commitAgain rewrites the row of an ended grant in a shared store, to make sure that it is replicated. After a commit times out,
 // PostgreSQL shows its data even if the synchronous standby lacks it, and only another write waits for that standby.
-func (gs *Set) commitAgain(ctx context.Context, name grant.Name, holder registry.ID) error {
+func (gs *Service) commitAgain(ctx context.Context, name grant.Name, holder registry.ID) error {
 	if gs.Exclusive {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (gs *Set) commitAgain(ctx context.Context, name grant.Name, holder registry
 }
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the company to check.
-func (gs *Set) checkSuccessor(ctx context.Context, asHolder bool, ending journal.GrantEnding, old *rows.Grant) error {
+func (gs *Service) checkSuccessor(ctx context.Context, asHolder bool, ending journal.GrantEnding, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
@@ -101,20 +101,20 @@ func checkInTime(next, old *grant.Content) error {
 
 // End permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless the receipt was
 // signed with a key that is no longer valid.
-func (gs *Set) End(ctx context.Context, ending journal.GrantEnding) (receipt string, _ error) {
+func (gs *Service) End(ctx context.Context, ending journal.GrantEnding) (receipt string, _ error) {
 	return gs.endFor(ctx, "", ending)
 }
 
 // endFor is like End. actor is the client that requested the ending, or empty. If actor is the grant's company, the gate sends it
 // no notice of the ending.
-func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.GrantEnding) (receipt string, _ error) {
+func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal.GrantEnding) (receipt string, _ error) {
 	var row rows.Grant
-	var signed rows.GrantTexts
+	var signed rows.SignedGrantAndReceipts
 	key := string(ending.Grant)
 	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
 	err := gs.Guard.ReadVerified(ctx, func() error {
 		row = rows.Grant{}
-		signed = rows.GrantTexts{}
+		signed = rows.SignedGrantAndReceipts{}
 		return gs.Store.View(ctx, func(t *rows.Txn) error {
 			t.Get(rows.PrefixGrant+key, &row)
 			t.Get(rows.PrefixGrantTexts+key, &signed)
@@ -139,7 +139,7 @@ func (gs *Set) endFor(ctx context.Context, actor registry.ID, ending journal.Gra
 	}
 
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
-	if err != nil && wasInForce && gs.Guard.AddPendingEnding(ending) {
+	if err != nil && wasInForce && gs.Guard.EnforceUnsavedRevocation(ending) {
 		gs.Log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
 		if errors.Is(err, storage.ErrFull) {
@@ -158,7 +158,7 @@ var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
 
 // storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
 // the receipt to sign again. If the signer is down, the grant still ends, and a job signs the receipt later.
-func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journal.GrantEnding, row rows.Grant,
+func (gs *Service) storeEnding(ctx context.Context, actor registry.ID, ending journal.GrantEnding, row rows.Grant,
 	staleReceipt string) (string, error) {
 	final := row.Deposit
 	wasInForce := !row.Ended()
@@ -167,7 +167,7 @@ func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journa
 	}
 	presigned, signErr := gs.Receipts.presign(ending.Grant, &row, endingReceipt(final))
 
-	var signed rows.GrantTexts
+	var signed rows.SignedGrantAndReceipts
 	key := string(ending.Grant)
 	err := gs.Store.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
 		t.Get(rows.PrefixGrantTexts+key, &signed)
@@ -192,7 +192,7 @@ func (gs *Set) storeEnding(ctx context.Context, actor registry.ID, ending journa
 		case signErr == nil:
 			t.Put(rows.PrefixGrantTexts+key, signed)
 		case endsNow:
-			t.Schedule(rows.DueImmediately, rows.JobReceipt, key)
+			t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, key)
 		}
 		return nil
 	})
@@ -214,15 +214,15 @@ func endingReceipt(d grant.Deposit) grant.ReceiptContent {
 // needsResigning reports whether a receipt should be signed again, because it no longer verifies against the provider's registry
 // record. That happens after the provider has replaced its key, for example. The result is false if the record is unavailable or
 // lacks the gate's current key, since a new signature would not help then.
-func (gs *Set) needsResigning(ctx context.Context, receipt string) bool {
+func (gs *Service) needsResigning(ctx context.Context, receipt string) bool {
 	p, recordErr := gs.Provider.Record(ctx)
 	r, err := grant.ParseReceipt(receipt)
 	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
 }
 
-// ResignEndings replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
+// ReissueFinalReceipts replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
 // at the first failure, and the holder's next listing tries again.
-func (gs *Set) ResignEndings(ctx context.Context, list []vault.Held) {
+func (gs *Service) ReissueFinalReceipts(ctx context.Context, list []vault.Held) {
 	for i, held := range list {
 		if held.Receipt == "" {
 			continue
@@ -240,11 +240,11 @@ func (gs *Set) ResignEndings(ctx context.Context, list []vault.Held) {
 }
 
 // Expire marks a grant as expired, which frees its share of the holder's quota.
-func (gs *Set) Expire(ctx context.Context, name grant.Name, holder registry.ID) error {
+func (gs *Service) Expire(ctx context.Context, name grant.Name, holder registry.ID) error {
 	return gs.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		var row rows.Grant
 		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsLive() {
-			journal.ReleaseGrant(t, name, &row)
+			journal.RemoveGrantFromQuotaAndIndexes(t, name, &row)
 			row.Deposit.Stopped = grant.Expired
 			t.Put(rows.PrefixGrant+string(name), row)
 		}

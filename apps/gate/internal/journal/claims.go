@@ -8,12 +8,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file records and replays claims (rows.Claim) on upstream folders. A claim's journal entry has the kind EntryCancel and a
+// This file records and replays claims (rows.FolderClaim) on upstream folders. A claim's journal entry has the kind EntryCancel and a
 // subject that matches no row, so that 0.21.0 gates skip it.
 
 // Claim returns the claim that an entry records, if it records one.
-func (e Entry) Claim() (_ rows.Claim, ok bool) {
-	c := rows.Claim{Customer: e.Name, Folder: e.Subject, State: rows.ClaimState(e.Version), Counter: e.Counter}
+func (e Entry) Claim() (_ rows.FolderClaim, ok bool) {
+	c := rows.FolderClaim{Customer: e.Name, Folder: e.Subject, State: rows.ClaimState(e.Version), Counter: e.Counter}
 	switch c.State {
 	case rows.ClaimAssigned, rows.ClaimLeftovers, rows.ClaimUncertain, rows.ClaimReleased:
 		return c, e.Kind == EntryCancel
@@ -23,7 +23,7 @@ func (e Entry) Claim() (_ rows.Claim, ok bool) {
 
 // RecordClaim stores a claim on an upstream folder with a new state, and queues its journal entry. The claim has its own counter,
 // because an erased customer has no account to take one from.
-func RecordClaim(t *rows.Txn, c rows.Claim, state rows.ClaimState, now time.Time) {
+func RecordClaim(t *rows.Txn, c rows.FolderClaim, state rows.ClaimState, now time.Time) {
 	c.Counter = max(lockClaim(t, c).Counter+1, now.UnixMicro())
 	c.State = state
 	c.Reserved = state == rows.ClaimUncertain
@@ -35,18 +35,18 @@ func RecordClaim(t *rows.Txn, c rows.Claim, state rows.ClaimState, now time.Time
 	QueueEntry(t, Entry{Kind: EntryCancel, Counter: c.Counter, Subject: c.Folder, Name: c.Customer, Version: string(state)})
 }
 
-// ReleaseFolder records that an upstream folder no longer holds any of a passport's files.
-func ReleaseFolder(t *rows.Txn, passport registry.ID, folder string, now time.Time) {
+// ReleaseFolderClaim records that an upstream folder no longer holds any of a passport's files.
+func ReleaseFolderClaim(t *rows.Txn, passport registry.ID, folder string, now time.Time) {
 	t.DeleteLeftovers(passport, folder)
-	if c := t.ClaimOn(passport, folder); c.IsHeld() {
+	if c := t.ClaimOnFolder(passport, folder); c.IsHeld() {
 		RecordClaim(t, c, rows.ClaimReleased, now)
 	}
 }
 
 // ReplayClaim stores a claim from the journal, unless the store already has that claim or a newer one. A store that lost the
 // claim also lost the folder's other rows, so the replayed claim reserves the folder.
-func ReplayClaim(ctx context.Context, s rows.Store, c rows.Claim) (changed bool, _ error) {
-	var stored rows.Claim
+func ReplayClaim(ctx context.Context, s rows.Store, c rows.FolderClaim) (changed bool, _ error) {
+	var stored rows.FolderClaim
 	if _, err := s.Read(ctx, c.Key(), &stored); err != nil || stored.Counter >= c.Counter {
 		return false, err
 	}
@@ -63,7 +63,7 @@ func ReplayClaim(ctx context.Context, s rows.Store, c rows.Claim) (changed bool,
 }
 
 // lockClaim locks the customer's claims, and returns the stored version of c.
-func lockClaim(t *rows.Txn, c rows.Claim) (stored rows.Claim) {
+func lockClaim(t *rows.Txn, c rows.FolderClaim) (stored rows.FolderClaim) {
 	t.Lock(c.Customer)
 	t.Get(c.Key(), &stored)
 	return stored

@@ -36,7 +36,7 @@ type Entry struct {
 	Counter int64  // from the holder's account; of two entries for one object, the greater counter wins
 	Subject string // the alias of a folder, a passport, a customer or an invitation
 	Name    string // the alias of a file's name; empty for the folder itself
-	Version string // the affected file version's blob; for a deleted folder, ByProvider or ByMove
+	Version string // the affected file version's blob; for a deleted folder, DeletedByProvider or DeletedByMove
 }
 
 type EntryKind string
@@ -53,11 +53,11 @@ const (
 	EntryCancel   EntryKind = "cancel" // cancel an invitation; final, so its counter is 0
 )
 
-// ByProvider is the Entry.Version of a folder deletion made by the provider rather than the holder.
-const ByProvider = "provider"
+// DeletedByProvider is the Entry.Version of a folder deletion made by the provider rather than the holder.
+const DeletedByProvider = "provider"
 
-// ByMove is the Entry.Version of a folder deletion that ends a move. Such a deletion keeps the folder at the upstream.
-const ByMove = "move"
+// DeletedByMove is the Entry.Version of a folder deletion that ends a move. Such a deletion keeps the folder at the upstream.
+const DeletedByMove = "move"
 
 // InvitationRedeemed is the Entry.Version of an EntryCancel whose invitation was redeemed. The entry keeps a store that has lost
 // the redemption from reopening the invitation. A 0.21.0 gate replays it as a cancellation.
@@ -109,14 +109,14 @@ func ParseEntry(f []string) (Entry, error) {
 func NewEntry(p rows.Folder, kind EntryKind, name string) Entry {
 	e := Entry{Kind: kind, Subject: p.Alias()}
 	if name != "" {
-		e.Name = rows.Alias(e.Subject, name)
+		e.Name = rows.HashedAlias(e.Subject, name)
 	}
 	return e
 }
 
-// NextCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
+// NextAccountCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
 // rising after a rollback of the store.
-func NextCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
+func NextAccountCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
 	a := t.Account(holder)
 	a.Counter = max(a.Counter+1, now.UnixMicro())
 	t.PutAccount(holder, a)
@@ -127,14 +127,14 @@ func NextCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
 // lock. RecordEntry writes the account, so the caller must read it again before changing it.
 func RecordEntry(t *rows.Txn, holder registry.ID, now time.Time, e Entry) int64 {
 	if e.Kind != EntryEndGrant {
-		e.Counter = NextCounter(t, holder, now)
+		e.Counter = NextAccountCounter(t, holder, now)
 	}
 	QueueEntry(t, e)
 	return e.Counter
 }
 
-// Collector is a storage.Tx that collects journal entries, which the transaction's owner appends to the journal after the commit.
-type Collector interface {
+// EntryCollector is a storage.Tx that collects journal entries, which the transaction's owner appends to the journal after the commit.
+type EntryCollector interface {
 	// Collect receives the text of an entry, and the key of the job that would append it after a crash.
 	Collect(entry, jobKey string)
 }
@@ -142,12 +142,12 @@ type Collector interface {
 // QueueEntry queues a journal entry. The store update appends it after the commit, before returning. QueueEntry does nothing
 // during a replay or a restore, where the transaction is not a Collector.
 func QueueEntry(t *rows.Txn, e Entry) {
-	tx, ok := t.Tx.(Collector)
+	tx, ok := t.Tx.(EntryCollector)
 	if !ok {
 		return
 	}
 
 	// This scheduled job appends the entry after a crash, or if the journal cannot be written now.
-	key := t.Schedule(rows.DueImmediately, rows.JobJournal, e.String())
+	key := t.ScheduleJob(rows.DueImmediately, rows.JobJournal, e.String())
 	tx.Collect(e.String(), key)
 }

@@ -24,8 +24,8 @@ func (ending GrantEnding) ApplyTo(d grant.Deposit) grant.Deposit {
 	return d
 }
 
-// Affects reports whether applying the ending would change a grant's row.
-func (ending GrantEnding) Affects(row *rows.Grant) bool {
+// WouldChange reports whether applying the ending would change a grant's row.
+func (ending GrantEnding) WouldChange(row *rows.Grant) bool {
 	if ending.StrandGone {
 		return row.IsLive()
 	}
@@ -34,15 +34,15 @@ func (ending GrantEnding) Affects(row *rows.Grant) bool {
 
 // ApplyEnding records an ending in a grant's row, unless the grant has ended already. The caller stores the row.
 func ApplyEnding(t *rows.Txn, ending GrantEnding, row *rows.Grant) {
-	if ending.Affects(row) {
-		ReleaseGrant(t, ending.Grant, row)
+	if ending.WouldChange(row) {
+		RemoveGrantFromQuotaAndIndexes(t, ending.Grant, row)
 		row.Deposit = ending.ApplyTo(row.Deposit)
 	}
 }
 
-// ReleaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
+// RemoveGrantFromQuotaAndIndexes removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
 // anyone read) and of grants that subscribe to file changes.
-func ReleaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
+func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Grant) {
 	if row.Content.Iss == "" || !row.IsLive() {
 		return
 	}
@@ -66,13 +66,13 @@ func ReleaseGrant(t *rows.Txn, name grant.Name, row *rows.Grant) {
 func ReplayEnding(ctx context.Context, s rows.Store, ending GrantEnding) (changed bool, _ error) {
 	var row rows.Grant
 	key := rows.PrefixGrant + string(ending.Grant)
-	if _, err := s.Read(ctx, key, &row); err != nil || !ending.Affects(&row) {
+	if _, err := s.Read(ctx, key, &row); err != nil || !ending.WouldChange(&row) {
 		return false, err
 	}
 
 	err := s.Update(ctx, row.Content.Iss, func(t *rows.Txn) error {
 		known := t.Get(key, &row)
-		changed = ending.Affects(&row)
+		changed = ending.WouldChange(&row)
 		if !changed {
 			return nil
 		}
@@ -80,7 +80,7 @@ func ReplayEnding(ctx context.Context, s rows.Store, ending GrantEnding) (change
 		ApplyEnding(t, ending, &row)
 		t.Put(key, row)
 		if known && row.Ended() {
-			t.Schedule(rows.DueImmediately, rows.JobReceipt, string(ending.Grant))
+			t.ScheduleJob(rows.DueImmediately, rows.JobReceipt, string(ending.Grant))
 		}
 		return nil
 	})

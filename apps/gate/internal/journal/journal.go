@@ -49,7 +49,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
 	if err != nil {
-		return nil, fmt.Errorf("cannot open the revocation journal: %w", fileowner.Explain(path, err))
+		return nil, fmt.Errorf("cannot open the revocation journal: %w", fileowner.ExplainOpenError(path, err))
 	}
 	id, err := ReadHeader(bufio.NewReader(f))
 	if err != nil {

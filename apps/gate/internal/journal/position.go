@@ -6,11 +6,11 @@ import (
 	"io"
 )
 
-// Position records how far a restore has replayed a journal, so that the gate's first start need not replay it again.
+// ReplayPosition records how far a restore has replayed a journal, so that the gate's first start need not replay it again.
 //
 // The restore may have read a copy that differs from the gate's file, so the position includes a digest of the preceding bytes.
 // Those bytes contain random names and microsecond timestamps, so no diverged copy has the same digest at the same offset.
-type Position struct {
+type ReplayPosition struct {
 	Offset int64
 	Tail   [sha256.Size]byte // the digest of up to tailBytes before Offset
 }
@@ -38,13 +38,13 @@ func (r *PositionReader) Read(p []byte) (int, error) {
 }
 
 // Position returns the position after the bytes read so far.
-func (r *PositionReader) Position() Position {
-	return Position{r.offset, sha256.Sum256(r.tail)}
+func (r *PositionReader) Position() ReplayPosition {
+	return ReplayPosition{r.offset, sha256.Sum256(r.tail)}
 }
 
 // ResumeOffset returns the offset for File.LinesAfter at which a replay resumes from p. It returns 0 if p does not match this
 // file.
-func (j *File) ResumeOffset(p Position) int64 {
+func (j *File) ResumeOffset(p ReplayPosition) int64 {
 	if p.Offset <= 0 {
 		return 0
 	}

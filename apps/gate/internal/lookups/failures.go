@@ -35,9 +35,9 @@ func (ps *Resolver) lastFailure(country registry.Country) *resolver.Error {
 	return failure
 }
 
-// WithCause adds the underlying registry failure to an error that is worded for clients, so that the operator learns why the
+// AddFailureCause adds the underlying registry failure to an error that is worded for clients, so that the operator learns why the
 // record id could not be verified.
-func (ps *Resolver) WithCause(id registry.ID, err error) error {
+func (ps *Resolver) AddFailureCause(id registry.ID, err error) error {
 	failure := ps.lastFailure(id.Country())
 	lacksProof := errors.Is(err, grant.CountryUnreachable) || errors.Is(err, grant.Unverifiable)
 	if failure == nil || !lacksProof {

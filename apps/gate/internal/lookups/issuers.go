@@ -58,7 +58,7 @@ func (s *Issuers) ForRequest(r *http.Request) Issuer {
 
 	chosen := chooseIssuer(s.served(), host, path)
 	switch {
-	case !chosen.Covers(path):
+	case !chosen.ServesPath(path):
 		s.recheck(r.Context(), host+path)
 	case isMetadata && chosen.host != host: // only metadata: behind a Host-rewriting proxy, all routes would wait
 		s.recheck(r.Context(), host)
@@ -74,13 +74,13 @@ func (s *Issuers) ForRequest(r *http.Request) Issuer {
 // matches the host, one with a longer base path, and the current issuer.
 func chooseIssuer(served []Issuer, host, path string) Issuer {
 	present := served[0]
-	if len(served) == 1 || !served[1].Covers(path) {
+	if len(served) == 1 || !served[1].ServesPath(path) {
 		return present
 	}
 
 	former := served[1]
 	switch {
-	case !present.Covers(path):
+	case !present.ServesPath(path):
 		return former
 	case present.host == host && former.host != host:
 		return present
@@ -121,7 +121,7 @@ func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
 func (s *Issuers) recheck(ctx context.Context, cause string) {
 	pv := s.provider
 	failure := pv.Lookups.lastFailure(pv.ID.Country())
-	if failure != nil && failure.Kind == resolver.Unreachable { // Provider.Watch notices when the registry is back
+	if failure != nil && failure.Kind == resolver.Unreachable { // Provider.RefreshRecord notices when the registry is back
 		return
 	}
 

@@ -30,14 +30,14 @@ import (
 // their own data.
 const MaxProofAge = proof.MaxAge
 
-// Resolved is the result of resolving a record, plus the details of its proof that the gate needs. It is immutable.
+// ResolvedRecord is the result of resolving a record, plus the details of its proof that the gate needs. It is immutable.
 //
 // The embedded grant.Party is in one of four states:
 //   - active: Record is set;
 //   - unproved: Unproved says why there is no usable proof;
 //   - moving between two countries: Moving is true;
 //   - gone: none of the three is set.
-type Resolved struct {
+type ResolvedRecord struct {
 	grant.Party
 	ID         registry.ID
 	Home       registry.Country // the country whose registry has the record
@@ -60,8 +60,8 @@ type Resolved struct {
 	Missing    bool // the registry lacks a record that this provider's gates once verified
 }
 
-// WithMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
-func (p *Resolved) WithMaxAge(maxAge time.Duration, now time.Time) grant.Party {
+// PartyIfFresh returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
+func (p *ResolvedRecord) PartyIfFresh(maxAge time.Duration, now time.Time) grant.Party {
 	if p.Record != nil && now.Sub(p.asOf) > maxAge {
 		if p.unknownLog {
 			return grant.Party{Unproved: ErrUnknownLog}
@@ -71,18 +71,18 @@ func (p *Resolved) WithMaxAge(maxAge time.Duration, now time.Time) grant.Party {
 	return p.Party
 }
 
-// Gone reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
+// IsGone reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
 // remains if the record is not active, not unproved and not moving.
-func (p *Resolved) Gone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
+func (p *ResolvedRecord) IsGone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
 
-// Unreachable reports whether the lookup failed because the record's registry is not responding.
-func (p *Resolved) Unreachable() bool {
+// IsRegistryUnreachable reports whether the lookup failed because the record's registry is not responding.
+func (p *ResolvedRecord) IsRegistryUnreachable() bool {
 	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.Missing
 }
 
 // IsFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
 // a thief has made it with a stolen key.
-func (p *Resolved) IsFinal(now time.Time) bool { return now.After(p.finalAt) }
+func (p *ResolvedRecord) IsFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
 // registry nodes, so it goes only to the server log.
@@ -113,12 +113,12 @@ func RequireProved(p grant.Party) error {
 // same result.
 type Resolver struct {
 	resolver  *resolver.Resolver
-	parsed    bounded.Map[registry.ID, *Resolved]
+	parsed    bounded.Map[registry.ID, *ResolvedRecord]
 	refreshes singleflight.Group
 	store     rows.Store
-	lookups   *limit.Rates  // limits registry queries per client address
-	rechecks  *limit.Rates  // limits rechecks of missing records and epochs, across all clients
-	timeout   time.Duration // how long the resolver waits for an unresponsive node
+	lookups   *limit.RateLimiter // limits registry queries per client address
+	rechecks  *limit.RateLimiter // limits rechecks of missing records and epochs, across all clients
+	timeout   time.Duration      // how long the resolver waits for an unresponsive node
 	now       func() time.Time
 	log       *slog.Logger
 	warned    bounded.Map[registry.Country, time.Time] // when the last warning about each country was logged
@@ -156,7 +156,7 @@ func NewResolver(s rows.Store, trust resolver.Trust, o resolver.Options, lookups
 		rechecks: NewRateLimiter(lookupsPerSecond, lookupBurstSeconds),
 		turns:    time.Tick(time.Second / passLookupsPerSecond),
 		timeout:  cmp.Or(o.Silence, o.Timeout), now: o.Now, log: log,
-		parsed: bounded.NewMap[registry.ID, *Resolved](parsedCacheSize),
+		parsed: bounded.NewMap[registry.ID, *ResolvedRecord](parsedCacheSize),
 		warned: bounded.NewMap[registry.Country, time.Time](1000)}
 
 	options := o
@@ -176,24 +176,24 @@ func (ps *Resolver) Close() {
 
 // NewRateLimiter returns a rate limiter that allows perSecond on average, and bursts of perSecond * burstSeconds. A negative rate
 // means no limit.
-func NewRateLimiter(perSecond, burstSeconds float64) *limit.Rates {
+func NewRateLimiter(perSecond, burstSeconds float64) *limit.RateLimiter {
 	if perSecond < 0 {
 		return nil
 	}
-	return limit.NewRates(perSecond, max(perSecond*burstSeconds, 1))
+	return limit.NewRateLimiter(perSecond, max(perSecond*burstSeconds, 1))
 }
 
-// ChargeLookup charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or else how
+// ChargeRateLimit charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or else how
 // long the address must wait.
-func (ps *Resolver) ChargeLookup(from limit.Source) time.Duration {
+func (ps *Resolver) ChargeRateLimit(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
 
-// MayLookUp charges the address like ChargeLookup, and reports whether the query is allowed.
-func (ps *Resolver) MayLookUp(from limit.Source) bool { return ps.ChargeLookup(from) == 0 }
+// MayLookUp charges the address like ChargeRateLimit, and reports whether the query is allowed.
+func (ps *Resolver) MayLookUp(from limit.Source) bool { return ps.ChargeRateLimit(from) == 0 }
 
 // Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
-func (ps *Resolver) Get(ctx context.Context, id registry.ID) *Resolved {
+func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
 	if p, ok := ps.parsed.Get(id); ok && ps.resolver.Current(&p.stamp) {
 		return p
 	}
@@ -212,21 +212,21 @@ func (ps *Resolver) Get(ctx context.Context, id registry.ID) *Resolved {
 	result, _, _ := ps.refreshes.Do("missing "+string(id), func() (any, error) {
 		return ps.Find(context.WithoutCancel(ctx), id, bypassCache), nil
 	})
-	return result.(*Resolved)
+	return result.(*ResolvedRecord)
 }
 
 // GetFresh queries the registry, bypassing the cache. If the registry is unreachable, it falls back to the last proof.
-func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *Resolved {
+func (ps *Resolver) GetFresh(ctx context.Context, id registry.ID) *ResolvedRecord {
 	p := ps.Find(ctx, id, bypassCache)
-	if !p.Unreachable() {
+	if !p.IsRegistryUnreachable() {
 		return p
 	}
 	return ps.Get(ctx, id)
 }
 
-// GetAtLeast is like Get, but never returns a record older than the version stored in the given account. That version is the
+// GetNotOlderThan is like Get, but never returns a record older than the version stored in the given account. That version is the
 // newest that any of the provider's gates has seen. An older record could still list a key that the owner has since removed.
-func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Account) *Resolved {
+func (ps *Resolver) GetNotOlderThan(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
 	p := ps.Get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.OlderThan(a) }
 	if !behind() {
@@ -237,27 +237,27 @@ func (ps *Resolver) GetAtLeast(ctx context.Context, id registry.ID, a rows.Accou
 	result, _, _ := ps.refreshes.Do(string(id), func() (any, error) {
 		return ps.GetFresh(context.WithoutCancel(ctx), id), nil
 	})
-	p = result.(*Resolved)
+	p = result.(*ResolvedRecord)
 
 	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. That includes an old
 	// deactivation, which a recovery has since undone. An erased record stays gone.
 	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
-		return &Resolved{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
+		return &ResolvedRecord{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
 }
 
-// AtEpoch returns an organisation's record p if it has reached the epoch that a grant names. Otherwise the holder has seen a
-// newer record, so AtEpoch fetches the newest from the registry. If that fails, the organisation is unproved, because a stale
+// RefreshToEpoch returns an organisation's record p if it has reached the epoch that a grant names. Otherwise the holder has seen a
+// newer record, so RefreshToEpoch fetches the newest from the registry. If that fails, the organisation is unproved, because a stale
 // cached epoch must not make the gate reject a new grant as issued to a different owner.
-func (ps *Resolver) AtEpoch(ctx context.Context, p *Resolved, epoch uint64) *Resolved {
+func (ps *Resolver) RefreshToEpoch(ctx context.Context, p *ResolvedRecord, epoch uint64) *ResolvedRecord {
 	if p.Record == nil || p.Epoch >= epoch {
 		return p
 	}
 
 	// Concurrent requests share one query. Any holder can trigger it, so it is charged to the rechecks rate limit.
 	result, _, _ := ps.refreshes.Do("epoch "+string(p.ID), func() (any, error) {
-		unknown := &Resolved{ID: p.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, p.ID, 0)}}
+		unknown := &ResolvedRecord{ID: p.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, p.ID, 0)}}
 		var everybody limit.Source
 		if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 			return unknown, nil
@@ -271,11 +271,11 @@ func (ps *Resolver) AtEpoch(ctx context.Context, p *Resolved, epoch uint64) *Res
 		}
 		return ps.Find(ctx, p.ID, useCache), nil
 	})
-	return result.(*Resolved)
+	return result.(*ResolvedRecord)
 }
 
 // Find queries the underlying resolver, and caches the result. If fresh is set, that resolver bypasses its own cache.
-func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resolved {
+func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *ResolvedRecord {
 	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
 	const storeEvery = 10 * time.Minute
 
@@ -288,8 +288,8 @@ func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resol
 
 // find queries the underlying resolver. It saves the record's keys in the store if they have changed, or if the stored proof is
 // at least storeEvery older than the new one.
-func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *Resolved {
-	p := &Resolved{ID: id}
+func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *ResolvedRecord {
+	p := &ResolvedRecord{ID: id}
 	r, err := ps.resolve(ctx, p, fresh)
 	if errors.Is(err, resolver.Absent) {
 		return ps.absent(ctx, id)
@@ -338,13 +338,13 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 	return p
 }
 
-// FindForWalk looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
+// FindThrottled looks up a record for a store walk over all customers, and first waits for the rate limit that all walks share. It
 // does not write an unchanged record to the store, and does not add the record to the cache that requests use.
-func (ps *Resolver) FindForWalk(ctx context.Context, id registry.ID) *Resolved {
+func (ps *Resolver) FindThrottled(ctx context.Context, id registry.ID) *ResolvedRecord {
 	select {
 	case <-ps.turns:
 	case <-ctx.Done():
-		return &Resolved{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
+		return &ResolvedRecord{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 
 	const never = math.MaxInt64
@@ -354,24 +354,24 @@ func (ps *Resolver) FindForWalk(ctx context.Context, id registry.ID) *Resolved {
 // absent returns the result for a record that the registry proves to be absent. A deactivated or erased record leaves a trace in
 // its registry. So if a gate has verified this record before, its absence means that the node lags or the registry was restored,
 // not that the record is gone.
-func (ps *Resolver) absent(ctx context.Context, id registry.ID) *Resolved {
+func (ps *Resolver) absent(ctx context.Context, id registry.ID) *ResolvedRecord {
 	var a rows.Account
 	_, err := ps.store.Read(ctx, rows.PrefixAccount+string(id), &a)
 	if err == nil && (a.Proved == 0 || a.Seq == erasedSeq) {
-		return &Resolved{ID: id}
+		return &ResolvedRecord{ID: id}
 	}
 
 	refusal := grant.Errorf(grant.CountryUnreachable,
 		"the registry does not show %s now: its node lags, or it was restored from a backup. "+
 			"If this lasts for more than some minutes, the record is lost until its owner sends it to the registry again", id)
 	refusal.RetryAfter = 2 * time.Second
-	return &Resolved{ID: id, Missing: true, Party: grant.Party{Unproved: refusal}}
+	return &ResolvedRecord{ID: id, Missing: true, Party: grant.Party{Unproved: refusal}}
 }
 
 // storeKeys copies a record's keys into the party's account, if it has one. The account is the party's row in the store that
 // the provider's gates share. With these keys the owner can revoke a grant while the registry gives no proof, even after a
 // restart or at another gate.
-func (ps *Resolver) storeKeys(ctx context.Context, p *Resolved, storeEvery time.Duration) error {
+func (ps *Resolver) storeKeys(ctx context.Context, p *ResolvedRecord, storeEvery time.Duration) error {
 	var a rows.Account
 	found, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.ID), &a)
 	storedRecently := a.Proved != 0 && p.seq == a.Seq && bytes.Equal(p.mark, a.Mark) && p.asOf.Sub(time.Unix(a.Proved, 0)) < storeEvery
@@ -406,7 +406,7 @@ func (ps *Resolver) FindWithProviders(ctx context.Context, id registry.ID) (*res
 }
 
 // CopyKeysTo copies the proved keys into the account, unless the account has a newer proof.
-func (p *Resolved) CopyKeysTo(a *rows.Account) {
+func (p *ResolvedRecord) CopyKeysTo(a *rows.Account) {
 	accountIsNewer := p.OlderThan(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return

@@ -28,7 +28,7 @@ type Provider struct {
 	ReloadKey func() jws.Signer // gate.Config.ReloadKey
 	self      atomic.Pointer[ProvedIdentity]
 
-	lastProved atomic.Pointer[Resolved] // the provider's record, for callers that must not wait for a registry; nil at first
+	lastProved atomic.Pointer[ResolvedRecord] // the provider's record, for callers that must not wait for a registry; nil at first
 	rotation   atomic.Pointer[rotationCheck]
 
 	watchedOrgStatus registry.OrgStatus // the status that Watch last saw; only Watch uses it
@@ -55,18 +55,18 @@ func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) 
 // Identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
 func (pv *Provider) Identity() *ProvedIdentity { return pv.self.Load() }
 
-// ResumeIdentity sets the identity that the gate stored in its last run. The first proved record replaces it.
-func (pv *Provider) ResumeIdentity(last rows.Identity) {
+// RestoreIdentity sets the identity that the gate stored in its last run. The first proved record replaces it.
+func (pv *Provider) RestoreIdentity(last rows.Identity) {
 	pv.self.Store(newProvedIdentity(last, pv.Key, time.Time{}))
 }
 
 // LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
-func (pv *Provider) LastRecord() *Resolved { return pv.lastProved.Load() }
+func (pv *Provider) LastRecord() *ResolvedRecord { return pv.lastProved.Load() }
 
-// EarliestNow returns the earlier of the gate's clock and the time of the provider's last registry proof, or rows.DueImmediately before
+// NowLowerBound returns the earlier of the gate's clock and the time of the provider's last registry proof, or rows.DueImmediately before
 // the first proof. Everything that the gate deletes on expiry uses this time, so a single wrong clock cannot delete anything
 // early. It does not wait for a registry.
-func (pv *Provider) EarliestNow() time.Time {
+func (pv *Provider) NowLowerBound() time.Time {
 	p := pv.LastRecord()
 	if p == nil || p.asOf.IsZero() {
 		return rows.DueImmediately
@@ -77,9 +77,9 @@ func (pv *Provider) EarliestNow() time.Time {
 	return p.asOf
 }
 
-// LatestNow returns the later of the gate's clock and the time of the provider's last registry proof. Trash retention starts at
+// NowUpperBound returns the later of the gate's clock and the time of the provider's last registry proof. Trash retention starts at
 // this time, so a slow clock cannot shorten it.
-func (pv *Provider) LatestNow() time.Time {
+func (pv *Provider) NowUpperBound() time.Time {
 	now := pv.Now()
 	if p := pv.LastRecord(); p != nil && p.asOf.After(now) {
 		return p.asOf
@@ -97,7 +97,7 @@ func (pv *Provider) RequireIdentity(ctx context.Context) error {
 
 // Record returns the provider's record, and updates the identity from it. An error says why the gate may not act for the
 // provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
-func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
+func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
 	p := pv.Lookups.Get(ctx, pv.ID)
 	if p.Unproved != nil {
 		return p, p.Unproved
@@ -111,15 +111,15 @@ func (pv *Provider) Record(ctx context.Context) (*Resolved, error) {
 		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is not active: its status is %s", p.ID, p.OrgStatus)
 	}
 	if err != nil {
-		return &Resolved{ID: p.ID}, err
+		return &ResolvedRecord{ID: p.ID}, err
 	}
 	return p, nil
 }
 
-// Watch refreshes the provider's record once. It bypasses the cache in two cases: while the record does not yet list a reloaded
+// RefreshRecord refreshes the provider's record once. It bypasses the cache in two cases: while the record does not yet list a reloaded
 // key, and while the provider's accreditation is pending. A new gate therefore starts serving within seconds of the
 // accreditation. Watch logs the provider's first status, and each change. Only one goroutine may call it.
-func (pv *Provider) Watch(ctx context.Context) {
+func (pv *Provider) RefreshRecord(ctx context.Context) {
 	if pv.Lookups.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
 		pv.Lookups.GetFresh(ctx, pv.ID)
 	}
@@ -142,12 +142,12 @@ func (pv *Provider) RequireActive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return RequireProved(p.WithMaxAge(MaxProofAge, pv.Now()))
+	return RequireProved(p.PartyIfFresh(MaxProofAge, pv.Now()))
 }
 
 // updateIdentity takes the issuer and the id of the gate's key from the provider's record, and stores them if they have
 // changed.
-func (pv *Provider) updateIdentity(ctx context.Context, p *Resolved) error {
+func (pv *Provider) updateIdentity(ctx context.Context, p *ResolvedRecord) error {
 	if p.Record == nil || len(p.Record.Endpoints) == 0 {
 		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.ID)
 	}

@@ -23,8 +23,8 @@ const (
 	rotationCheckEvery = 10 * time.Minute
 )
 
-// RotationWarning is the warning that is shown after the provider's rotation keys have changed.
-const RotationWarning = "the provider's rotation keys have changed in the last 72 hours. If you did not change them, " +
+// RotationKeysChangedWarning is the warning that is shown after the provider's rotation keys have changed.
+const RotationKeysChangedWarning = "the provider's rotation keys have changed in the last 72 hours. If you did not change them, " +
 	"undo that now with a stronger key: see dcann passport recover --help"
 
 // rotationCheck is the result of one comparison.
@@ -41,7 +41,7 @@ func (pv *Provider) RotationKeysChanged() bool {
 }
 
 // checkRotationKeys updates the result of RotationKeysChanged. It keeps the last result if the registry gives no proof.
-func (pv *Provider) checkRotationKeys(ctx context.Context, p *Resolved) {
+func (pv *Provider) checkRotationKeys(ctx context.Context, p *ResolvedRecord) {
 	now := pv.Now()
 	last := pv.rotation.Load()
 	if p.Record == nil || last != nil && last.seq == p.seq && now.Sub(last.at) < rotationCheckEvery {

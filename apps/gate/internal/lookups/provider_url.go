@@ -30,8 +30,8 @@ func parseIssuer(endpoint string) Issuer {
 
 func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ":443") }
 
-// Covers reports whether a request path is below the issuer's base path, or is the path of the issuer's metadata.
-func (i Issuer) Covers(path string) bool {
+// ServesPath reports whether a request path is below the issuer's base path, or is the path of the issuer's metadata.
+func (i Issuer) ServesPath(path string) bool {
 	if rest, isMetadata := strings.CutPrefix(path, vault.WellKnown); isMetadata {
 		return strings.TrimSuffix(rest, "/")+"/" == i.Base
 	}

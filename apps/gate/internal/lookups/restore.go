@@ -24,7 +24,7 @@ func lostChange(id registry.ID) *grant.Error {
 }
 
 // resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
-func (ps *Resolver) resolve(ctx context.Context, p *Resolved, fresh bool) (*resolver.Result, error) {
+func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) (*resolver.Result, error) {
 	// The deadline applies only to the resolver. Once it passes, the resolver returns its last proof, which must still be checked
 	// against the store.
 	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
@@ -79,7 +79,7 @@ func replaces(later, earlier string) bool {
 }
 
 // OlderThan reports whether the record may lack a change that the gate has already stored in the given account.
-func (p *Resolved) OlderThan(a rows.Account) bool {
+func (p *ResolvedRecord) OlderThan(a rows.Account) bool {
 	switch {
 	case replaces(p.log, a.Log):
 		return !bytes.Equal(p.since, a.Mark)

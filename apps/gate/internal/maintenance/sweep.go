@@ -32,13 +32,13 @@ type Sweeper struct {
 	Deleter   *files.Deleter
 	Journal   *journal.File
 	Provider  *lookups.Provider
-	Grants    *grants.Set
+	Grants    *grants.Service
 	Trash     *trash.Bin
-	Folders   *folders.Set
+	Folders   *folders.Service
 	Eraser    *erase.Eraser
-	Meter     *accounts.Meter
+	Meter     *accounts.UsageMeter
 	Cleanup   *erase.Cleanup
-	Retention *grants.Retention
+	Retention *grants.Pruner
 	Now       func() time.Time
 
 	failedAt sync.Map // job key -> time.Time of its last failure; in memory, so a wrong clock cannot postpone the stored job
@@ -53,15 +53,15 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 
 	month, err := m.Meter.DueMonth(ctx)
 	if month != "" {
-		err = storewalk.RunStages(ctx, m.Meter.Stages(month))
+		err = storewalk.RunStages(ctx, m.Meter.MonthlyPassStages(month))
 	}
 
 	failures := []error{err}
 	failures = append(failures, m.RunJobs(ctx))
 	if m.Deleter.CheckAllowed(ctx) == nil {
-		failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedFiles))
+		failures = append(failures, m.Cleanup.DrainQueue(ctx, rows.PrefixErasedFiles))
 	}
-	failures = append(failures, m.Cleanup.Finish(ctx, rows.PrefixErasedRows))
+	failures = append(failures, m.Cleanup.DrainQueue(ctx, rows.PrefixErasedRows))
 	failures = append(failures, m.DropExpiredAssertions(ctx))
 	failures = append(failures, storewalk.RunStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
@@ -70,8 +70,8 @@ func (m *Sweeper) Sweep(ctx context.Context) error {
 // Passes returns the maintenance tasks that scan the whole store.
 func (m *Sweeper) Passes() []storewalk.Pass {
 	expiry := storewalk.Pass{Name: "expiry", Poll: time.Minute, Stages: func(string) []storewalk.Stage { return m.expiryStages() }}
-	expiry.Due = func(_ context.Context, last storewalk.Row) (string, error) {
-		now := m.Provider.EarliestNow()
+	expiry.Due = func(_ context.Context, last storewalk.PassState) (string, error) {
+		now := m.Provider.NowLowerBound()
 		if today := now.UTC().Format(time.DateOnly) + " " + m.Retention.Keep.String(); today != last.Goal && now.After(rows.DueImmediately) {
 			return today, nil
 		}
@@ -124,7 +124,7 @@ func (m *Sweeper) forgetOldFailures() {
 // failure.
 func (m *Sweeper) FlushJournal(ctx context.Context) error {
 	lastRetry := rows.TimeKey(m.Now().Add(retryJobAfter + grant.ClockSkew))
-	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
 		j := rows.ParseJob(key)
 		if j.Due > lastRetry {
 			return rows.ErrStopIteration
@@ -156,9 +156,9 @@ type sweepRun struct {
 // fails. A job's own error is saved in run.failure.
 func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
-	provedDue := rows.TimeKey(m.Provider.EarliestNow())
+	provedDue := rows.TimeKey(m.Provider.NowLowerBound())
 	filesOnHold := m.Deleter.CheckAllowed(ctx) != nil // the gate's readiness checks report the reason
-	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.Raw) error {
+	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
 		j := rows.ParseJob(key)
 		if j.Due >= notYetDue {
 			return rows.ErrStopIteration // keys sort by time
@@ -212,7 +212,7 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 
 // deletesFiles reports whether a job can delete something in the bucket or at the upstream.
 func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
-	if !m.Deleter.AtUpstream() {
+	if !m.Deleter.UsesUpstream() {
 		return kind == rows.JobDeleteBlob
 	}
 	return kind == rows.JobErase || kind == rows.JobDropUnused // JobDropUnused lists a folder, which removes old scratch files
@@ -233,7 +233,7 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 		return m.Journal.Append(subject)
 	case rows.JobPurge:
 		passport, _, _ := strings.Cut(subject, "/")
-		if err := m.Meter.RecordPeak(ctx, registry.ID(passport)); err != nil {
+		if err := m.Meter.RecordPeakStorage(ctx, registry.ID(passport)); err != nil {
 			return err
 		}
 		const requested = false // the item has expired; nobody asked for the purge
@@ -241,7 +241,7 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 	case rows.JobDropUnused: // remove a strand's folder that was created but never used
 		return m.Folders.DropUnused(ctx, subject)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
-		return m.Folders.AcceptAt(ctx, subject)
+		return m.Folders.SubmitAcceptance(ctx, subject)
 	case rows.JobErase:
 		return m.Eraser.Resume(ctx, registry.ID(subject))
 	case rows.JobOrphans:
@@ -289,9 +289,9 @@ func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Queued
 // dropExpired returns a stage that deletes expired rows under prefix. Each row's value is a Unix time, which must have passed on
 // every gate's clock.
 func (m *Sweeper) dropExpired(prefix string) storewalk.Stage {
-	return storewalk.Walk(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.Raw]) error {
+	return storewalk.NewPrefixStage(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		var keys []string
-		cutoff := m.Provider.EarliestNow().Add(-grant.ClockSkew).Unix()
+		cutoff := m.Provider.NowLowerBound().Add(-grant.ClockSkew).Unix()
 		for _, e := range page {
 			var until int64
 			if rows.DecodeRow("", e.Value, &until) == nil && until < cutoff {

@@ -16,11 +16,11 @@ import (
 // Heartbeat is the object that running gates periodically rewrite in their bucket. It has no timestamp: a reader detects a
 // running gate by watching the object change.
 type Heartbeat struct {
-	store    string // rows.Gate.StoreID; empty if the bucket has no heartbeat
+	store    string // rows.StoreInfo.StoreID; empty if the bucket has no heartbeat
 	nonce    string
 	ReadOnly bool
 
-	// The writing gate's journal ID and its rollback.Guard.OwnStamp. Earlier releases neither write nor read these fields.
+	// The writing gate's journal ID and its rollback.Guard.LastCommitStamp. Earlier releases neither write nor read these fields.
 	journal string
 	stamp   int64
 }
@@ -45,9 +45,9 @@ func ReadHeartbeat(ctx context.Context, bucket storage.HeartbeatStore, provider 
 	return m, nil
 }
 
-// WatchHeartbeat returns ErrBucketInUse if a gate renews the bucket's heartbeat within heartbeatWatch. It returns nil as soon as
+// CheckBucketNotInUse returns ErrBucketInUse if a gate renews the bucket's heartbeat within heartbeatWatch. It returns nil as soon as
 // the harmless callback returns true for a heartbeat.
-func WatchHeartbeat(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(Heartbeat) bool) error {
+func CheckBucketNotInUse(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(Heartbeat) bool) error {
 	bucket, ok := blobs.(storage.HeartbeatStore)
 	if !ok {
 		return nil
@@ -79,7 +79,7 @@ type heartbeatPruner interface {
 
 // PruneOldHeartbeats removes old versions of the heartbeat object until ctx is cancelled. While nothing is removed, for example
 // because the bucket is unversioned or denies the request, it backs off to one attempt an hour.
-func (o *Claim) PruneOldHeartbeats(ctx context.Context) {
+func (o *DeletionGuard) PruneOldHeartbeats(ctx context.Context) {
 	bucket, ok := o.Blobs.(heartbeatPruner)
 	if !ok {
 		return

@@ -44,18 +44,18 @@ func IsDeletionBlocked(err error) bool {
 	return errors.Is(err, errNeedsPromotion) || errors.Is(err, ErrBucketInUse)
 }
 
-// CopyRow flags a store as a copy, for example after a restore. Promotion deletes the row.
-type CopyRow struct {
+// CopyFlagRow flags a store as a copy, for example after a restore. Promotion deletes the row.
+type CopyFlagRow struct {
 	// Heir is the ID of the revocation journal that was used when the store was migrated. The store is promoted when a gate
 	// starts with that journal.
 	Heir string `cbor:",omitempty"`
 
-	Behind bool   `cbor:",omitempty"` // written by DemoteIfBehind, not by a restore
+	Behind bool   `cbor:",omitempty"` // written by MarkAsCopyIfBehind, not by a restore
 	Branch string `cbor:",omitempty"` // random, and set only if Behind; a restored store gets a new ID instead
 }
 
-// Claim decides whether the gate's jobs may delete files, and renews the gate's heartbeat in the bucket.
-type Claim struct {
+// DeletionGuard decides whether the gate's jobs may delete files, and renews the gate's heartbeat in the bucket.
+type DeletionGuard struct {
 	Store     rows.Store
 	Guard     *rollback.Guard // provides the IDs of the store and the journal
 	Blobs     storage.Blobs   // nil if the files are at an upstream
@@ -73,7 +73,7 @@ type Claim struct {
 
 // CheckMayDelete returns an error if the gate's jobs must not delete files now. Deletion from a local directory is always
 // allowed, because no other gate shares it.
-func (o *Claim) CheckMayDelete(ctx context.Context) error {
+func (o *DeletionGuard) CheckMayDelete(ctx context.Context) error {
 	if err := o.checkMayDeleteLocally(ctx); err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (o *Claim) CheckMayDelete(ctx context.Context) error {
 }
 
 // checkMayDeleteLocally is like CheckMayDelete, but does not contact the bucket.
-func (o *Claim) checkMayDeleteLocally(ctx context.Context) error {
+func (o *DeletionGuard) checkMayDeleteLocally(ctx context.Context) error {
 	if _, inBucket := o.Blobs.(storage.HeartbeatStore); !inBucket && o.Blobs != nil {
 		return nil
 	}
@@ -109,25 +109,25 @@ func (o *Claim) checkMayDeleteLocally(ctx context.Context) error {
 }
 
 // requireOriginal returns an error if the store is a copy, may be one, or cannot be read.
-func (o *Claim) requireOriginal(ctx context.Context) error {
+func (o *DeletionGuard) requireOriginal(ctx context.Context) error {
 	return o.Store.View(ctx, func(t *rows.Txn) error {
-		var row CopyRow
+		var row CopyFlagRow
 		isCopy := t.Get(rows.KeyCopy, &row)
 		switch {
 		case isCopy && row.Behind:
 			return errBehindHeartbeat
 		case isCopy:
 			return errUnpromoted
-		case !rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID()):
+		case !rollback.IsStoreOwner(t, o.Guard.StoreID(), o.Guard.JournalID()):
 			return errNotOwner
 		}
 		return nil
 	})
 }
 
-// Branch returns a name that distinguishes a copied database from its original, since both have the same store ID. Promotion does
+// DatabaseBranch returns a name that distinguishes a copied database from its original, since both have the same store ID. Promotion does
 // not change the name.
-func (o *Claim) Branch(ctx context.Context) (branch string, _ error) {
+func (o *DeletionGuard) DatabaseBranch(ctx context.Context) (branch string, _ error) {
 	o.listing.Do(func() { o.awaitListing(ctx) })
 
 	return rows.Query(ctx, o.Store, func(t *rows.Txn) string { return branchOf(t, o.Guard.StoreID(), o.Guard.JournalID()) })
@@ -135,11 +135,11 @@ func (o *Claim) Branch(ctx context.Context) (branch string, _ error) {
 
 // awaitListing waits up to listingWait for this gate to be added to the store's owners. Otherwise Branch would briefly treat a
 // gate that has just joined production as a copy.
-func (o *Claim) awaitListing(ctx context.Context) {
+func (o *DeletionGuard) awaitListing(ctx context.Context) {
 	const pause = 100 * time.Millisecond
 	for range listingWait / pause {
 		listed, err := rows.Query(ctx, o.Store, func(t *rows.Txn) bool {
-			return rollback.IsOwner(t, o.Guard.StoreID(), o.Guard.JournalID())
+			return rollback.IsStoreOwner(t, o.Guard.StoreID(), o.Guard.JournalID())
 		})
 		if err != nil || listed || !timeutil.Sleep(ctx, pause) {
 			return
@@ -148,25 +148,25 @@ func (o *Claim) awaitListing(ctx context.Context) {
 }
 
 func branchOf(t *rows.Txn, storeID, journal string) string {
-	var row CopyRow
+	var row CopyFlagRow
 	switch {
-	case !rollback.IsOwner(t, storeID, journal):
+	case !rollback.IsStoreOwner(t, storeID, journal):
 		return journal
 	case t.Get(rows.KeyCopy, &row):
 		return row.Branch
 	}
-	return rollback.OwnersBranch(t, storeID)
+	return rollback.DatabaseBranch(t, storeID)
 }
 
 // Promote makes a copy the original.
-func (o *Claim) Promote(ctx context.Context) error {
+func (o *DeletionGuard) Promote(ctx context.Context) error {
 	if err := o.requireOriginal(ctx); !errors.Is(err, errNeedsPromotion) {
 		return err
 	}
 
 	// A copied database has the same store ID as the original, so the ID in the heartbeat proves nothing. But if the gate that
 	// writes the heartbeat shares this store, it will add this gate to the store's owners, and the watch then ends.
-	err := WatchHeartbeat(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
+	err := CheckBucketNotInUse(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
 	} else if err != nil {
@@ -187,34 +187,34 @@ func (o *Claim) Promote(ctx context.Context) error {
 func promoteStore(t *rows.Txn, storeID, journal string) {
 	branch := branchOf(t, storeID, journal)
 	t.Delete(rows.KeyCopy)
-	rollback.AddOwners(t, storeID, journal, branch)
+	rollback.AddStoreOwners(t, storeID, journal, branch)
 }
 
-// DemoteIfBehind detects a database that was copied together with its journal, and flags the store as a copy. The sign of such a
+// MarkAsCopyIfBehind detects a database that was copied together with its journal, and flags the store as a copy. The sign of such a
 // copy is that the starting gate is an owner, but the store lacks the commit named in m, the bucket's heartbeat. Call it before
 // the gate writes its first heartbeat to the store, because that write raises a stamp.
-func DemoteIfBehind(t *rows.Txn, storeID, journal string, m Heartbeat) {
-	if m.store != storeID || !rollback.IsOwner(t, storeID, journal) {
+func MarkAsCopyIfBehind(t *rows.Txn, storeID, journal string, m Heartbeat) {
+	if m.store != storeID || !rollback.IsStoreOwner(t, storeID, journal) {
 		return
 	}
 
-	var row CopyRow
+	var row CopyFlagRow
 	t.Get(rows.KeyCopy, &row)
-	if !row.Behind && rollback.StoredStamp(t, m.journal) < m.stamp {
-		t.Put(rows.KeyCopy, CopyRow{Behind: true, Branch: rows.RandomName()})
+	if !row.Behind && rollback.StoredCommitStamp(t, m.journal) < m.stamp {
+		t.Put(rows.KeyCopy, CopyFlagRow{Behind: true, Branch: rows.RandomName()})
 	}
 }
 
 // PromoteIfMigrated promotes a migrated store if the migration used the given journal.
 func PromoteIfMigrated(t *rows.Txn, storeID, journal string) {
-	var row CopyRow
+	var row CopyFlagRow
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journal {
 		promoteStore(t, storeID, journal)
 	}
 }
 
 // RenewHeartbeats renews the bucket's heartbeat until ctx is cancelled. A copy writes no heartbeat.
-func (o *Claim) RenewHeartbeats(ctx context.Context) {
+func (o *DeletionGuard) RenewHeartbeats(ctx context.Context) {
 	bucket, ok := o.Blobs.(storage.HeartbeatStore)
 	if !ok {
 		return
@@ -241,7 +241,7 @@ func (o *Claim) RenewHeartbeats(ctx context.Context) {
 }
 
 // renew writes the heartbeat, after checking whether a gate with a different store has overwritten the previous one.
-func (o *Claim) renew(ctx context.Context, bucket storage.HeartbeatStore) {
+func (o *DeletionGuard) renew(ctx context.Context, bucket storage.HeartbeatStore) {
 	ctx, cancel := context.WithTimeout(ctx, heartbeatInterval)
 	defer cancel()
 	err := o.lookForRival(ctx, bucket)
@@ -257,19 +257,19 @@ func (o *Claim) renew(ctx context.Context, bucket storage.HeartbeatStore) {
 	o.failure = err
 }
 
-func (o *Claim) writeHeartbeat(ctx context.Context, bucket storage.HeartbeatStore) error {
-	text := fmt.Sprintln(o.Guard.StoreID(), rows.RandomName(), o.ReadOnly, o.Guard.JournalID(), o.Guard.OwnStamp())
+func (o *DeletionGuard) writeHeartbeat(ctx context.Context, bucket storage.HeartbeatStore) error {
+	text := fmt.Sprintln(o.Guard.StoreID(), rows.RandomName(), o.ReadOnly, o.Guard.JournalID(), o.Guard.LastCommitStamp())
 	return bucket.WriteHeartbeat(ctx, rows.PassportAlias(o.Provider), text)
 }
 
-func (o *Claim) hasWrittenHeartbeat() bool {
+func (o *DeletionGuard) hasWrittenHeartbeat() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.wroteHeartbeat
 }
 
 // lookForRival suspends deletions for rivalMemory if the bucket's heartbeat was written by a gate with a different store.
-func (o *Claim) lookForRival(ctx context.Context, bucket storage.HeartbeatStore) error {
+func (o *DeletionGuard) lookForRival(ctx context.Context, bucket storage.HeartbeatStore) error {
 	marked := o.hasWrittenHeartbeat()
 	found, err := ReadHeartbeat(ctx, bucket, o.Provider)
 	predecessor := !marked && (found.ReadOnly || o.TakesOver) // after a migration, or an accepted loss
@@ -284,7 +284,7 @@ func (o *Claim) lookForRival(ctx context.Context, bucket storage.HeartbeatStore)
 }
 
 // Warnings returns the ownership warnings that gate.Gate.Checks reports.
-func (o *Claim) Warnings(ctx context.Context) (all []string) {
+func (o *DeletionGuard) Warnings(ctx context.Context) (all []string) {
 	if err := o.checkMayDeleteLocally(ctx); err != nil {
 		all = append(all, err.Error())
 	}

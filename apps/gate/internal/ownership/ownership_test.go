@@ -57,13 +57,13 @@ func (b *heartbeatBucket) WriteHeartbeat(_ context.Context, _, text string) erro
 }
 
 // startGate runs the ownership steps of gate startup. The store's ID is "own", and the journal's ID is "none".
-func startGate(t *testing.T, content map[string]any, bucket *heartbeatBucket) *Claim {
+func startGate(t *testing.T, content map[string]any, bucket *heartbeatBucket) *DeletionGuard {
 	store := storeWith(t, content)
 	path := filepath.Join(t.TempDir(), "journal")
 	check(t, os.WriteFile(path, []byte("dcann-revocations 1 none\n"), 0o600))
 	own, err := journal.Open(path, nil)
 	check(t, err)
-	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, own, rows.Gate{ID: "own"}, rollback.MarkerFile{})
+	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, own, rows.StoreInfo{ID: "own"}, rollback.MarkerFile{})
 	check(t, err)
 	t.Cleanup(func() { check(t, guard.CloseFiles()) })
 
@@ -71,10 +71,10 @@ func startGate(t *testing.T, content map[string]any, bucket *heartbeatBucket) *C
 	check(t, err)
 	check(t, store.Update(t.Context(), rows.KeyGate, func(txn *rows.Txn) error {
 		PromoteIfMigrated(txn, guard.StoreID(), guard.JournalID())
-		DemoteIfBehind(txn, guard.StoreID(), guard.JournalID(), mark)
+		MarkAsCopyIfBehind(txn, guard.StoreID(), guard.JournalID(), mark)
 		return nil
 	}))
-	return &Claim{Store: store, Guard: guard, Blobs: bucket}
+	return &DeletionGuard{Store: store, Guard: guard, Blobs: bucket}
 }
 
 func TestOnlyOriginalGateMayDeleteFiles(t *testing.T) {
@@ -86,9 +86,9 @@ func TestOnlyOriginalGateMayDeleteFiles(t *testing.T) {
 		want      error
 	}{
 		"a new gate":                 {},
-		"restored":                   {rows: map[string]any{rows.KeyCopy: CopyRow{}}, want: errUnpromoted},
-		"migrated with this journal": {rows: map[string]any{rows.KeyCopy: CopyRow{Heir: "none"}}},
-		"migrated with another":      {rows: map[string]any{rows.KeyCopy: CopyRow{Heir: "other"}}, want: errUnpromoted},
+		"restored":                   {rows: map[string]any{rows.KeyCopy: CopyFlagRow{}}, want: errUnpromoted},
+		"migrated with this journal": {rows: map[string]any{rows.KeyCopy: CopyFlagRow{Heir: "none"}}},
+		"migrated with another":      {rows: map[string]any{rows.KeyCopy: CopyFlagRow{Heir: "other"}}, want: errUnpromoted},
 		"another gate's database":    {rows: map[string]any{rows.PrefixHeartbeat + "other": 1}, want: errNotOwner},
 		"as far as the mark":         {rows: stamped, mark: "own x false writer 5"},
 		"behind the mark":            {rows: stamped, mark: "own x false writer 6", want: errBehindHeartbeat},
@@ -122,7 +122,7 @@ func TestPromoteFailsWhileOriginalGateRuns(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			bucket := &heartbeatBucket{heartbeat: "other x false"}
-			claim := startGate(t, map[string]any{rows.KeyCopy: CopyRow{}}, bucket)
+			claim := startGate(t, map[string]any{rows.KeyCopy: CopyFlagRow{}}, bucket)
 			if test.running {
 				claim.Blobs = renewedBucket{bucket}
 			}

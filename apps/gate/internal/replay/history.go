@@ -25,8 +25,8 @@ import (
 // the holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks it with
 // rows.TrashItem.Instead. If a later entry undeletes v2, then v1 comes back.
 type fileHistory struct {
-	versions []*pastVersion    // the live version, if there is one, comes first
-	lost     rows.LostCounters // the newest delete and undelete of versions that the store has lost
+	versions []*pastVersion           // the live version, if there is one, comes first
+	lost     rows.LostVersionCounters // the newest delete and undelete of versions that the store has lost
 }
 
 type pastVersion struct {
@@ -37,10 +37,10 @@ type pastVersion struct {
 }
 
 // counter returns the counter of the version's last store, delete or undelete.
-func (v *pastVersion) counter() int64 { return max(v.row.File.StoredCounter(), v.row.File.Act) }
+func (v *pastVersion) counter() int64 { return max(v.row.File.CounterAtWrite(), v.row.File.Act) }
 
 // readHistory reads the live file at the target, and the trashed versions stored under keys.
-func readHistory(t *rows.Txn, at rows.Target, keys []string) *fileHistory {
+func readHistory(t *rows.Txn, at rows.FileLocation, keys []string) *fileHistory {
 	h := new(fileHistory)
 	if live := t.File(at); live != nil {
 		h.versions = append(h.versions, &pastVersion{row: rows.TrashItem{File: *live}, wanted: true})
@@ -53,7 +53,7 @@ func readHistory(t *rows.Txn, at rows.Target, keys []string) *fileHistory {
 
 	for _, v := range h.versions {
 		if l := v.row.File.Lost; l != nil {
-			h.lost = rows.LostCounters{Delete: max(h.lost.Delete, l.Delete), Undelete: max(h.lost.Undelete, l.Undelete)}
+			h.lost = rows.LostVersionCounters{Delete: max(h.lost.Delete, l.Delete), Undelete: max(h.lost.Undelete, l.Undelete)}
 		}
 	}
 	return h
@@ -86,7 +86,7 @@ func (h *fileHistory) current() *pastVersion {
 }
 
 // store writes the versions back, and reports whether that has changed which version is live.
-func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash.Bin) (changed bool) {
+func (h *fileHistory) store(t *rows.Txn, at rows.FileLocation, tr *trash.Bin) (changed bool) {
 	if len(h.versions) == 0 {
 		return false
 	}
@@ -115,10 +115,10 @@ func (h *fileHistory) store(t *rows.Txn, at rows.Target, tr *trash.Bin) (changed
 	switch {
 	case live && current.key != "" && t.CheckNameConflict(at) == nil: // bring the current version back from the trash
 		t.Delete(current.key)
-		tr.Swap(t, at, &current.row.File, rows.Usage{}, 0)
+		tr.ReplaceFileWithoutJournal(t, at, &current.row.File, rows.Usage{}, 0)
 		return true
 	case !live && h.versions[0].key == "": // move the live version to the trash
-		key := tr.Swap(t, at, nil, rows.Usage{}, 0)
+		key := tr.ReplaceFileWithoutJournal(t, at, nil, rows.Usage{}, 0)
 		d := rows.TrashItem{}
 		if current.key == "" && current.wanted && t.Get(key, &d) {
 			d.Instead = true

@@ -63,8 +63,8 @@ func (m *matcher) addRow(subject, key string) error {
 
 // addRows adds every account, customer, invitation and folder in the store.
 func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
-	err := rows.Each(ctx, s, rows.PrefixAccount, func(id string, _ rows.Raw) error {
-		if err := m.addRow(rows.Alias(id), rows.PrefixAccount+id); err != nil || !m.erases {
+	err := rows.Each(ctx, s, rows.PrefixAccount, func(id string, _ rows.RawValue) error {
+		if err := m.addRow(rows.HashedAlias(id), rows.PrefixAccount+id); err != nil || !m.erases {
 			return err
 		}
 		// A customer who joined under an earlier release may have no row with the time of joining.
@@ -75,7 +75,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	}
 
 	if m.erases {
-		err := rows.EachReadable(ctx, s, rows.PrefixCustomer, func(id string, c accounts.CustomerRow) error {
+		err := rows.EachUndamaged(ctx, s, rows.PrefixCustomer, func(id string, c accounts.CustomerRow) error {
 			return m.addRow(c.Alias(registry.ID(id)), rows.PrefixCustomer+id)
 		})
 		if err != nil {
@@ -84,7 +84,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	}
 
 	for _, prefix := range []string{rows.PrefixInvitation, rows.PrefixInvitationInfo} {
-		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.Raw) error {
+		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.RawValue) error {
 			return m.addRow(accounts.InvitationAlias(hash), prefix+hash)
 		})
 		if err != nil {
@@ -92,7 +92,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 		}
 	}
 
-	return rows.EachReadable(ctx, s, rows.PrefixStrandFolder, func(path string, p rows.Folder) error {
+	return rows.EachUndamaged(ctx, s, rows.PrefixStrandFolder, func(path string, p rows.Folder) error {
 		return m.addRow(p.Alias(), rows.PrefixStrandFolder+path)
 	})
 }

@@ -183,8 +183,8 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
 	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.InvitationRedeemed })
 	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
-		unredeemed := t.Get(rows.PrefixInvitation+hash, new(rows.Raw))
-		if unredeemed || cancelled && t.Get(key, new(rows.Raw)) {
+		unredeemed := t.Get(rows.PrefixInvitation+hash, new(rows.RawValue))
+		if unredeemed || cancelled && t.Get(key, new(rows.RawValue)) {
 			accounts.DropInvitation(t, hash)
 			r.AppliedOthers++
 		}
@@ -205,7 +205,7 @@ func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry
 		switch {
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
 			r.trash.DeleteFolder(t, current, last.Version)
-			if last.Version == journal.ByProvider { // the provider deleted the folder, not its holder
+			if last.Version == journal.DeletedByProvider { // the provider deleted the folder, not its holder
 				trash.MarkCustomerRemoved(t, current.Holder)
 			}
 		case last.Kind == journal.EntryUndelete && current.Deleted != "":
@@ -224,7 +224,7 @@ func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry
 func (r *Replayer) purgeFolder(ctx context.Context, p rows.Folder, purge journal.Entry) error {
 	r.AppliedOthers++
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
-	err := rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
+	err := rows.EachUndamaged(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
 		if d.Path != p.Path || d.Name == "" {
 			return nil
 		}
@@ -261,7 +261,7 @@ func (r *Replayer) purgeFolderBatch(ctx context.Context, p rows.Folder, purge jo
 		done = r.trash.DropFolder(t, current)
 		if done {
 			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
-			accounts.SetAwayIfNoFolders(t, p.Holder, time.UnixMicro(purge.Counter))
+			accounts.MarkLeftIfNoFolders(t, p.Holder, time.UnixMicro(purge.Counter))
 		}
 		return nil
 	})
@@ -275,8 +275,8 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 
 	// Find the names behind the aliases, among the live files and in the trash.
 	found := map[string][]string{} // file name -> keys of its versions in the trash
-	err := rows.Each(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.Raw) error {
-		if byName[rows.Alias(subject, name)] != nil {
+	err := rows.Each(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.RawValue) error {
+		if byName[rows.HashedAlias(subject, name)] != nil {
 			found[strings.Clone(name)] = nil
 		}
 		return nil
@@ -284,8 +284,8 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 	if err != nil {
 		return err
 	}
-	err = rows.EachReadable(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
-		if d.Path == p.Path && byName[rows.Alias(subject, d.Name)] != nil {
+	err = rows.EachUndamaged(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
+		if d.Path == p.Path && byName[rows.HashedAlias(subject, d.Name)] != nil {
 			found[d.Name] = append(found[d.Name], prefix+id)
 		}
 		return nil
@@ -296,7 +296,7 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 
 	for name, versions := range found {
 		err := r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
-			r.file(t, rows.Target{Holder: p.Holder, Path: p.Path, Name: name}, versions, byName[rows.Alias(subject, name)])
+			r.file(t, rows.FileLocation{Holder: p.Holder, Path: p.Path, Name: name}, versions, byName[rows.HashedAlias(subject, name)])
 			return nil
 		})
 		if err != nil {
@@ -308,7 +308,7 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 
 // file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
 // trash.
-func (r *Replayer) file(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) {
+func (r *Replayer) file(t *rows.Txn, at rows.FileLocation, versions []string, entries []journal.Entry) {
 	if r.remove(t, at, versions, entries) {
 		r.AppliedOthers++
 	}
@@ -325,17 +325,17 @@ func (r *Replayer) file(t *rows.Txn, at rows.Target, versions []string, entries 
 }
 
 // remove drops the versions of a file that an entry has removed or purged.
-func (r *Replayer) remove(t *rows.Txn, at rows.Target, versions []string, entries []journal.Entry) (changed bool) {
+func (r *Replayer) remove(t *rows.Txn, at rows.FileLocation, versions []string, entries []journal.Entry) (changed bool) {
 	gone := func(f rows.File) bool {
 		return slices.ContainsFunc(entries, func(a journal.Entry) bool {
-			removed := a.Kind == journal.EntryRemove && f.StoredCounter() < a.Counter
+			removed := a.Kind == journal.EntryRemove && f.CounterAtWrite() < a.Counter
 			purged := a.Kind == journal.EntryPurge && a.Version == f.Blob
 			return removed || purged
 		})
 	}
 
 	if live := t.File(at); live != nil && gone(*live) {
-		key := r.trash.Swap(t, at, nil, rows.Usage{}, 0) // move it to the trash, where the loop below drops it
+		key := r.trash.ReplaceFileWithoutJournal(t, at, nil, rows.Usage{}, 0) // move it to the trash, where the loop below drops it
 		versions = append(slices.Clip(versions), key)
 	}
 	for _, key := range versions {

@@ -39,7 +39,7 @@ func storeWith(t *testing.T, content map[string]any) rows.Store {
 
 var (
 	place  = rows.Folder{Holder: "holder", ID: "place", Path: "folder", Act: 10}
-	target = rows.Target{Holder: place.Holder, Path: place.Path, Name: "file"}
+	target = rows.FileLocation{Holder: place.Holder, Path: place.Path, Name: "file"}
 )
 
 // lineOf turns "COUNTER KIND OBJECT" into a journal line. OBJECT is "account", "place" (the folder), or a version of the file.
@@ -54,7 +54,7 @@ func lineOf(t *testing.T, text string) string {
 	case "account":
 		entry.Subject = rows.PassportAlias(place.Holder)
 	default:
-		entry.Name = rows.Alias(entry.Subject, target.Name)
+		entry.Name = rows.HashedAlias(entry.Subject, target.Name)
 		entry.Version = object
 	}
 	return fmt.Sprintf("\n%s %s ;\n", entry, journal.Checksum(entry.String()))
@@ -72,7 +72,7 @@ func fileStatus(txn *rows.Txn) string {
 		return "place in trash"
 	case txn.File(target) != nil:
 		return "live"
-	case len(rows.Scan[rows.Raw](txn, rows.PrefixTrash, "", 1)) > 0:
+	case len(rows.Scan[rows.RawValue](txn, rows.PrefixTrash, "", 1)) > 0:
 		return "in trash"
 	}
 	return "gone"

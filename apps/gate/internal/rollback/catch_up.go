@@ -49,7 +49,7 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 	}
 
 	if awaited {
-		err := gd.heartbeat(ctx, func(past *History) {
+		err := gd.heartbeat(ctx, func(past *LossHistory) {
 			// Entries may be missing, so grants must stay paused. They do, because the list of awaited journals gets a
 			// placeholder ID, "unreadable", which no gate ever removes.
 			if damaged || truncated {
@@ -73,7 +73,7 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 	s := gd.internalStore()
 	stored := map[string]bool{}
 	err := s.View(ctx, func(t *rows.Txn) error {
-		var restored journal.Position
+		var restored journal.ReplayPosition
 		if offset == 0 && t.Get(rows.PrefixReplayed+gd.journal.ID(), &restored) {
 			offset = gd.journal.ResumeOffset(restored)
 		}
@@ -84,7 +84,7 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 		// After a crash, each entry since the last heartbeat still has its journal job, which was committed together with the
 		// change. So a pending job proves that the store has the entry.
 		jobs := rows.PrefixJob + rows.TimeKey(rows.DueImmediately) + "/" + string(rows.JobJournal) + "/"
-		for _, e := range rows.Scan[rows.Raw](t, jobs, "", 100*rows.PageSize) {
+		for _, e := range rows.Scan[rows.RawValue](t, jobs, "", 100*rows.PageSize) {
 			stored[e.Key] = true
 		}
 		return nil

@@ -90,7 +90,7 @@ type Options struct {
 
 // NewGuard returns a guard that owns the journal j. last is the content of the marker file, in which the gate's previous run
 // saved its stamps. That run may have used a different store.
-func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.Gate, last MarkerFile) (*Guard, error) {
+func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.StoreInfo, last MarkerFile) (*Guard, error) {
 	gd := &Guard{
 		Rows:    s.Rows,
 		journal: j,
@@ -134,13 +134,13 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	return gd, nil
 }
 
-// SaveMarkerFileLoop keeps the marker file up to date until ctx is cancelled.
-func (gd *Guard) SaveMarkerFileLoop(ctx context.Context) { gd.stamps.saveLoop(ctx) }
+// KeepMarkerFileUpdated keeps the marker file up to date until ctx is cancelled.
+func (gd *Guard) KeepMarkerFileUpdated(ctx context.Context) { gd.stamps.saveLoop(ctx) }
 
 // Stop writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
 // replay.
 func (gd *Guard) Stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), CheckLockTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), VerificationWaitTimeout)
 	defer cancel()
 
 	_ = gd.withCheckLock(ctx, func() error { gd.closing = true; return nil })
@@ -166,15 +166,15 @@ func (gd *Guard) generation() uint64 {
 var errVerifying = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
 	Detail: "the vault is comparing its store with its journal; try again later"}
 
-// CheckLockTimeout is how long a request waits for a verification that another goroutine is running.
-const CheckLockTimeout = 5 * time.Second
+// VerificationWaitTimeout is how long a request waits for a verification that another goroutine is running.
+const VerificationWaitTimeout = 5 * time.Second
 
 func (gd *Guard) withCheckLock(ctx context.Context, fn func() error) error {
 	select {
 	case gd.checkLock <- struct{}{}:
 		defer func() { <-gd.checkLock }()
 		return fn()
-	case <-time.After(CheckLockTimeout):
+	case <-time.After(VerificationWaitTimeout):
 		return errVerifying
 	case <-ctx.Done():
 		return ctx.Err()
@@ -210,9 +210,9 @@ func (gd *Guard) ReadVerified(ctx context.Context, read func() error) error {
 	}
 }
 
-// EffectiveDeposit returns the state of a grant, adjusted for two things that its row does not show: a revocation or replacement
+// EffectiveGrantState returns the state of a grant, adjusted for two things that its row does not show: a revocation or replacement
 // that the store failed to save, and the pause after a rollback.
-func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposit {
+func (gd *Guard) EffectiveGrantState(name grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
 	if ending, ok := gd.pending.Load(name); ok && !row.Ended() {
 		return ending.(journal.GrantEnding).ApplyTo(d)
@@ -223,9 +223,9 @@ func (gd *Guard) EffectiveDeposit(name grant.Name, row *rows.Grant) grant.Deposi
 	return d
 }
 
-// AddPendingEnding enforces a grant's revocation or replacement at this gate although the store failed to save it. It reports
+// EnforceUnsavedRevocation enforces a grant's revocation or replacement at this gate although the store failed to save it. It reports
 // whether the entry was written to the journal.
-func (gd *Guard) AddPendingEnding(ending journal.GrantEnding) bool {
+func (gd *Guard) EnforceUnsavedRevocation(ending journal.GrantEnding) bool {
 	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
 	err := gd.journal.Append(journal.Entry{Ending: ending}.String())
 	if err != nil && !known {

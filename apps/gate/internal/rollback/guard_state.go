@@ -8,8 +8,8 @@ func (gd *Guard) StoreID() string { return gd.stamps.storeID }
 // JournalID returns the id of the journal, which identifies this gate in the store.
 func (gd *Guard) JournalID() string { return gd.journal.ID() }
 
-// CurrentState returns a pointer that changes whenever earlier reads of the store may be wrong.
-func (gd *Guard) CurrentState() *RestoreState { return gd.state.Load() }
+// RestoreState returns a pointer that changes whenever earlier reads of the store may be wrong.
+func (gd *Guard) RestoreState() *RestoreState { return gd.state.Load() }
 
 // LastRestore returns the Unix time of the last restore or rollback, or 0.
 func (gd *Guard) LastRestore() int64 { return gd.state.Load().restored }
@@ -17,8 +17,8 @@ func (gd *Guard) LastRestore() int64 { return gd.state.Load().restored }
 // LastWrite returns when the gate last wrote customer data, in the format of MarkerFile.LastWrite.
 func (gd *Guard) LastWrite() int64 { return gd.stamps.lastWrite.Load() }
 
-// OwnStamp returns the last committed stamp of the guard's own updates, such as heartbeats.
-func (gd *Guard) OwnStamp() int64 {
+// LastCommitStamp returns the last committed stamp of the guard's own updates, such as heartbeats.
+func (gd *Guard) LastCommitStamp() int64 {
 	seen, _ := gd.stamps.snapshot()
 	return seen[guardSlot]
 }

@@ -22,8 +22,8 @@ const (
 	PartJournal = "journal"
 )
 
-// Loss is a part of the gate's data that is missing.
-type Loss struct {
+// MissingData is a part of the gate's data that is missing.
+type MissingData struct {
 	Part      string
 	Cause     string // for the operator; includes advice on finding the data
 	LastWrite int64  // when that data was last written, in Unix seconds; 0 if unknown
@@ -31,7 +31,7 @@ type Loss struct {
 
 // WrongStoreError wraps ErrWrongStore in a message that lists each loss's cause, and the --accept-loss argument that accepts
 // exactly these losses.
-func WrongStoreError(now time.Time, losses ...Loss) error {
+func WrongStoreError(now time.Time, losses ...MissingData) error {
 	var causes, parts []string
 	for _, l := range losses {
 		causes = append(causes, l.Cause)

@@ -108,12 +108,12 @@ func MarkerFileOf(j *journal.File) (MarkerFile, error) {
 //
 // A store whose ID differs from the last run's can still have the data: it may have been filled from the old store, by a
 // migration or by restoring a backup. It is accepted if that happened after the gate's last write.
-func (f MarkerFile) DataMissingFrom(storeRow rows.Gate) bool {
+func (f MarkerFile) DataMissingFrom(storeRow rows.StoreInfo) bool {
 	switch {
 	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store
 		return false
 	case f.store == "": // no marker file, so only an empty store is known to be wrong
-		return storeRow.Unused()
+		return storeRow.IsStoreUnused()
 	case storeRow.Migrated != 0: // the time of the last write that the migration copied, in microseconds like LastWrite
 		return f.LastWrite > storeRow.Migrated
 	}

@@ -13,9 +13,9 @@ import (
 
 // ownersRow lists the owners of a store.
 type ownersRow struct {
-	Store    string // rows.Gate.StoreID. A restore changes the ID, which invalidates the restored list
+	Store    string // rows.StoreInfo.StoreID. A restore changes the ID, which invalidates the restored list
 	Journals []string
-	Branch   string `cbor:",omitempty"` // see OwnersBranch
+	Branch   string `cbor:",omitempty"` // see DatabaseBranch
 }
 
 // readOwners returns the store's owners, and whether that list is stored. If no list is stored yet, as after an upgrade, the
@@ -30,20 +30,20 @@ func readOwners(t *rows.Txn, storeID string) (journals []string, stored bool) {
 
 // knownJournals returns the ids of all journals whose gates have written a heartbeat, sorted.
 func knownJournals(t *rows.Txn) (ids []string) {
-	for _, heartbeat := range rows.Scan[rows.Raw](t, rows.PrefixHeartbeat, "", rows.NoLimit) {
+	for _, heartbeat := range rows.Scan[rows.RawValue](t, rows.PrefixHeartbeat, "", rows.NoLimit) {
 		ids = append(ids, heartbeat.Key)
 	}
 	return ids
 }
 
-// IsOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
-func IsOwner(t *rows.Txn, storeID, journal string) bool {
+// IsStoreOwner reports whether the gate with this journal is an owner. The first gate on a store always is.
+func IsStoreOwner(t *rows.Txn, storeID, journal string) bool {
 	owners, _ := readOwners(t, storeID)
 	return len(owners) == 0 || slices.Contains(owners, journal)
 }
 
-// OwnersBranch returns the ownership.Claim.Branch of the store's owners. It is empty until a copied database is promoted.
-func OwnersBranch(t *rows.Txn, storeID string) string {
+// DatabaseBranch returns the ownership.DeletionGuard.DatabaseBranch of the store's owners. It is empty until a copied database is promoted.
+func DatabaseBranch(t *rows.Txn, storeID string) string {
 	var row ownersRow
 	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
 		return row.Branch
@@ -51,8 +51,8 @@ func OwnersBranch(t *rows.Txn, storeID string) string {
 	return ""
 }
 
-// AddOwners stores the list of owners: the gate with this journal, and all gates that have run on the store.
-func AddOwners(t *rows.Txn, storeID, journal, branch string) {
+// AddStoreOwners stores the list of owners: the gate with this journal, and all gates that have run on the store.
+func AddStoreOwners(t *rows.Txn, storeID, journal, branch string) {
 	all := append(knownJournals(t), journal)
 	slices.Sort(all)
 	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all), Branch: branch})
@@ -62,14 +62,14 @@ func AddOwners(t *rows.Txn, storeID, journal, branch string) {
 func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	owners, stored := readOwners(t, storeID)
 	upToDate := stored && slices.Equal(owners, knownJournals(t))
-	return !upToDate && IsOwner(t, storeID, journal)
+	return !upToDate && IsStoreOwner(t, storeID, journal)
 }
 
 // updateOwners brings the stored list of owners up to date. Call it before each heartbeat: in a store without a list, writing a
 // heartbeat would make any gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
-		AddOwners(t, storeID, journal, OwnersBranch(t, storeID))
+		AddStoreOwners(t, storeID, journal, DatabaseBranch(t, storeID))
 	} else if owners, stored := readOwners(t, storeID); !stored {
 		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
 	}

@@ -38,8 +38,8 @@ const (
 	unreadable = "unreadable"
 )
 
-// History is the row that records what the store has lost through restores and rollbacks.
-type History struct {
+// LossHistory is the row that records what the store has lost through restores and rollbacks.
+type LossHistory struct {
 	Lost    [][2]int64       `cbor:",omitempty"` // [from, to] in Unix seconds, oldest first
 	Waiting map[string]int64 `cbor:",omitempty"` // ID of a journal that is not yet replayed -> time of the restore
 
@@ -48,7 +48,7 @@ type History struct {
 
 // AddLostSpan records a time span in which writes were lost, and merges it with the spans that it overlaps. It must end after all
 // recorded spans.
-func (r *History) AddLostSpan(from, to int64) {
+func (r *LossHistory) AddLostSpan(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
 		from = min(from, r.Lost[last][0])
 		to = max(to, r.Lost[last][1])
@@ -64,7 +64,7 @@ func (r *History) AddLostSpan(from, to int64) {
 
 // FirstLossAfter returns the start of the first lost time span that was caused by a restore or rollback later than the Unix time
 // restored.
-func (r History) FirstLossAfter(restored int64) (from int64, found bool) {
+func (r LossHistory) FirstLossAfter(restored int64) (from int64, found bool) {
 	for _, span := range r.Lost {
 		if span[1] > restored+1 { // a span ends at most a second after its restore
 			return span[0], true
@@ -73,14 +73,14 @@ func (r History) FirstLossAfter(restored int64) (from int64, found bool) {
 	return 0, false
 }
 
-// ReadHistory returns the store's record of restores and rollbacks.
-func ReadHistory(t *rows.Txn) (r History) {
+// ReadLossHistory returns the store's record of restores and rollbacks.
+func ReadLossHistory(t *rows.Txn) (r LossHistory) {
 	t.Get(rows.KeyRollbacks, &r)
 	return r
 }
 
 // waitingSince returns the time of the latest restore for which a journal is not yet replayed, or 0.
-func (r History) waitingSince() (last int64) {
+func (r LossHistory) waitingSince() (last int64) {
 	for _, since := range r.Waiting {
 		last = max(last, since)
 	}
@@ -90,12 +90,12 @@ func (r History) waitingSince() (last int64) {
 // PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal may
 // record the undelete of a file that the store still has in the trash. So nothing is purged from the trash for
 // accounts.TrashRetention after that time.
-func (r History) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
+func (r LossHistory) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // LostSpansFor returns the recent spans in which a holder may have lost writes. ownFolders are the holder's folders. A span is
 // omitted if all the folders were created after it. A holder without folders gets all spans, since the folders themselves may
 // have been lost.
-func (r History) LostSpansFor(ownFolders []rows.Folder, now time.Time) (all []vault.Span) {
+func (r LossHistory) LostSpansFor(ownFolders []rows.Folder, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
@@ -147,8 +147,8 @@ func (gd *Guard) verify(ctx context.Context) error {
 		generation := gd.generation()
 		seen, knownRestore := gd.stamps.snapshot()
 
-		var storeRow rows.Gate
-		var past History
+		var storeRow rows.StoreInfo
+		var past LossHistory
 		var offset int64 // the store contains this gate's journal up to this byte
 		var behind bool
 		var stopped map[string]int64 // the gates that have shut down cleanly
@@ -194,7 +194,7 @@ func (gd *Guard) verify(ctx context.Context) error {
 }
 
 // adoptRestoreState updates the gate's in-memory state from the store's record of restores.
-func (gd *Guard) adoptRestoreState(restored int64, past History) {
+func (gd *Guard) adoptRestoreState(restored int64, past LossHistory) {
 	if _, knownRestore := gd.stamps.snapshot(); knownRestore != restored {
 		gd.stamps.forget(nil, restored)
 	}
@@ -216,11 +216,11 @@ func (gd *Guard) adoptRestoreState(restored int64, past History) {
 // recordRollback records in the store that it was rolled back, and which journals must be replayed. seen holds the stamps that
 // this gate remembers. knownRestore is the time of the last restore or rollback that this gate has observed.
 func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
-	var storeRow rows.Gate
+	var storeRow rows.StoreInfo
 	var from int64
 	var firstToNotice bool
 	err := gd.stamps.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		past := History{Waiting: map[string]int64{}}
+		past := LossHistory{Waiting: map[string]int64{}}
 		t.Get(rows.KeyRollbacks, &past)
 		if !t.Get(rows.KeyGate, &storeRow) || storeRow.StoreID() != gd.stamps.storeID {
 			return ErrStoreReplaced
@@ -253,7 +253,7 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 
 // awaitJournals adds to past.Waiting each journal that may contain entries that the store has lost. It returns the earliest time
 // at which the loss can have begun.
-func (gd *Guard) awaitJournals(t *rows.Txn, past *History, restored int64) (lostSince int64) {
+func (gd *Guard) awaitJournals(t *rows.Txn, past *LossHistory, restored int64) (lostSince int64) {
 	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
 	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
 	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", rows.NoLimit)
@@ -294,7 +294,7 @@ func (gd *Guard) hasPending() bool {
 // heartbeat records in the store that this gate's journal is in use, and the journal offset up to which the store has every
 // entry. Right after a replay, the caller passes afterReplay to edit the History row in the same transaction. Otherwise
 // afterReplay is nil.
-func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*History)) error {
+func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) error {
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
@@ -313,7 +313,7 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*History)) erro
 	seen, _ := gd.stamps.snapshot()
 
 	err = gd.internalStore().Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		past := History{Waiting: map[string]int64{}}
+		past := LossHistory{Waiting: map[string]int64{}}
 		t.Get(rows.KeyRollbacks, &past)
 		if gd.stamps.storeIsBehind(t, seen) {
 			return errRolledBack

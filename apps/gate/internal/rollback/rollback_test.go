@@ -44,19 +44,19 @@ func TestMarkerFileDetectsWrongStore(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		marker MarkerFile
-		store  rows.Gate
+		store  rows.StoreInfo
 		wrong  bool
 	}{
-		"the same store":            {marker, rows.Gate{ID: "own"}, false},
-		"another store":             {marker, rows.Gate{ID: "other"}, true},
-		"nothing was written":       {MarkerFile{store: "own"}, rows.Gate{ID: "other"}, false},
-		"an unknown time":           {MarkerFile{store: "own", LastWrite: UnknownTime}, rows.Gate{ID: "other"}, true},
-		"restored after the write":  {marker, rows.Gate{ID: "other", Restored: 100}, false},
-		"restored before the write": {marker, rows.Gate{ID: "other", Restored: 99}, true},
-		"migrated with the write":   {marker, rows.Gate{ID: "other", Migrated: written}, false},
-		"migrated without it":       {marker, rows.Gate{ID: "other", Migrated: written - 1, Restored: 200}, true},
-		"no file, an empty store":   {MarkerFile{LastWrite: UnknownTime}, rows.Gate{}, true},
-		"no file, a used store":     {MarkerFile{LastWrite: UnknownTime}, rows.Gate{Secret: []byte("used")}, false},
+		"the same store":            {marker, rows.StoreInfo{ID: "own"}, false},
+		"another store":             {marker, rows.StoreInfo{ID: "other"}, true},
+		"nothing was written":       {MarkerFile{store: "own"}, rows.StoreInfo{ID: "other"}, false},
+		"an unknown time":           {MarkerFile{store: "own", LastWrite: UnknownTime}, rows.StoreInfo{ID: "other"}, true},
+		"restored after the write":  {marker, rows.StoreInfo{ID: "other", Restored: 100}, false},
+		"restored before the write": {marker, rows.StoreInfo{ID: "other", Restored: 99}, true},
+		"migrated with the write":   {marker, rows.StoreInfo{ID: "other", Migrated: written}, false},
+		"migrated without it":       {marker, rows.StoreInfo{ID: "other", Migrated: written - 1, Restored: 200}, true},
+		"no file, an empty store":   {MarkerFile{LastWrite: UnknownTime}, rows.StoreInfo{}, true},
+		"no file, a used store":     {MarkerFile{LastWrite: UnknownTime}, rows.StoreInfo{Secret: []byte("used")}, false},
 	} {
 		if got := test.marker.DataMissingFrom(test.store); got != test.wrong {
 			t.Errorf("%s: DataMissingFrom is %t, want %t", name, got, test.wrong)
@@ -71,7 +71,7 @@ func TestAddLostSpanMergesOverlappingSpans(t *testing.T) {
 		25: {{10, 20}, {25, 50}},
 		15: {{10, 50}},
 	} {
-		history := History{Lost: [][2]int64{{10, 20}, {30, 40}}}
+		history := LossHistory{Lost: [][2]int64{{10, 20}, {30, 40}}}
 		history.AddLostSpan(from, 50)
 		if !slices.Equal(history.Lost, want) {
 			t.Errorf("with a loss from %d to 50: got %v, want %v", from, history.Lost, want)
@@ -99,7 +99,7 @@ func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 			log := slog.New(slog.DiscardHandler)
 			own, err := journal.Open(filepath.Join(t.TempDir(), "revocations"), log)
 			check(t, err)
-			storeRow := rows.Gate{ID: "store"}
+			storeRow := rows.StoreInfo{ID: "store"}
 			store := storeWith(t, map[string]any{
 				rows.KeyGate:                       storeRow,
 				stampKey(own.ID(), guardSlot):      test.stamp,
@@ -117,7 +117,7 @@ func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 
 			_, err = guard.Check(t.Context())
 			check(t, err)
-			if got := guard.CurrentState(); (got.restored != 0) != test.lost || (got.paused != 0) != test.paused {
+			if got := guard.RestoreState(); (got.restored != 0) != test.lost || (got.paused != 0) != test.paused {
 				t.Errorf("got %+v, want a rollback: %t, and a pause: %t", got, test.lost, test.paused)
 			}
 		})

@@ -30,7 +30,7 @@ import (
 type stamps struct {
 	store     rows.Store // not wrapped by the Guard
 	journal   string     // the journal's id
-	storeID   string     // rows.Gate.StoreID
+	storeID   string     // rows.StoreInfo.StoreID
 	now       func() time.Time
 	file      *os.File      // the marker file; nil if there is none
 	changed   chan struct{} // wakes saveLoop
@@ -147,8 +147,8 @@ func stampKey(journal string, slot int) string {
 	return rows.PrefixJournalOffset + journal + "/" + strconv.Itoa(slot)
 }
 
-// StoredStamp returns the stored stamp for the Guard's own updates (such as heartbeats) at the gate with this journal.
-func StoredStamp(t *rows.Txn, journal string) (stamp int64) {
+// StoredCommitStamp returns the stored stamp for the Guard's own updates (such as heartbeats) at the gate with this journal.
+func StoredCommitStamp(t *rows.Txn, journal string) (stamp int64) {
 	t.Get(stampKey(journal, guardSlot), &stamp)
 	return stamp
 }
@@ -228,7 +228,7 @@ type stampedTx struct {
 	jobKeys           []string // keys of the job rows that append the entries if the gate crashes first
 }
 
-var _ journal.Collector = (*stampedTx)(nil)
+var _ journal.EntryCollector = (*stampedTx)(nil)
 
 func (tx *stampedTx) Collect(entry, jobKey string) {
 	tx.entries = append(tx.entries, entry)

@@ -11,12 +11,12 @@ import (
 // The server log and the revocation journal outlive an erased customer, so they must not contain passport identifiers or file
 // names. They contain aliases instead, which are hashes.
 
-// Alias returns the hash that replaces a passport, a customer's folder or a file name in the server log and the revocation
+// HashedAlias returns the hash that replaces a passport, a customer's folder or a file name in the server log and the revocation
 // journal.
-func Alias(parts ...string) string {
+func HashedAlias(parts ...string) string {
 	sum := sha256.Sum256([]byte("dcann-journal\x00" + strings.Join(parts, "\x00")))
 	return fmt.Sprintf("%x", sum[:16])
 }
 
 // PassportAlias returns the Alias of a passport.
-func PassportAlias(passport registry.ID) string { return Alias(string(passport)) }
+func PassportAlias(passport registry.ID) string { return HashedAlias(string(passport)) }

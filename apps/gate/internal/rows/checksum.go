@@ -70,7 +70,7 @@ func (*rowCache) Encode(key string, v any) ([]byte, error) {
 
 // DecodeRow decodes a row into v. It returns an error if the row is damaged.
 func DecodeRow(key string, value []byte, v any) error {
-	if raw, ok := v.(*Raw); ok {
+	if raw, ok := v.(*RawValue); ok {
 		*raw = bytes.Clone(value)
 		return nil
 	}

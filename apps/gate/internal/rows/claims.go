@@ -10,8 +10,8 @@ import (
 // revocation journal also records which customer's files each upstream folder holds. The journal outlives an erased customer, and
 // therefore identifies both the customer and the folder by their aliases.
 
-// Claim records whether a folder at the upstream may contain a customer's files.
-type Claim struct {
+// FolderClaim records whether a folder at the upstream may contain a customer's files.
+type FolderClaim struct {
 	Customer, Folder string // PassportAlias and UpstreamFolderAlias
 	State            ClaimState
 	Counter          int64 // orders the journal's entries for this customer and folder
@@ -34,29 +34,29 @@ const (
 )
 
 // IsHeld reports whether the claim was recorded, and not released.
-func (c Claim) IsHeld() bool { return c.State != "" && c.State != ClaimReleased }
+func (c FolderClaim) IsHeld() bool { return c.State != "" && c.State != ClaimReleased }
 
 // UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. It consists of the hash of
 // each parent followed by the folder's own hash, so one alias is a prefix of another exactly when the folders are nested.
 func UpstreamFolderAlias(folder string) string {
 	var hashes []string
 	for above := range PathPrefixes(folder + "/") {
-		hashes = append(hashes, Alias("folder", above))
+		hashes = append(hashes, HashedAlias("folder", above))
 	}
 	return strings.Join(hashes, "/")
 }
 
-// ClaimOn returns a passport's claim on an upstream folder. Its State is empty if none is stored.
-func (t *Txn) ClaimOn(passport registry.ID, folder string) Claim {
-	c := Claim{Customer: PassportAlias(passport), Folder: UpstreamFolderAlias(folder)}
+// ClaimOnFolder returns a passport's claim on an upstream folder. Its State is empty if none is stored.
+func (t *Txn) ClaimOnFolder(passport registry.ID, folder string) FolderClaim {
+	c := FolderClaim{Customer: PassportAlias(passport), Folder: UpstreamFolderAlias(folder)}
 	t.Get(c.Key(), &c)
 	return c
 }
 
-func (c Claim) Key() string { return PrefixClaim + c.Customer + "/" + c.Folder }
+func (c FolderClaim) Key() string { return PrefixClaim + c.Customer + "/" + c.Folder }
 
 // PutClaim stores a claim, and keeps the index of reserved claims up to date.
-func (t *Txn) PutClaim(c Claim) {
+func (t *Txn) PutClaim(c FolderClaim) {
 	t.Put(c.Key(), c)
 	if byFolder := PrefixReservedClaim + c.Folder + "//" + c.Customer; c.Reserved {
 		t.Put(byFolder, c)
@@ -66,8 +66,8 @@ func (t *Txn) PutClaim(c Claim) {
 }
 
 // ClaimsOf returns the claims that a passport holds.
-func (t *Txn) ClaimsOf(passport registry.ID) (held []Claim) {
-	for _, e := range Scan[Claim](t, PrefixClaim+PassportAlias(passport)+"/", "", NoLimit) {
+func (t *Txn) ClaimsOf(passport registry.ID) (held []FolderClaim) {
+	for _, e := range Scan[FolderClaim](t, PrefixClaim+PassportAlias(passport)+"/", "", NoLimit) {
 		if e.Value.IsHeld() {
 			held = append(held, e.Value)
 		}
@@ -76,7 +76,7 @@ func (t *Txn) ClaimsOf(passport registry.ID) (held []Claim) {
 }
 
 // OverlappingReservedClaims returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
-func (t *Txn) OverlappingReservedClaims(folder string) (all []Claim) {
+func (t *Txn) OverlappingReservedClaims(folder string) (all []FolderClaim) {
 	alias := UpstreamFolderAlias(folder)
 	prefixes := []string{alias + "/"}
 	for above := range PathPrefixes(alias) {
@@ -84,7 +84,7 @@ func (t *Txn) OverlappingReservedClaims(folder string) (all []Claim) {
 	}
 
 	for _, prefix := range prefixes {
-		for _, e := range Scan[Claim](t, PrefixReservedClaim+prefix, "", PageSize) {
+		for _, e := range Scan[FolderClaim](t, PrefixReservedClaim+prefix, "", PageSize) {
 			all = append(all, e.Value)
 		}
 	}
@@ -93,11 +93,11 @@ func (t *Txn) OverlappingReservedClaims(folder string) (all []Claim) {
 
 // ConflictingClaim returns a reserved claim that overlaps an upstream folder. It ignores the passport's own claim on exactly that
 // folder.
-func (t *Txn) ConflictingClaim(passport registry.ID, folder string) (_ Claim, found bool) {
+func (t *Txn) ConflictingClaim(passport registry.ID, folder string) (_ FolderClaim, found bool) {
 	for _, c := range t.OverlappingReservedClaims(folder) {
 		if c.Customer != PassportAlias(passport) || c.Folder != UpstreamFolderAlias(folder) {
 			return c, true
 		}
 	}
-	return Claim{}, false
+	return FolderClaim{}, false
 }

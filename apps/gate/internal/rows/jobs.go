@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// This file defines jobs: work that is scheduled as a row in the store, and that gate.Gate.Sweep runs when it is due. A job is
+// This file defines jobs: work that is scheduled as a row in the store, and that gate.Gate.RunMaintenance runs when it is due. A job is
 // committed together with the change that needs it, so it survives a crash.
 
 // JobKind identifies what a job does. Every job is idempotent, so gates that share a store need not agree on which of them runs
@@ -56,8 +56,8 @@ func (k JobKind) IsDestructive() bool {
 	return k == JobExpire || k == JobPurge || k == JobDropUnused || k == JobDeleteBlob
 }
 
-// Schedule adds a job with the given due time, and returns the key of its row.
-func (t *Txn) Schedule(at time.Time, kind JobKind, subject string) string {
+// ScheduleJob adds a job with the given due time, and returns the key of its row.
+func (t *Txn) ScheduleJob(at time.Time, kind JobKind, subject string) string {
 	key := PrefixJob + TimeKey(at) + "/" + string(kind) + "/" + subject
 	t.Put(key, true)
 	return key

@@ -2,25 +2,25 @@ package rows
 
 import "github.com/dcann/dcann/registry"
 
-// Leftovers records why the upstream may still hold files of a deleted folder. Its row outlives the Folder row, so that an
+// LeftoverReason records why the upstream may still hold files of a deleted folder. Its row outlives the Folder row, so that an
 // erasure can find the upstream folder, and so that the folder is not assigned to another passport.
-type Leftovers bool
+type LeftoverReason bool
 
 // The causes of leftovers.
 const (
-	LeftByMove     Leftovers = false // a move deleted only the files that it had copied
-	FailedDeletion Leftovers = true  // the gate deleted the folder, but cannot be sure that the upstream removed everything
+	LeftByMove     LeftoverReason = false // a move deleted only the files that it had copied
+	FailedDeletion LeftoverReason = true  // the gate deleted the folder, but cannot be sure that the upstream removed everything
 )
 
 func leftoversKey(alias, folder string) string { return PrefixLeftovers + alias + "/" + folder }
 
-// LeftoversOf returns a passport's Leftovers rows, keyed by upstream folder.
-func (t *Txn) LeftoversOf(passport registry.ID) []KeyValue[Leftovers] {
-	return Scan[Leftovers](t, leftoversKey(PassportAlias(passport), ""), "", NoLimit)
+// LeftoverFoldersOf returns a passport's Leftovers rows, keyed by upstream folder.
+func (t *Txn) LeftoverFoldersOf(passport registry.ID) []KeyValue[LeftoverReason] {
+	return Scan[LeftoverReason](t, leftoversKey(PassportAlias(passport), ""), "", NoLimit)
 }
 
 // PutLeftovers records that an upstream folder may still contain a passport's files.
-func (t *Txn) PutLeftovers(passport registry.ID, folder string, cause Leftovers) {
+func (t *Txn) PutLeftovers(passport registry.ID, folder string, cause LeftoverReason) {
 	t.Put(leftoversKey(PassportAlias(passport), folder), cause)
 	t.Put(PrefixReserved+folder, PassportAlias(passport))
 }
@@ -36,9 +36,9 @@ func (t *Txn) DeleteLeftovers(passport registry.ID, folder string) {
 	}
 }
 
-// IsLeftByMove reports whether the folder has leftovers because its strand was moved to another vault.
-func (t *Txn) IsLeftByMove(p Folder) bool {
-	var cause Leftovers
+// HasLeftoversFromMove reports whether the folder has leftovers because its strand was moved to another vault.
+func (t *Txn) HasLeftoversFromMove(p Folder) bool {
+	var cause LeftoverReason
 	return t.Get(leftoversKey(PassportAlias(p.Holder), t.UpstreamFolder(p.Path)), &cause) && cause == LeftByMove
 }
 
@@ -50,12 +50,12 @@ func (t *Txn) OverlappingLeftovers(folder string) (alias, found string) {
 	for above := range PathPrefixes(folder + "/") {
 		candidates = append(candidates, above)
 	}
-	for _, e := range Scan[Raw](t, PrefixReserved+folder+"/", "", PageSize) {
+	for _, e := range Scan[RawValue](t, PrefixReserved+folder+"/", "", PageSize) {
 		candidates = append(candidates, folder+"/"+e.Key)
 	}
 
 	for _, candidate := range candidates {
-		if t.Get(PrefixReserved+candidate, &alias) && t.Get(leftoversKey(alias, candidate), new(Raw)) {
+		if t.Get(PrefixReserved+candidate, &alias) && t.Get(leftoversKey(alias, candidate), new(RawValue)) {
 			return alias, candidate
 		}
 	}
@@ -65,7 +65,7 @@ func (t *Txn) OverlappingLeftovers(folder string) (alias, found string) {
 // LeftoversAsFolders returns a Folder for each of a passport's Leftovers rows, with the upstream folder as its path. It omits
 // upstream folders that are in use again.
 func (t *Txn) LeftoversAsFolders(passport registry.ID) (all []Folder) {
-	for _, e := range t.LeftoversOf(passport) {
+	for _, e := range t.LeftoverFoldersOf(passport) {
 		if !t.UpstreamFolderInUse(e.Key) {
 			all = append(all, Folder{Holder: passport, Path: e.Key})
 		}

@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// ReadOnly is true if the gate rejects writes (gate.Config.ReadOnly).
-type ReadOnly bool
+// ReadOnlyMode is true if the gate rejects writes (gate.Config.ReadOnly).
+type ReadOnlyMode bool
 
 // Check returns the error for a write if the gate is read-only, and nil otherwise.
-func (r ReadOnly) Check() error {
+func (r ReadOnlyMode) Check() error {
 	if !r {
 		return nil
 	}

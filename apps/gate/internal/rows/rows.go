@@ -44,14 +44,14 @@ const (
 const (
 	KeyGate           = "!gate"      // Gate; sorts first
 	KeyConsents       = "!ok-losses" // gate.usedConsents
-	KeyCopy           = "!is-copy"   // ownership.CopyRow
+	KeyCopy           = "!is-copy"   // ownership.CopyFlagRow
 	KeyFilesAt        = "!files-at"  // gate.filesLocation
 	KeyIdentity       = "!identity"  // Identity
 	KeyLoss           = "!loss"      // the time of the last accepted loss of files
 	KeyMonth          = "!month"     // the last month for which the usage meter's pass ran
 	KeyOwners         = "!owners"    // rollback.ownersRow
 	KeyIntegrityCheck = "!scrub"     // IntegrityCheck
-	KeyRollbacks      = "!rollbacks" // rollback.History
+	KeyRollbacks      = "!rollbacks" // rollback.LossHistory
 	KeyStopped        = "!stopped"   // map from journal ID to rollback.cleanStop
 
 	PrefixAccount        = "a/"  // + passport or company ID: Account
@@ -63,14 +63,14 @@ const (
 	PrefixGrant          = "g/"  // + grant ID: Grant; + grant ID + "/" + path: grant.Accesses
 	PrefixHolderFolder   = "h/"  // + passport + "/" + path: the folder's ID
 	PrefixInvitation     = "i/"  // + hash of the code: expiry time, or a string if the invitation has folders
-	PrefixGrantTexts     = "j/"  // + grant ID: GrantTexts
+	PrefixGrantTexts     = "j/"  // + grant ID: SignedGrantAndReceipts
 	PrefixInvitationInfo = "k/"  // + hash of the code: accounts.InvitationRow
 	PrefixHolderGrant    = "l/"  // + passport + "/" + grant ID: indexes grants by holder
 	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
 	PrefixChangeCount    = "n/"  // + grant ID: ChangeCount
 	PrefixOpenGrant      = "o/"  // + path + " " + grant ID: indexes grants by folder
 	PrefixStrandFolder   = "p/"  // + path: Folder
-	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthRow
+	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthlyUsageRow
 	PrefixReceipt        = "r/"  // + passport or company ID + "/" + time: a receipt; + ID + "~": the newest time in that list
 	PrefixDisclosure     = "s/"  // + path + " " + digest: the encoded disclosure
 	PrefixTrash          = "t/"  // + passport + "/" + id: TrashItem
@@ -85,11 +85,11 @@ const (
 	PrefixReservedClaim  = "zd/" // + alias of a folder + "//" + alias of a passport: the Claim, while it is reserved
 	PrefixFolderPath     = "zf/" // + upstream folder whose name is not a valid path: the path that maps to it
 	PrefixInvitationID   = "zi/" // + invitation ID: the hash of its code; earlier releases store none
-	PrefixReplayed       = "zj/" // + journal ID: journal.Position
+	PrefixReplayed       = "zj/" // + journal ID: journal.ReplayPosition
 	PrefixLeftovers      = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: Leftovers
 	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of its passport
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
-	PrefixPass           = "zp/" // + name of a pass: storewalk.Row
+	PrefixPass           = "zp/" // + name of a pass: storewalk.PassState
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the folder exists at the upstream
 	PrefixInvitedFolder  = "zt/" // + upstream folder: the code hash of the latest invitation for it
@@ -99,8 +99,8 @@ const (
 	PrefixErasedFiles = "ze/files/" // + time + random: erase.QueuedErasure, queued for a scan of the file storage
 )
 
-// IntegrityCheck records the progress of the background integrity check. All the provider's gates share it.
-type IntegrityCheck struct {
+// IntegrityCheckProgress records the progress of the background integrity check. All the provider's gates share it.
+type IntegrityCheckProgress struct {
 	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
 	Finished int64  // when the last pass finished
 
@@ -197,7 +197,7 @@ func (p Folder) BelongsTo(holder registry.ID) bool { return p.Holder == holder &
 // Alias returns the hash that identifies the folder in the revocation journal. It includes the creation time, so a later folder
 // at the same path has a different alias.
 func (p Folder) Alias() string {
-	return Alias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
+	return HashedAlias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
 
 // StrandInRecord returns the version of the folder's strand that the record lists, or nil.
@@ -219,8 +219,8 @@ func (p *Folder) GrantStrands() []grant.Strand {
 	return all
 }
 
-// ErrNotYours is returned for a folder that is missing, deleted or owned by another passport.
-var ErrNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
+// ErrNotYourFolder is returned for a folder that is missing, deleted or owned by another passport.
+var ErrNotYourFolder = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
 // DisclosedStrand is one version of a folder's strand. The registry record may have only a strand's digest, so the holder
 // discloses the content to the gate.
@@ -241,19 +241,19 @@ type File struct {
 	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
 
-	Lost *LostCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
+	Lost *LostVersionCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
 }
 
-// LostCounters holds the counters of the journal's newest delete entry and newest undelete entry for file versions that the store
+// LostVersionCounters holds the counters of the journal's newest delete entry and newest undelete entry for file versions that the store
 // has lost.
-type LostCounters struct{ Delete, Undelete int64 }
+type LostVersionCounters struct{ Delete, Undelete int64 }
 
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
 func (f *File) FailClosed() { *f = File{} }
 
-// StoredCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
+// CounterAtWrite returns the account's counter at the time this version was stored. For a file of an earlier release, which
 // has no counter, it returns the modification time in microseconds.
-func (f File) StoredCounter() int64 { return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro()) }
+func (f File) CounterAtWrite() int64 { return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro()) }
 
 // TrashItem is a deleted file or folder that its holder can still undelete.
 type TrashItem struct {
@@ -319,9 +319,9 @@ func (r *Grant) Ended() bool {
 	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
 }
 
-// GrantTexts holds the signed grant, its first receipt and its final receipt. They are in a separate row, because data requests
+// SignedGrantAndReceipts holds the signed grant, its first receipt and its final receipt. They are in a separate row, because data requests
 // do not need them.
-type GrantTexts struct{ Grant, Granted, Ended string }
+type SignedGrantAndReceipts struct{ Grant, Granted, Ended string }
 
 // Identity is the gate's issuer URL and signing key, as listed in the provider's registry record.
 type Identity struct {
@@ -356,7 +356,7 @@ func (t *Txn) Account(id registry.ID) (a Account) {
 func (t *Txn) PutAccount(id registry.ID, a Account) { t.Put(PrefixAccount+string(id), a) }
 
 // HasFolders reports whether the store contains any folder.
-func (t *Txn) HasFolders() bool { return len(Scan[Raw](t, PrefixStrandFolder, "", 1)) > 0 }
+func (t *Txn) HasFolders() bool { return len(Scan[RawValue](t, PrefixStrandFolder, "", 1)) > 0 }
 
 // FolderOf returns the folder at a path, if it belongs to this passport and is not deleted.
 func (t *Txn) FolderOf(holder registry.ID, path string) (p Folder, ok bool) {
@@ -366,7 +366,7 @@ func (t *Txn) FolderOf(holder registry.ID, path string) (p Folder, ok bool) {
 
 // FoldersOf returns all folders of a passport, including deleted ones.
 func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
-	for _, e := range Scan[Raw](t, PrefixHolderFolder+string(holder)+"/", "", NoLimit) {
+	for _, e := range Scan[RawValue](t, PrefixHolderFolder+string(holder)+"/", "", NoLimit) {
 		if p := (Folder{}); t.Get(PrefixStrandFolder+e.Key, &p) {
 			all = append(all, p)
 		}
@@ -374,10 +374,10 @@ func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
 	return all
 }
 
-// MergedFolder merges the disclosed strands of all the holder's folders into one Folder without a path. It is used to check a
+// MergeAllFolders merges the disclosed strands of all the holder's folders into one Folder without a path. It is used to check a
 // grant that only shows links (attestations), and so names no folder. Such a grant is valid while the holder's record lists one
 // of these strands.
-func (t *Txn) MergedFolder(holder registry.ID) (all Folder) {
+func (t *Txn) MergeAllFolders(holder registry.ID) (all Folder) {
 	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {
 			all.Strands = append(all.Strands, p.Strands...)
@@ -386,8 +386,8 @@ func (t *Txn) MergedFolder(holder registry.ID) (all Folder) {
 	return all
 }
 
-// AcceptedLoss returns the Unix time of the last loss of files that an operator accepted at any gate on this store, or 0.
-func (t *Txn) AcceptedLoss() (until int64) {
+// LossAcceptedAt returns the Unix time of the last loss of files that an operator accepted at any gate on this store, or 0.
+func (t *Txn) LossAcceptedAt() (until int64) {
 	t.Get(KeyLoss, &until)
 	return until
 }

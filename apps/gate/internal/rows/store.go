@@ -82,8 +82,8 @@ func Query[V any](ctx context.Context, s Store, fn func(*Txn) V) (result V, _ er
 	return result, err
 }
 
-// Page runs Scan in its own read-only transaction.
-func Page[V any](ctx context.Context, s Store, prefix, after string, n int) ([]KeyValue[V], error) {
+// ReadPage runs Scan in its own read-only transaction.
+func ReadPage[V any](ctx context.Context, s Store, prefix, after string, n int) ([]KeyValue[V], error) {
 	return Query(ctx, s, func(t *Txn) []KeyValue[V] { return Scan[V](t, prefix, after, n) })
 }
 
@@ -115,7 +115,7 @@ func (s Store) Read(ctx context.Context, key string, v any) (found bool, _ error
 
 // DeleteBatch deletes up to PageSize rows with a prefix, and reports whether there were any.
 func (t *Txn) DeleteBatch(prefix string) bool {
-	batch := Scan[Raw](t, prefix, "", PageSize)
+	batch := Scan[RawValue](t, prefix, "", PageSize)
 	for _, e := range batch {
 		t.Delete(prefix + e.Key)
 	}
@@ -133,8 +133,8 @@ func Scan[V any](t *Txn, prefix, after string, n int) []KeyValue[V] {
 	return storage.Scan[V](&t.Txn, prefix, after, "", n)
 }
 
-// Raw is a row's undecoded value.
-type Raw = cbor.RawMessage
+// RawValue is a row's undecoded value.
+type RawValue = cbor.RawMessage
 
 // PageSize is the number of rows that are read or changed at once.
 const PageSize = 1000
@@ -143,7 +143,7 @@ const PageSize = 1000
 // store.
 func Each[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {
-		batch, err := Page[V](ctx, s, prefix, after, PageSize)
+		batch, err := ReadPage[V](ctx, s, prefix, after, PageSize)
 		if err != nil {
 			return err
 		}
@@ -171,9 +171,9 @@ func IgnoreStop(err error) error {
 	return err
 }
 
-// EachReadable is like Each, but skips damaged rows, so that one of them cannot block the work on the others.
-func EachReadable[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
-	return Each(ctx, s, prefix, func(key string, value Raw) error {
+// EachUndamaged is like Each, but skips damaged rows, so that one of them cannot block the work on the others.
+func EachUndamaged[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
+	return Each(ctx, s, prefix, func(key string, value RawValue) error {
 		var v V
 		if cbor.Unmarshal(value, &v) != nil {
 			return nil
@@ -184,7 +184,7 @@ func EachReadable[V any](ctx context.Context, s Store, prefix string, fn func(ke
 
 // HasRows reports whether any row has the prefix.
 func (s Store) HasRows(ctx context.Context, prefix string) (found bool, _ error) {
-	first, err := Page[Raw](ctx, s, prefix, "", 1)
+	first, err := ReadPage[RawValue](ctx, s, prefix, "", 1)
 	return len(first) > 0, err
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Gate describes the store as a whole.
-type Gate struct {
+// StoreInfo describes the store as a whole.
+type StoreInfo struct {
 	Format    int
 	Provider  registry.ID
 	Secret    []byte // random, set at the first start. Before FormatSecrets, it was the HMAC key for access tokens
@@ -29,19 +29,19 @@ type TokenSecret struct {
 }
 
 // StoreID returns the store's ID, which changes with each restore.
-func (r Gate) StoreID() string {
+func (r StoreInfo) StoreID() string {
 	if r.ID != "" {
 		return r.ID
 	}
-	return Alias(string(r.Secret))
+	return HashedAlias(string(r.Secret))
 }
 
-// Unused reports whether neither a gate nor a restore has written to the store.
-func (r Gate) Unused() bool { return r.Secret == nil && r.Restored == 0 }
+// IsStoreUnused reports whether neither a gate nor a restore has written to the store.
+func (r StoreInfo) IsStoreUnused() bool { return r.Secret == nil && r.Restored == 0 }
 
 // Upgrade raises the row to FormatSecrets. It replaces Secret, which older formats used as a permanent token key, and keeps the
 // store's ID.
-func (r *Gate) Upgrade() {
+func (r *StoreInfo) Upgrade() {
 	if r.Format >= FormatSecrets {
 		return
 	}

@@ -38,8 +38,8 @@ func (t *Txn) Unsubscribe(name grant.Name, c *grant.Content) {
 }
 
 // subscribersOf returns the keys, under prefixSubscriber, of the live grants that cover a file.
-func (t *Txn) subscribersOf(at Target) (keys []string) {
-	for _, e := range Scan[Raw](t, prefixSubscriber+at.Path+" ", "", NoLimit) {
+func (t *Txn) subscribersOf(at FileLocation) (keys []string) {
+	for _, e := range Scan[RawValue](t, prefixSubscriber+at.Path+" ", "", NoLimit) {
 		var row Grant
 		if GetCached(t, PrefixGrant+e.Key, &row) && row.IsLive() && row.Content.Shows(at.Name) {
 			keys = append(keys, at.Path+" "+e.Key)
@@ -50,7 +50,7 @@ func (t *Txn) subscribersOf(at Target) (keys []string) {
 
 // RecordChange records a file's write or deletion as a pending change for each subscribed grant. The caller holds the holder's
 // lock.
-func (t *Txn) RecordChange(at Target) {
+func (t *Txn) RecordChange(at FileLocation) {
 	for _, key := range t.subscribersOf(at) {
 		var n int64
 		t.Get(PrefixUncounted+key, &n)
@@ -61,7 +61,7 @@ func (t *Txn) RecordChange(at Target) {
 
 // RecordChange calls Txn.RecordChange in its own transaction. It is used for files at an upstream. The file has already changed
 // there, so the change must be recorded even if ctx is cancelled.
-func (s Store) RecordChange(ctx context.Context, at Target) error {
+func (s Store) RecordChange(ctx context.Context, at FileLocation) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 

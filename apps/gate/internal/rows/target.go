@@ -9,24 +9,24 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Target identifies a strand's folder, or a file or subfolder in it. For example, the route "s/k3v/2026/a.json" has the folder
+// FileLocation identifies a strand's folder, or a file or subfolder in it. For example, the route "s/k3v/2026/a.json" has the folder
 // path "s/k3v", and the name "2026/a.json".
-type Target struct {
+type FileLocation struct {
 	Holder registry.ID
 	Path   string // path of the strand's folder
 	Name   string // relative to Path; empty for the strand's folder itself; a subfolder's name ends in "/"
 }
 
 // IsFolder reports whether the target is the strand's folder or a subfolder, as opposed to a file.
-func (t Target) IsFolder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
+func (t FileLocation) IsFolder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
 
 // Route returns the target's URL path, relative to the gate's issuer URL.
-func (t Target) Route() string { return t.Path + "/" + t.Name }
+func (t FileLocation) Route() string { return t.Path + "/" + t.Name }
 
-// TargetOf returns the file or subfolder that a route names in the strand's folder at path.
-func TargetOf(holder registry.ID, path, route string) (Target, error) {
+// LocateFile returns the file or subfolder that a route names in the strand's folder at path.
+func LocateFile(holder registry.ID, path, route string) (FileLocation, error) {
 	name := route[len(path)+1:]
-	t := Target{holder, path, vault.StoredName(name)}
+	t := FileLocation{holder, path, vault.StoredName(name)}
 	if t.Name == "" {
 		return t, nil
 	}
@@ -69,11 +69,11 @@ func (t *Txn) UpstreamFolder(path string) string {
 func (t *Txn) UpstreamFolderInUse(folder string) bool {
 	for _, prefix := range []string{PrefixStrandFolder, PrefixFolderPath} {
 		for above := range PathPrefixes(folder + "/") {
-			if t.Get(prefix+above, new(Raw)) {
+			if t.Get(prefix+above, new(RawValue)) {
 				return true
 			}
 		}
-		if len(Scan[Raw](t, prefix+folder+"/", "", 1)) > 0 {
+		if len(Scan[RawValue](t, prefix+folder+"/", "", 1)) > 0 {
 			return true
 		}
 	}
@@ -84,37 +84,37 @@ func (t *Txn) UpstreamFolderInUse(folder string) bool {
 var ErrNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
 // File returns the live file at a target, or nil.
-func (t *Txn) File(at Target) *File {
+func (t *Txn) File(at FileLocation) *File {
 	if f := new(File); t.Get(PrefixFile+at.Route(), f) {
 		return f
 	}
 	return nil
 }
 
-// ErrMoving is returned for a write into a frozen folder.
-var ErrMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed. "+
+// ErrStrandMoving is returned for a write into a frozen folder.
+var ErrStrandMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed. "+
 	"Writes are refused until the holder finishes or cancels the move or closure. If the wallet is too old to cancel it, "+
 	"edit the strand or add it again")
 
 // CheckWritable returns an error unless the target's strand folder exists and is not frozen. A folder is frozen while its files
 // move to another vault, or while its passport is being closed.
-func (t *Txn) CheckWritable(at Target) error {
+func (t *Txn) CheckWritable(at FileLocation) error {
 	switch p, ok := t.FolderOf(at.Holder, at.Path); {
 	case !ok:
-		return ErrNotYours
+		return ErrNotYourFolder
 	case p.Frozen:
-		return ErrMoving
+		return ErrStrandMoving
 	}
 	return nil
 }
 
 // CheckNameConflict rejects a name that would be both a file and a folder. Such a tree could not be copied to a file system.
-func (t *Txn) CheckNameConflict(at Target) error {
-	if len(Scan[Raw](t, PrefixFile+at.Route()+"/", "", 1)) > 0 {
+func (t *Txn) CheckNameConflict(at FileLocation) error {
+	if len(Scan[RawValue](t, PrefixFile+at.Route()+"/", "", 1)) > 0 {
 		return grant.Errorf(vault.Conflict, "there is a folder with this name")
 	}
 	for i, c := range at.Name {
-		if c == '/' && t.File(Target{at.Holder, at.Path, at.Name[:i]}) != nil {
+		if c == '/' && t.File(FileLocation{at.Holder, at.Path, at.Name[:i]}) != nil {
 			return grant.Errorf(vault.Conflict, "%.80q is a file, and cannot be a folder too", at.Name[:i])
 		}
 	}

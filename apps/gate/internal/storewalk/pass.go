@@ -19,7 +19,7 @@ type Pass struct {
 
 	// Due returns the goal of the next run, such as the month to process, or "" if no run is needed. last describes the previous
 	// run.
-	Due    func(ctx context.Context, last Row) (goal string, _ error)
+	Due    func(ctx context.Context, last PassState) (goal string, _ error)
 	Stages func(goal string) []Stage
 	Hold   func(context.Context) error // the pass is suspended while this returns an error; may be nil
 }
@@ -41,8 +41,8 @@ const (
 	positionChars = 21
 )
 
-// Row is the state of the current or last run of a pass.
-type Row struct {
+// PassState is the state of the current or last run of a pass.
+type PassState struct {
 	Goal            string
 	Began, Finished int64 // Finished is 0 during the run
 	Stage           int
@@ -52,10 +52,10 @@ type Row struct {
 }
 
 // FailClosed makes the pass begin again if its row is damaged.
-func (r *Row) FailClosed() { *r = Row{} }
+func (r *PassState) FailClosed() { *r = PassState{} }
 
 // Running reports whether a run has begun and not finished.
-func (r Row) Running() bool { return r.Goal != "" && r.Finished == 0 }
+func (r PassState) Running() bool { return r.Goal != "" && r.Finished == 0 }
 
 // RunStages runs stages at full speed, and stores no position.
 func RunStages(ctx context.Context, stages []Stage) error {
@@ -67,18 +67,18 @@ func RunStages(ctx context.Context, stages []Stage) error {
 	return nil
 }
 
-// Pause sleeps between two pages of rows. It throttles a scan that runs without a Runner because a client is waiting for its
+// PauseBetweenPages sleeps between two pages of rows. It throttles a scan that runs without a Runner because a client is waiting for its
 // result.
-func Pause(ctx context.Context) error {
+func PauseBetweenPages(ctx context.Context) error {
 	timeutil.Sleep(ctx, passPause)
 	return ctx.Err()
 }
 
-// Walk returns a stage that calls visit for each page of the rows with a prefix.
-func Walk(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.Raw]) error) Stage {
+// NewPrefixStage returns a stage that calls visit for each page of the rows with a prefix.
+func NewPrefixStage(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.RawValue]) error) Stage {
 	return func(ctx context.Context, after string, step StepFunc) error {
 		for {
-			page, err := rows.Page[rows.Raw](ctx, s, prefix, after, rows.PageSize)
+			page, err := rows.ReadPage[rows.RawValue](ctx, s, prefix, after, rows.PageSize)
 			if err != nil || len(page) == 0 {
 				return err
 			}
@@ -104,7 +104,7 @@ type Runner struct {
 	// Polling is a mutex that runners share during claim. Otherwise each idle pass would keep a database connection open.
 	Polling chan struct{}
 
-	row, stored Row       // the current state, and the state that this gate last saw in the store
+	row, stored PassState // the current state, and the state that this gate last saw in the store
 	retryAt     time.Time // no new attempt before this time, after a failed run
 }
 
@@ -137,7 +137,7 @@ func (r *Runner) Resume(ctx context.Context) error {
 
 // claim takes the lease, if there is work that no other gate is doing.
 func (r *Runner) claim(ctx context.Context) (bool, error) {
-	r.stored = Row{}
+	r.stored = PassState{}
 	if _, err := r.Store.Read(ctx, rows.PrefixPass+r.Name, &r.stored); err != nil {
 		return false, err
 	}
@@ -148,7 +148,7 @@ func (r *Runner) claim(ctx context.Context) (bool, error) {
 		if goal == "" || err != nil {
 			return false, err
 		}
-		r.row = Row{Goal: goal, Began: r.Now().Unix()}
+		r.row = PassState{Goal: goal, Began: r.Now().Unix()}
 	}
 	if r.row.Lease.HeldByOther(r.Journal, r.Now()) || r.onHold(ctx) {
 		return false, nil
@@ -203,7 +203,7 @@ func (r *Runner) save(ctx context.Context) error {
 func (r *Runner) write(ctx context.Context) error {
 	key := rows.PrefixPass + r.Name
 	err := r.Store.Update(ctx, registry.ID(key), func(t *rows.Txn) error {
-		var current Row
+		var current PassState
 		t.Get(key, &current)
 		if current != r.stored {
 			return errPassYields

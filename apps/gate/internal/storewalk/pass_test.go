@@ -25,7 +25,7 @@ func countingPass(visits *int) Pass {
 		return nil
 	}
 
-	due := func(_ context.Context, last Row) (string, error) {
+	due := func(_ context.Context, last PassState) (string, error) {
 		if last.Goal != "" {
 			return "", nil
 		}

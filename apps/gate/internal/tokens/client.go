@@ -28,27 +28,27 @@ import (
 // limit, the client may still revoke and list.
 const MaxStaleKeyAge = 24 * time.Hour
 
-// Caller is the sender of a request, before authentication.
-type Caller struct {
+// UnauthenticatedCaller is the sender of a request, before authentication.
+type UnauthenticatedCaller struct {
 	Authorization string // the Authorization header
 	From          limit.Source
 }
 
 // Client is a holder or a company with a valid token.
 type Client struct {
-	*lookups.Resolved // its registry record
-	Token             Bearer
-	Account           rows.Account
-	Holder            bool // false for a company
+	*lookups.ResolvedRecord // its registry record
+	Token                   Bearer
+	Account                 rows.Account
+	Holder                  bool // false for a company
 }
 
-// Freshness specifies how recent the registry's proof of a client's keys must be (apps/DESIGN.md, section 7).
-type Freshness int
+// ProofFreshness specifies how recent the registry's proof of a client's keys must be (apps/DESIGN.md, section 7).
+type ProofFreshness int
 
 const (
-	LastProof   Freshness = iota // for revoking and listing: the last proved keys, up to MaxStaleKeyAge old
-	RecentProof                  // for a holder's own data: a proof no older than lookups.MaxProofAge
-	NewProof                     // for storing a strand's description or a grant: query the registry now, if the rate limit allows
+	LastProof   ProofFreshness = iota // for revoking and listing: the last proved keys, up to MaxStaleKeyAge old
+	RecentProof                       // for a holder's own data: a proof no older than lookups.MaxProofAge
+	NewProof                          // for storing a strand's description or a grant: query the registry now, if the rate limit allows
 )
 
 var errUnknownToken = grant.Errorf(vault.Unauthorised,
@@ -96,7 +96,7 @@ func (tk *Service) ParseToken(ctx context.Context, authorization string) (Bearer
 }
 
 // Authenticate verifies a request's token, which must have one of the scopes, and returns the client.
-func (tk *Service) Authenticate(ctx context.Context, c Caller, need Freshness, scopes ...vault.Scope) (*Client, error) {
+func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, need ProofFreshness, scopes ...vault.Scope) (*Client, error) {
 	b, err := tk.ParseToken(ctx, c.Authorization)
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (tk *Service) Authenticate(ctx context.Context, c Caller, need Freshness, s
 }
 
 // Verify checks that the client's record still lists the key with which the token was obtained.
-func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness, b Bearer) (who *Client, err error) {
+func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFreshness, b Bearer) (who *Client, err error) {
 	who = &Client{Token: b, Holder: b.Scope == vault.ScopeHolder}
 	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(b.client), &who.Account); err != nil {
 		return nil, err
@@ -116,16 +116,16 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
 	if need == NewProof && tk.Lookups.MayLookUp(from) {
-		who.Resolved = tk.Lookups.GetFresh(ctx, b.client)
+		who.ResolvedRecord = tk.Lookups.GetFresh(ctx, b.client)
 	}
-	if who.Resolved == nil || who.OlderThan(who.Account) {
-		who.Resolved = tk.Lookups.GetAtLeast(ctx, b.client, who.Account)
+	if who.ResolvedRecord == nil || who.OlderThan(who.Account) {
+		who.ResolvedRecord = tk.Lookups.GetNotOlderThan(ctx, b.client, who.Account)
 	}
 
-	keys := who.WithMaxAge(lookups.MaxProofAge, tk.Now())
+	keys := who.PartyIfFresh(lookups.MaxProofAge, tk.Now())
 	err = lookups.RequireProved(keys)
 	if need == LastProof {
-		keys, err = lastKeys(who.Resolved, who.Account, tk.Now())
+		keys, err = lastKeys(who.ResolvedRecord, who.Account, tk.Now())
 	}
 
 	// A holder signs in with an authentication key, and a company with a signing key.
@@ -148,8 +148,8 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need Freshness
 
 // lastKeys returns the newest keys that any of the provider's gates has verified within MaxStaleKeyAge. It falls back to the keys
 // in the account if this gate's own copy of the record is unproved or older.
-func lastKeys(p *lookups.Resolved, a rows.Account, now time.Time) (grant.Party, error) {
-	keys := p.WithMaxAge(MaxStaleKeyAge, now)
+func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
+	keys := p.PartyIfFresh(MaxStaleKeyAge, now)
 	err := lookups.RequireProved(keys)
 
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= MaxStaleKeyAge

@@ -24,7 +24,7 @@ func FuzzParseToken(f *testing.F) {
 	f.Cleanup(func() { db.Close() })
 
 	secret := []byte("secret")
-	row := rows.Gate{Tokens: []rows.TokenSecret{{Key: secret}}}
+	row := rows.StoreInfo{Tokens: []rows.TokenSecret{{Key: secret}}}
 	s := rows.NewStore(db)
 	now := func() time.Time { return time.Unix(1, 0) }
 	own, err := journal.Open(filepath.Join(f.TempDir(), "journal"), nil)

@@ -23,7 +23,7 @@ const (
 	secretsCached = time.Second
 )
 
-// Secrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are stored in the rows.Gate row, which all
+// Secrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are stored in the rows.StoreInfo row, which all
 // gates on a store share. No release includes that row in a backup.
 //
 // A secret expires with age, and the next token request generates a new one. To revoke a secret early, remove it from the row.
@@ -37,35 +37,35 @@ type Secrets struct {
 }
 
 type cachedSecrets struct {
-	row   rows.Gate
+	row   rows.StoreInfo
 	read  time.Time              // when the read began
 	state *rollback.RestoreState // the guard's state at that time
 }
 
-// load reads the rows.Gate row, makes sure that the store was not rolled back, and caches the row.
-func (ts *Secrets) load(ctx context.Context) (rows.Gate, error) {
+// load reads the rows.StoreInfo row, makes sure that the store was not rolled back, and caches the row.
+func (ts *Secrets) load(ctx context.Context) (rows.StoreInfo, error) {
 	var fresh cachedSecrets
 	err := ts.Guard.ReadVerified(ctx, func() error {
-		fresh = cachedSecrets{read: time.Now(), state: ts.Guard.CurrentState()}
+		fresh = cachedSecrets{read: time.Now(), state: ts.Guard.RestoreState()}
 		_, err := ts.Store.Read(ctx, rows.KeyGate, &fresh.row)
 		return err
 	})
 	if err != nil {
-		return rows.Gate{}, err
+		return rows.StoreInfo{}, err
 	}
 	if fresh.row.StoreID() != ts.Guard.StoreID() {
-		return rows.Gate{}, rollback.ErrStoreReplaced
+		return rows.StoreInfo{}, rollback.ErrStoreReplaced
 	}
 
 	ts.cached.Store(&fresh)
 	return fresh.row, nil
 }
 
-// change edits the stored rows.Gate row. It first records newly reported key thefts, which revokes all secrets, and upgrades the
+// change edits the stored rows.StoreInfo row. It first records newly reported key thefts, which revokes all secrets, and upgrades the
 // row's format.
-func (ts *Secrets) change(ctx context.Context, edit func(*rows.Gate)) error {
+func (ts *Secrets) change(ctx context.Context, edit func(*rows.StoreInfo)) error {
 	return ts.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
-		var row rows.Gate
+		var row rows.StoreInfo
 		if !t.Get(rows.KeyGate, &row) || row.StoreID() != ts.Guard.StoreID() {
 			return rollback.ErrStoreReplaced
 		}
@@ -83,7 +83,7 @@ func (ts *Secrets) change(ctx context.Context, edit func(*rows.Gate)) error {
 }
 
 // newThefts returns the provider's signing keys that were reported as stolen after the row's secrets were generated.
-func (ts *Secrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
+func (ts *Secrets) newThefts(row rows.StoreInfo) (keys []jws.Multikey) {
 	own := ts.Provider.LastRecord()
 	if own == nil {
 		return nil
@@ -98,7 +98,7 @@ func (ts *Secrets) newThefts(row rows.Gate) (keys []jws.Multikey) {
 }
 
 // usable returns the row's secrets that are younger than maxAge, newest first.
-func (ts *Secrets) usable(row rows.Gate, maxAge time.Duration) (secrets []rows.TokenSecret) {
+func (ts *Secrets) usable(row rows.StoreInfo, maxAge time.Duration) (secrets []rows.TokenSecret) {
 	if len(ts.newThefts(row)) > 0 {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (ts *Secrets) SigningKey(ctx context.Context) (key []byte, _ error) {
 		return current[0].Key, nil
 	}
 
-	err = ts.change(ctx, func(row *rows.Gate) {
+	err = ts.change(ctx, func(row *rows.StoreInfo) {
 		if current := ts.usable(*row, secretSigns); len(current) > 0 { // a concurrent request has already generated one
 			key = current[0].Key
 			return
@@ -139,14 +139,14 @@ func (ts *Secrets) SigningKey(ctx context.Context) (key []byte, _ error) {
 
 // verify reports whether sum is the HMAC of text under a secret that is still valid.
 func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
-	matches := func(row rows.Gate) bool {
+	matches := func(row rows.StoreInfo) bool {
 		return slices.ContainsFunc(ts.usable(row, secretVerifies), func(secret rows.TokenSecret) bool {
 			return hmac.Equal(sum, mac(secret.Key, text))
 		})
 	}
 
 	cached := ts.cached.Load()
-	recent := cached != nil && timeutil.Since(cached.read) < secretsCached && cached.state == ts.Guard.CurrentState()
+	recent := cached != nil && timeutil.Since(cached.read) < secretsCached && cached.state == ts.Guard.RestoreState()
 	if recent && matches(cached.row) {
 		return true, nil
 	}
@@ -159,10 +159,10 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	return matches(row), nil
 }
 
-// SyncToStore records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at other
+// SaveKnownKeyTheft records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at other
 // gates and after a restart. It also upgrades the format of a store that has a permanent secret, which a database failover can
 // bring back.
-func (ts *Secrets) SyncToStore(ctx context.Context) error {
+func (ts *Secrets) SaveKnownKeyTheft(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func (ts *Secrets) SyncToStore(ctx context.Context) error {
 	if row.Format >= rows.FormatSecrets && len(ts.newThefts(row)) == 0 {
 		return nil
 	}
-	return ts.change(ctx, func(*rows.Gate) {})
+	return ts.change(ctx, func(*rows.StoreInfo) {})
 }
 
 // Rotate revokes all secrets. When it returns, no gate on the store accepts them.
@@ -180,7 +180,7 @@ func (ts *Secrets) Rotate(ctx context.Context) error {
 		return err
 	}
 
-	if err := ts.change(ctx, func(row *rows.Gate) { row.Tokens = nil }); err != nil {
+	if err := ts.change(ctx, func(row *rows.StoreInfo) { row.Tokens = nil }); err != nil {
 		return err
 	}
 	return awaitSecretCaches(ctx)

@@ -73,7 +73,7 @@ const noAction = "" // makes Authorize check only that the grant is valid
 // forGrant authenticates the company to which a grant was issued, and adds the grant's current access details to the response.
 func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, answer *vault.Token) (jws.Multikey, error) {
 	var row rows.Grant
-	var signed rows.GrantTexts
+	var signed rows.SignedGrantAndReceipts
 	var isLost bool
 	err := tk.Store.View(ctx, func(t *rows.Txn) error {
 		issuedToClient := t.Get(rows.PrefixGrant+string(name), &row) && row.Content.Grantee.ID == req.Assertion.Client
@@ -169,13 +169,13 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// account. If the check fails and p has no recent proof, verify returns the missing-proof error instead, so that the response
 	// does not reveal whether the client has an account. The exception is p.Missing, which occurs only for clients with an
 	// account.
-	verify := func(p *lookups.Resolved) (jws.Multikey, error) {
+	verify := func(p *lookups.ResolvedRecord) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := lookups.RequireProved(p.WithMaxAge(MaxStaleKeyAge, tk.Now())); err != nil && unproved != nil && !p.Missing {
+		if unproved := lookups.RequireProved(p.PartyIfFresh(MaxStaleKeyAge, tk.Now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -185,13 +185,13 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
 	// at once.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.Lookups.GetAtLeast(ctx, a.Client, known)); err == nil {
+		if key, err := verify(tk.Lookups.GetNotOlderThan(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
 
 	// Query the registry, unless the client's network address has exceeded its rate limit for such lookups.
-	wait := tk.Lookups.ChargeLookup(from)
+	wait := tk.Lookups.ChargeRateLimit(from)
 	if wait == 0 {
 		key, err := verify(tk.Lookups.GetFresh(ctx, a.Client))
 		if err != nil {
@@ -203,7 +203,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 	// The address is rate-limited, so fall back to the cached record. That works only for a client with an account.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.Lookups.GetAtLeast(ctx, a.Client, known))
+		key, err := verify(tk.Lookups.GetNotOlderThan(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}

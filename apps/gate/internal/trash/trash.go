@@ -40,17 +40,17 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
 	key := string(p.Holder) + "/" + id
 	if tr.Provider != nil {
-		now = tr.Provider.LatestNow()
+		now = tr.Provider.NowUpperBound()
 	}
 	t.Put(rows.PrefixTrash+key, rows.TrashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
-	t.Schedule(now.Add(accounts.TrashRetention), rows.JobPurge, key)
+	t.ScheduleJob(now.Add(accounts.TrashRetention), rows.JobPurge, key)
 	return id
 }
 
-// Replace stores f as the file at a target, or deletes the target's file if f is nil. The old version is moved to the trash, and
+// ReplaceFile stores f as the file at a target, or deletes the target's file if f is nil. The old version is moved to the trash, and
 // a deletion is recorded in the revocation journal. heldChange is added to the account's Held total, which grows with a new
 // upload, but not with a move to or from the trash.
-func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage) {
+func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, heldChange rows.Usage) {
 	var counter int64
 	if p := (rows.Folder{}); f == nil && t.Get(rows.PrefixStrandFolder+at.Path, &p) {
 		entry := journal.NewEntry(p, journal.EntryDelete, at.Name)
@@ -59,15 +59,15 @@ func (tr *Bin) Replace(t *rows.Txn, at rows.Target, f *rows.File, heldChange row
 		}
 		counter = journal.RecordEntry(t, at.Holder, tr.Now(), entry)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
-		f.Counter = journal.NextCounter(t, at.Holder, tr.Now())
+		f.Counter = journal.NextAccountCounter(t, at.Holder, tr.Now())
 	}
 
-	tr.Swap(t, at, f, heldChange, counter)
+	tr.ReplaceFileWithoutJournal(t, at, f, heldChange, counter)
 }
 
-// Swap is like Replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
+// ReplaceFileWithoutJournal is like Replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
 // version in the trash.
-func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
+func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
 	var p rows.Folder
 	var change rows.Usage
 	t.Get(rows.PrefixStrandFolder+at.Path, &p)
@@ -92,9 +92,9 @@ func (tr *Bin) Swap(t *rows.Txn, at rows.Target, f *rows.File, heldChange rows.U
 }
 
 // DeleteFolder moves a folder into the trash, and stores its row. The argument by gives the cause of the deletion, such as
-// journal.ByMove, for the Version field of the journal entry.
+// journal.DeletedByMove, for the Version field of the journal entry.
 func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
-	if by == journal.ByMove {
+	if by == journal.DeletedByMove {
 		t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
 	}
 
@@ -104,7 +104,7 @@ func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
 	p.Frozen = false // the deletion ends a move to another vault
 	t.PutAccount(p.Holder, a)
 	t.Put(rows.PrefixStrandFolder+p.Path, p)
-	accounts.SetAwayIfNoFolders(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
+	accounts.MarkLeftIfNoFolders(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
 }
 
 // MarkCustomerRemoved flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
@@ -127,14 +127,14 @@ func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
 	t.Put(rows.PrefixStrandFolder+p.Path, p)
 
 	const away = false // with a folder, the holder is a customer again
-	accounts.SetAway(t, p.Holder, away, time.UnixMicro(p.Act))
+	accounts.SetLeftVault(t, p.Holder, away, time.UnixMicro(p.Act))
 }
 
 // List returns a page of a holder's trash.
 func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.Store.View(ctx, func(t *rows.Txn) error {
-		holdStart := rollback.ReadHistory(t).PurgeHoldStart() // after a loss of writes, each item's retention period restarts
+		holdStart := rollback.ReadLossHistory(t).PurgeHoldStart() // after a loss of writes, each item's retention period restarts
 		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
 			d := e.Value
 			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
@@ -177,7 +177,7 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 			if _, found := t.ConflictingClaim(holder, t.UpstreamFolder(p.Path)); found {
 				return grant.Errorf(vault.Conflict, "the provider has given this folder to somebody else")
 			}
-			if c := t.ClaimOn(holder, t.UpstreamFolder(p.Path)); c.State != "" {
+			if c := t.ClaimOnFolder(holder, t.UpstreamFolder(p.Path)); c.State != "" {
 				journal.RecordClaim(t, c, rows.ClaimAssigned, tr.Now())
 			}
 			p.Act = journal.RecordEntry(t, holder, tr.Now(), journal.NewEntry(p, journal.EntryUndelete, ""))
@@ -186,9 +186,9 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 		}
 
 		if p.Frozen {
-			return rows.ErrMoving
+			return rows.ErrStrandMoving
 		}
-		at := rows.Target{Holder: holder, Path: d.Path, Name: d.Name}
+		at := rows.FileLocation{Holder: holder, Path: d.Path, Name: d.Name}
 		if err := t.CheckNameConflict(at); err != nil {
 			return err
 		}
@@ -196,7 +196,7 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 		entry := journal.NewEntry(p, journal.EntryUndelete, d.Name)
 		entry.Version = d.File.Blob
 		d.File.Act = journal.RecordEntry(t, holder, tr.Now(), entry)
-		tr.Replace(t, at, &d.File, rows.Usage{})
+		tr.ReplaceFile(t, at, &d.File, rows.Usage{})
 		return nil
 	})
 }
@@ -229,7 +229,7 @@ func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
 func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
 	// Trash IDs begin with the deletion time, so comparing with began skips items that are deleted from now on.
 	began := rows.TimeKey(tr.Now().Add(time.Microsecond))
-	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.Raw) error {
+	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.RawValue) error {
 		if id >= began {
 			return nil
 		}
@@ -250,8 +250,8 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 	if !t.Get(rows.PrefixTrash+key, &d) {
 		return true, nil
 	}
-	holdStart := rollback.ReadHistory(t).PurgeHoldStart()
-	if holdStart != 0 && tr.Provider.EarliestNow().Before(time.Unix(holdStart, 0).Add(accounts.TrashRetention)) {
+	holdStart := rollback.ReadLossHistory(t).PurgeHoldStart()
+	if holdStart != 0 && tr.Provider.NowLowerBound().Before(time.Unix(holdStart, 0).Add(accounts.TrashRetention)) {
 		return false, ErrPurgeOnHold
 	}
 
@@ -279,7 +279,7 @@ func (tr *Bin) DropFile(t *rows.Txn, holder registry.ID, f rows.File) {
 	a := t.Account(holder)
 	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
 	t.PutAccount(holder, a)
-	t.Schedule(rows.DueImmediately, rows.JobDeleteBlob, f.Blob)
+	t.ScheduleJob(rows.DueImmediately, rows.JobDeleteBlob, f.Blob)
 }
 
 // DropFiles permanently removes one batch of a folder's files. It returns true after the last batch.
@@ -287,7 +287,7 @@ func (tr *Bin) DropFiles(t *rows.Txn, p rows.Folder) (done bool) {
 	// First delete the files' revision rows. If any remain, leave the rest to the next call.
 	revisionKeys := rows.PrefixRevision + p.Path + " "
 	found := t.DeleteBatch(revisionKeys)
-	if found && len(rows.Scan[rows.Raw](t, revisionKeys, "", 1)) > 0 {
+	if found && len(rows.Scan[rows.RawValue](t, revisionKeys, "", 1)) > 0 {
 		return false
 	}
 
@@ -295,7 +295,7 @@ func (tr *Bin) DropFiles(t *rows.Txn, p rows.Folder) (done bool) {
 	var dropped, change rows.Usage
 	for _, e := range batch {
 		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
-		t.Schedule(rows.DueImmediately, rows.JobDeleteBlob, e.Value.Blob)
+		t.ScheduleJob(rows.DueImmediately, rows.JobDeleteBlob, e.Value.Blob)
 		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 

@@ -16,8 +16,8 @@ const (
 // ErrClientGone means that the connection broke during a transfer.
 var ErrClientGone = errors.New("the client has disconnected")
 
-// Monitor aborts an upload or a download that is no longer allowed.
-type Monitor struct {
+// TransferMonitor aborts an upload or a download that is no longer allowed.
+type TransferMonitor struct {
 	checkEnded   func() error // a cheap per-chunk check that the grant has not ended; nil for a holder
 	checkAllowed func() error // the full access check, once a second
 
@@ -27,17 +27,17 @@ type Monitor struct {
 
 // Watch starts monitoring. ended is the cheap per-chunk check, and may be nil. allowed is the full access check, which runs once
 // a second.
-func (w *Monitor) Watch(ended, allowed func() error) {
+func (w *TransferMonitor) Watch(ended, allowed func() error) {
 	now := time.Now()
-	*w = Monitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
+	*w = TransferMonitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
 }
 
 // AddTransferred records that n more bytes were transferred.
-func (w *Monitor) AddTransferred(n int64) { w.unchecked += n }
+func (w *TransferMonitor) AddTransferred(n int64) { w.unchecked += n }
 
 // RunDueChecks runs the checks that are due before more bytes are transferred. It calls renew with a new deadline for each
 // chunk.
-func (w *Monitor) RunDueChecks(renew func(time.Time) error) error {
+func (w *TransferMonitor) RunDueChecks(renew func(time.Time) error) error {
 	now := time.Now()
 	if w.unchecked < ChunkBytes && now.Sub(w.lastCheck) < chunkInterval {
 		return nil

@@ -51,7 +51,7 @@ func (us *Limiter) add(client jws.Multikey, n int) bool {
 // Upload is an io.Reader of a file's content from a request. It enforces the size limit, computes the digest, and fails if
 // the access is revoked meanwhile.
 type Upload struct {
-	Monitor
+	TransferMonitor
 	MediaType      string
 	DeclaredSize   int64  // Content-Length; -1 if unknown
 	declaredDigest []byte // the SHA-256 that the request declares, or nil

@@ -7,14 +7,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Choices restricts a flag to the given values. program.Set rejects any other value, and shell completion offers these.
-func Choices(c *cobra.Command, flag string, values ...string) {
+// RestrictFlagValues restricts a flag to the given values. program.SetFlag rejects any other value, and shell completion offers these.
+func RestrictFlagValues(c *cobra.Command, flag string, values ...string) {
 	program.SetChoices(c.Flag(flag), values...)
 }
 
-// CompleteChoices registers the Choices of c and its subcommands for shell completion. Call it only when the shell asks for
+// RegisterFlagCompletions registers the Choices of c and its subcommands for shell completion. Call it only when the shell asks for
 // completions: cobra stores them in a global map, which keeps the whole command tree in memory.
-func CompleteChoices(c *cobra.Command) {
+func RegisterFlagCompletions(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if values := program.ChoicesOf(f); values != nil {
 			// This fails only for a flag that two commands share, and that is therefore already registered.
@@ -22,6 +22,6 @@ func CompleteChoices(c *cobra.Command) {
 		}
 	})
 	for _, subcommand := range c.Commands() {
-		CompleteChoices(subcommand)
+		RegisterFlagCompletions(subcommand)
 	}
 }

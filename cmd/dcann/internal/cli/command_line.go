@@ -21,7 +21,7 @@ func CommandLine(args []string) string {
 	line := "dcann"
 	for _, arg := range args {
 		if !plainArgument.MatchString(arg) {
-			arg = text.ShellWord(arg)
+			arg = text.ShellQuote(arg)
 		}
 		line += " " + arg
 	}
@@ -53,7 +53,7 @@ func checkEmpty(s *program.Session, c *cobra.Command) error {
 func CleanArgs(s *program.Session, c *cobra.Command, args []string) {
 	if strings.Contains(c.Use, "DID") {
 		for i, arg := range args {
-			args[i] = program.CleanID(arg)
+			args[i] = program.NormaliseID(arg)
 		}
 	}
 	if c.Name() == "serve" { // serve validates its own settings

@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// Effect is the annotation key under which each command declares its most serious possible effect. The command reference prints
+// EffectAnnotation is the annotation key under which each command declares its most serious possible effect. The command reference prints
 // the value.
-const Effect = "effect"
+const EffectAnnotation = "effect"
 
 // The values of Effect.
 const (
-	Reads     = "reads, and changes nothing at another party" // its errors go through program.LookupError
+	Reads     = "reads, and changes nothing at another party" // its errors go through program.WrapLookupError
 	Adds      = "adds something, or makes a change that is easily redone"
 	Commits   = "gives access or makes a commitment, and can ask first"
 	Loses     = "can lose something, and asks before it does"
@@ -25,19 +25,19 @@ const (
 // ReloadsOnSIGHUP is the annotation of a server command that reloads on SIGHUP instead of exiting.
 const ReloadsOnSIGHUP = "reloads"
 
-// YesFlagHelp is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
-const YesFlagHelp = "yes"
+// YesHelpAnnotation is the annotation of a command whose --yes does more than answer prompts. Its value is appended to the flag's help.
+const YesHelpAnnotation = "yes"
 
 // MayPrompt reports whether c's Effect annotation allows it to prompt.
 func MayPrompt(c *cobra.Command) bool {
-	return c.Annotations[Effect] == Loses || c.Annotations[Effect] == Commits
+	return c.Annotations[EffectAnnotation] == Loses || c.Annotations[EffectAnnotation] == Commits
 }
 
 // AddYesFlag adds --yes to c and to each of its descendants, if the command may prompt.
 func AddYesFlag(s *program.Session, c *cobra.Command) {
 	if MayPrompt(c) {
 		usage := "answer yes at any prompt; a loss or a grant needs this without a terminal"
-		if also := c.Annotations[YesFlagHelp]; also != "" {
+		if also := c.Annotations[YesHelpAnnotation]; also != "" {
 			usage = "answer yes at any prompt, and " + also
 		}
 		c.Flags().BoolVarP(&s.Yes, "yes", "y", false, usage)

@@ -34,8 +34,8 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	return p.Session.Ask(ctx, question)
 }
 
-// Require is like Confirm, but returns walletdir.ErrDeclined if the user answers no.
-func (p *Prompt) Require(ctx context.Context, lines []string, question string) error {
+// RequireConfirmation is like Confirm, but returns walletdir.ErrDeclined if the user answers no.
+func (p *Prompt) RequireConfirmation(ctx context.Context, lines []string, question string) error {
 	yes, err := p.Confirm(ctx, lines, question)
 	if err == nil && !yes {
 		return walletdir.ErrDeclined

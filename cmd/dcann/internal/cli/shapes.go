@@ -20,7 +20,7 @@ func ShapeNames() (names []string) {
 
 // ParseShape returns the shape with the name that the user typed, or a usage error.
 func ParseShape(typed string) (shape.Shape, error) {
-	name, err := input.OneOf(typed, ShapeNames()...)
+	name, err := input.ParseChoice(typed, ShapeNames()...)
 	if err != nil {
 		return shape.Shape{}, errtag.Usagef("shape %.40q: %v", typed, err)
 	}
@@ -36,7 +36,7 @@ func (m *MonthFlag) String() string { return string(*m) }
 func (*MonthFlag) Type() string { return "month" }
 
 func (m *MonthFlag) Set(typed string) error {
-	month, err := input.Month(typed)
+	month, err := input.ParseMonth(typed)
 	*m = MonthFlag(month)
 	return err
 }

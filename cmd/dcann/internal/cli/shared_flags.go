@@ -14,11 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// PrintsCSV is the annotation of a command that supports -o csv.
-const PrintsCSV = "csv"
+// CSVOutputAnnotation is the annotation of a command that supports -o csv.
+const CSVOutputAnnotation = "csv"
 
 func checkOutput(s *program.Session, c *cobra.Command) error {
-	csv := c.Annotations[PrintsCSV] != ""
+	csv := c.Annotations[CSVOutputAnnotation] != ""
 	out := c.Flags().Lookup("out")
 	outIsCSV := out != nil && strings.EqualFold(filepath.Ext(out.Value.String()), ".csv")
 	defaultOutput := s.Output == "text" && !c.Flags().Changed("output")
@@ -59,7 +59,7 @@ func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
 	flags.StringVar(&s.TrustFile, "trust", "", "trust `file` with the keys that must sign a proof (DCANN_TRUST; default: trust.txt in your wallet directory)")
 	flags.StringVar(&s.PassphraseFile, "passphrase-file", "", program.PassphraseUsage)
 	flags.DurationVar(&s.ProofWait, "proof-wait", defaultProofWait, "how long to wait for an operation's proof; 0 saves no proof (DCANN_PROOF_WAIT)")
-	program.AllowNever(flags, "0s", "retry", "proof-wait")
+	program.AllowNeverAsValue(flags, "0s", "retry", "proof-wait")
 }
 
 // InitSession runs before the command c. It fills in unset shared flags from the environment, and validates them.

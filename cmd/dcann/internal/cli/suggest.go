@@ -38,12 +38,12 @@ func SuggestCommand(c *cobra.Command, words []string) string {
 	}
 
 	if near == nil {
-		near = input.Nearest(word, names)
+		near = input.ClosestMatches(word, names)
 	}
 	for i := range near {
 		near[i] = c.CommandPath() + " " + near[i]
 	}
-	return input.Suggest(near)
+	return input.FormatSuggestions(near)
 }
 
 var seeHelp = errtag.New("See %s --help") // the argument is the command's path
@@ -67,9 +67,9 @@ func FlagError(c *cobra.Command, err error) error {
 
 // nearFlag returns an error message suffix that suggests c's flags with a name similar to unknown.
 func nearFlag(c *cobra.Command, unknown string) string {
-	near := input.Nearest(unknown, program.FlagNames(c.Flags()))
+	near := input.ClosestMatches(unknown, program.FlagNames(c.Flags()))
 	for i := range near {
 		near[i] = "--" + near[i]
 	}
-	return input.Suggest(near)
+	return input.FormatSuggestions(near)
 }

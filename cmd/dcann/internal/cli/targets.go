@@ -8,11 +8,13 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// TargetArgument is the annotation of a command whose last argument is an output path. Its value is a program.Target.
-const TargetArgument = "target"
+// OutputArgAnnotation is the annotation of a command whose last argument is an output path. Its value is a program.OutputKind.
+const OutputArgAnnotation = "target"
 
-// WritesLastArgument declares the last argument of c as an output path.
-func WritesLastArgument(c *cobra.Command, t program.Target) { annotate(c, TargetArgument, string(t)) }
+// MarkLastArgAsOutput declares the last argument of c as an output path.
+func MarkLastArgAsOutput(c *cobra.Command, t program.OutputKind) {
+	annotate(c, OutputArgAnnotation, string(t))
+}
 
 func annotate(c *cobra.Command, key, value string) {
 	if c.Annotations == nil {
@@ -23,19 +25,19 @@ func annotate(c *cobra.Command, key, value string) {
 
 // CheckOutputPaths returns a usage error if one of c's output paths names a file that c may not overwrite.
 func CheckOutputPaths(s *program.Session, c *cobra.Command, args []string) (err error) {
-	if t := c.Annotations[TargetArgument]; t != "" {
+	if t := c.Annotations[OutputArgAnnotation]; t != "" {
 		last := len(args) - 1
 		if args[last] == "" {
 			return errtag.Usagef("the name of the file is empty: check for an unset shell variable")
 		}
-		if err := s.AddTarget(program.Target(t), args[last], args[:last]); err != nil {
+		if err := s.AddOutputPath(program.OutputKind(t), args[last], args[:last]); err != nil {
 			return errtag.Usage(err)
 		}
 	}
 
 	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if t := program.TargetOf(f); t != "" && err == nil {
-			if refusal := s.AddTarget(t, f.Value.String(), args); refusal != nil {
+		if t := program.OutputKindOf(f); t != "" && err == nil {
+			if refusal := s.AddOutputPath(t, f.Value.String(), args); refusal != nil {
 				err = errtag.Usagef("--%s: %w", f.Name, refusal)
 			}
 		}

@@ -8,18 +8,18 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// ErrNoTrust is returned when a command needs a trust file and none is configured.
-var ErrNoTrust = errtag.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
+// ErrNoTrustFile is returned when a command needs a trust file and none is configured.
+var ErrNoTrustFile = errtag.Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
 	"With a root zone, dcann zone trust COUNTRY prints it. " +
 	"For a trial, dcann trust > trust.txt fetches it from the registry, unverified")
 
-// TrustText returns the unparsed content and the path of the --trust file, or else of the wallet's trust file.
-func TrustText(s *program.Session) (text []byte, path string, err error) {
+// ReadTrustFile returns the unparsed content and the path of the --trust file, or else of the wallet's trust file.
+func ReadTrustFile(s *program.Session) (text []byte, path string, err error) {
 	if path = s.TrustFile; path == "" && s.Wallet != "" {
 		path = s.Wallet.TrustFile()
 	}
 	if text, err = program.ReadTrust(path); s.TrustFile == "" && errors.Is(err, fs.ErrNotExist) {
-		err = ErrNoTrust
+		err = ErrNoTrustFile
 	}
 	return text, path, err
 }

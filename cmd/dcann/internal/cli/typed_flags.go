@@ -15,11 +15,11 @@ import (
 // waiting, and -o also formats errors.
 var harmless = []string{"timeout", "retry", "output"}
 
-// CheckFlags rejects command-line flags that would have no effect: a global flag that is missing from the flag set read, or a
+// RejectIneffectiveFlags rejects command-line flags that would have no effect: a global flag that is missing from the flag set read, or a
 // single-valued flag that is given twice with different values. Environment variables are not checked, because they apply to many
 // commands.
-func CheckFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error {
-	if c.Annotations[Effect] == "" { // c only prints help or completions
+func RejectIneffectiveFlags(s *program.Session, c *cobra.Command, read *pflag.FlagSet) error {
+	if c.Annotations[EffectAnnotation] == "" { // c only prints help or completions
 		return nil
 	}
 

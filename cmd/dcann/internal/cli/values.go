@@ -22,8 +22,8 @@ var LinkKinds = []string{string(grant.LinkPassport), string(grant.LinkMobile), s
 
 var ErrNoWallet = errtag.Usagef("there is no wallet directory: name one with --wallet")
 
-// ExpandTerms prefixes base to each vocabulary term that is not already a full URI. Flags accept the short form.
-func ExpandTerms(base string, terms []string) []string {
+// ExpandVocabularyTerms prefixes base to each vocabulary term that is not already a full URI. Flags accept the short form.
+func ExpandVocabularyTerms(base string, terms []string) []string {
 	full := make([]string, len(terms))
 	for i, term := range terms {
 		full[i] = term

@@ -8,12 +8,12 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// VariablePrefix is the prefix of every environment variable that sets a flag.
-const VariablePrefix = "DCANN_"
+// EnvPrefix is the prefix of every environment variable that sets a flag.
+const EnvPrefix = "DCANN_"
 
 // EnvName returns the name of the environment variable for a flag.
 func EnvName(flag string) string {
-	return VariablePrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+	return EnvPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
 const variablesAnnotation = "dcann_variables"
@@ -33,7 +33,7 @@ func EnvNamesOf(f *pflag.Flag) []string {
 func (s *Session) SetFromEnv(f *pflag.Flag) error {
 	for _, name := range EnvNamesOf(f) {
 		if value, ok := s.Env[name]; ok && !f.Changed {
-			if err := Set(f, value); err != nil {
+			if err := SetFlag(f, value); err != nil {
 				return errtag.Usagef("%s=%q: %v", name, value, err)
 			}
 			f.Changed = true

@@ -26,13 +26,13 @@ func (n *Network) GateTransport(own, provider registry.ID, private bool) (http.R
 
 // VaultTransport is GateTransport without the exception for test countries.
 func (n *Network) VaultTransport(private bool) (http.RoundTripper, error) {
-	next := n.GuardedTransport
+	next := n.PublicOnlyTransport
 	if private {
 		next = n.Transport
 	}
 	t, err := next()
 	if n.session.OnCommandLine("retry") { // ignore DCANN_RETRY, or one dead vault would delay every command
-		t = n.Retrying(t)
+		t = n.WithRetries(t)
 	}
 	return gateTransport{t, n}, err
 }

@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// PassphraseVariable is the environment variable with the passphrase for encrypted keys. There is no such flag, because other
+// PassphraseEnvName is the environment variable with the passphrase for encrypted keys. There is no such flag, because other
 // users can see a command line.
-const PassphraseVariable = VariablePrefix + "PASSPHRASE"
+const PassphraseEnvName = EnvPrefix + "PASSPHRASE"
 
 // PassphraseUsage is the help text of --passphrase-file.
-const PassphraseUsage = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseVariable + ", or prompt)"
+const PassphraseUsage = "`file` whose first line is the passphrase for encrypted keys (default: " + PassphraseEnvName + ", or prompt)"
 
-var errNoPassphrase = fmt.Errorf("%w: give --passphrase-file, or set %s", keyring.ErrNoTerminal, PassphraseVariable)
+var errNoPassphrase = fmt.Errorf("%w: give --passphrase-file, or set %s", keyring.ErrNoTerminal, PassphraseEnvName)
 
 // keyringEnv implements keyring.Env for a session.
 type keyringEnv struct{ session *Session }
@@ -32,7 +32,7 @@ func (e keyringEnv) WalletDir() wallet.Dir { return e.session.Wallet }
 
 func (e keyringEnv) GivenPassphrase() (file, passphrase string) {
 	e.session.notePassphraseUsed()
-	return e.session.PassphraseFile, e.session.Env[PassphraseVariable]
+	return e.session.PassphraseFile, e.session.Env[PassphraseEnvName]
 }
 
 func (e keyringEnv) Say(format string, args ...any) { e.session.Say(format, args...) }

@@ -24,7 +24,7 @@ import (
 // their connections, which stay open until Close.
 type Network struct {
 	session *Session
-	tls     *pemfile.Watched[*tls.Config] // the result of TLS; nil before its first call
+	tls     *pemfile.WatchedFile[*tls.Config] // the result of TLS; nil before its first call
 	refused atomic.Bool
 
 	mu      sync.Mutex
@@ -84,7 +84,7 @@ func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client,
 	o.UserAgent = "dcann/" + n.session.Version
 	o.Abroad = t
 	if slices.ContainsFunc(strings.Split(base, ","), isRemote) {
-		if o.Abroad, err = n.GuardedTransport(); err != nil {
+		if o.Abroad, err = n.PublicOnlyTransport(); err != nil {
 			return nil, err
 		}
 	}
@@ -101,8 +101,8 @@ func isRemote(base string) bool {
 	return err != nil || u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
 }
 
-// Describe fetches the registry's self-description, which includes its country and its policy.
-func (n *Network) Describe(ctx context.Context) (wire.Registry, error) {
+// FetchRegistryInfo fetches the registry's self-description, which includes its country and its policy.
+func (n *Network) FetchRegistryInfo(ctx context.Context) (wire.Registry, error) {
 	c, err := n.Client()
 	if err != nil {
 		return wire.Registry{}, err

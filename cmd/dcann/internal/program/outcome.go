@@ -17,7 +17,7 @@ type outcome struct {
 	typedTrust, typedPassphrase bool // given on the command line; environment variables may go unused
 	usedPassphrase              atomic.Bool
 	unproved                    error
-	parent                      *Session // see NewIsolated
+	parent                      *Session // see NewIsolatedSession
 }
 
 // RecordSecurityFlags records whether --trust and --passphrase-file are on the command line. The root command calls it before it
@@ -61,9 +61,9 @@ func (s *Session) WarnOfUnusedPassphrase() {
 	}
 }
 
-// NewIsolated returns a session for checking a server's settings. It inherits none of the settings of s except the passphrase and
+// NewIsolatedSession returns a session for checking a server's settings. It inherits none of the settings of s except the passphrase and
 // the output format.
-func (s *Session) NewIsolated(env map[string]string) *Session {
+func (s *Session) NewIsolatedSession(env map[string]string) *Session {
 	return &Session{Stdin: s.Stdin, Stdout: io.Discard, Stderr: s.Stderr, Now: s.Now, Output: s.Output,
 		PassphraseFile: s.PassphraseFile, Env: env, outcome: outcome{parent: s}}
 }

@@ -16,9 +16,9 @@ import (
 // retryPause is the delay between attempts to reach a server.
 const retryPause = 200 * time.Millisecond
 
-// Retrying wraps next so that it honours --retry, for clients without their own retries. It repeats only requests that failed to
+// WithRetries wraps next so that it honours --retry, for clients without their own retries. It repeats only requests that failed to
 // connect, and so were never sent.
-func (n *Network) Retrying(next http.RoundTripper) http.RoundTripper {
+func (n *Network) WithRetries(next http.RoundTripper) http.RoundTripper {
 	if n.session.Retry <= 0 {
 		return next
 	}
@@ -35,9 +35,9 @@ func (n *Network) outages() *listretry.Tracker {
 	return n.windows
 }
 
-// RetryIf returns a retry policy that honours --retry. The function again selects the errors to retry. If it is nil, all errors
+// RetryPolicy returns a retry policy that honours --retry. The function again selects the errors to retry. If it is nil, all errors
 // are retried.
-func (s *Session) RetryIf(again func(error) (bool, time.Duration)) retry.Policy {
+func (s *Session) RetryPolicy(again func(error) (bool, time.Duration)) retry.Policy {
 	return retry.Policy{For: s.Retry, First: retryPause, If: again}
 }
 

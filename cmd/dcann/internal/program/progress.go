@@ -51,8 +51,8 @@ func (p *Progress) Count(done int, share float64) {
 	}
 }
 
-// Shown reports whether stderr is a terminal, so that the progress is shown.
-func (p *Progress) Shown() bool { return p.w != nil }
+// IsVisible reports whether stderr is a terminal, so that the progress is shown.
+func (p *Progress) IsVisible() bool { return p.w != nil }
 
 // End clears the line.
 func (p *Progress) End() {

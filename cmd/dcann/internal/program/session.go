@@ -56,7 +56,7 @@ type Session struct {
 
 	Outbox *wallet.Outbox // set once a writing command has opened it
 
-	targets map[string]Target // output paths that the root command has checked
+	targets map[string]OutputKind // output paths that the root command has checked
 	outcome outcome
 
 	parts   sync.Once // initialises keyring and network
@@ -93,8 +93,8 @@ func (s *Session) tieParts() {
 	s.network.life, s.network.end = context.WithCancel(context.Background())
 }
 
-// RetryIsGiven reports whether --retry was set, which distinguishes --retry 0 from the default.
-func (s *Session) RetryIsGiven() bool {
+// IsRetryFlagSet reports whether --retry was set, which distinguishes --retry 0 from the default.
+func (s *Session) IsRetryFlagSet() bool {
 	return s.Retry > 0 || s.Command != nil && s.Command.Flags().Changed("retry")
 }
 
@@ -122,7 +122,7 @@ func (s *Session) NowUnix() int64 { return s.Now().Unix() }
 
 // ParseID parses an identifier from the command line. Its errors are usage errors.
 func ParseID(arg string) (registry.ID, error) {
-	id, err := input.ID(arg)
+	id, err := input.ParseID(arg)
 	if err != nil {
 		return "", errtag.Usage(err)
 	}

@@ -25,8 +25,8 @@ const smallSize = 64 << 10
 // dotBeforeThreeDigits matches a number such as 10.000, which an integer setting would read as ten thousand.
 var dotBeforeThreeDigits = regexp.MustCompile(`^\+?[1-9]\d{0,2}\.\d{3}$`)
 
-// AllowNever lets the named flags accept the word "never", which sets them to the given "off" value.
-func AllowNever(flags *pflag.FlagSet, off string, names ...string) {
+// AllowNeverAsValue lets the named flags accept the word "never", which sets them to the given "off" value.
+func AllowNeverAsValue(flags *pflag.FlagSet, off string, names ...string) {
 	for _, name := range names {
 		annotate(flags.Lookup(name), neverAnnotation, off)
 	}
@@ -75,8 +75,8 @@ func annotate(f *pflag.Flag, key string, values ...string) {
 	f.Annotations[key] = values
 }
 
-// IsNever reports whether a value is one of the words that switch a setting off.
-func IsNever(typed string) bool {
+// MeansDisabled reports whether a value is one of the words that switch a setting off.
+func MeansDisabled(typed string) bool {
 	return slices.Contains([]string{"never", "off", "none"}, strings.ToLower(input.Trim(typed)))
 }
 
@@ -116,8 +116,8 @@ func asFraction(number string) string {
 	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }
 
-// WarnOfValues prints the pending warnings about suspicious flag values that Set has recorded, and clears them.
-func (s *Session) WarnOfValues(flags *pflag.FlagSet) {
+// WarnOfSuspiciousValues prints the pending warnings about suspicious flag values that Set has recorded, and clears them.
+func (s *Session) WarnOfSuspiciousValues(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		for _, warning := range f.Annotations[warningAnnotation] {
 			s.Say("WARNING: %s", warning)

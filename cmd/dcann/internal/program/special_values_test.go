@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-func TestDefaultInHelpTextIsParsedUpToClosingParenthesis(t *testing.T) {
+func TestDefaultValueIsParsedFromHelpText(t *testing.T) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.String("ca", "", "PEM file (default: the system's) (DCANN_CA)")
 	if got, want := EffectiveValue(flags.Lookup("ca")), "the system's"; got != want {
@@ -32,7 +32,7 @@ func TestNumberWithAmbiguousDecimalPointIsRejected(t *testing.T) {
 	} {
 		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 		rate := flags.Float64("rate", 0, "")
-		err := Set(flags.Lookup("rate"), c.typed)
+		err := SetFlag(flags.Lookup("rate"), c.typed)
 
 		asExpected := (err == nil) == (c.refusal == "") && (err == nil || strings.HasSuffix(err.Error(), c.refusal))
 		if *rate != c.value || !asExpected {

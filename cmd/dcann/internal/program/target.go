@@ -19,35 +19,35 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// Target is the kind of an output path. It determines which existing files may be replaced, and whether - means standard output.
+// OutputKind is the kind of an output path. It determines which existing files may be replaced, and whether - means standard output.
 // A command declares its output paths, and the root command checks them before it runs.
-type Target string
+type OutputKind string
 
 // The kinds of output paths.
 const (
-	NewFile     Target = "new file"                    // never replaces a file
-	NewOrStdout Target = "new file or standard output" // like NewFile, but also accepts -
+	NewFile     OutputKind = "new file"                    // never replaces a file
+	NewOrStdout OutputKind = "new file or standard output" // like NewFile, but also accepts -
 
 	// Each of these replaces only an earlier file of its kind, or an empty one.
-	ResultsFile Target = "result of a list"
-	ReadyFile   Target = "ready file"
-	MetricsFile Target = "metrics file of a test restore"
-	SampleFile  Target = "sample"
+	ResultsFile OutputKind = "result of a list"
+	ReadyFile   OutputKind = "ready file"
+	MetricsFile OutputKind = "metrics file of a test restore"
+	SampleFile  OutputKind = "sample"
 
 	// DownloadFile replaces a file only with --replace. The command calls CheckOverwrite itself, because only it knows whether
 	// the contents differ.
-	DownloadFile Target = "download"
+	DownloadFile OutputKind = "download"
 
 	// EditedFile is a file or directory that the command modifies in place. The command reads it first, and rejects any other
 	// format.
-	EditedFile Target = "edited file"
+	EditedFile OutputKind = "edited file"
 
 	// ResumableFile is a new file, or one left by an interrupted run. The command recognises the latter, and replaces nothing.
-	ResumableFile Target = "resumed file"
+	ResumableFile OutputKind = "resumed file"
 
 	// BackupFile is like NewOrStdout, but the check for an existing file is left to internal/backups, which has a timeout for a
 	// hung disk.
-	BackupFile Target = "backup"
+	BackupFile OutputKind = "backup"
 )
 
 // Stdout is the path that means standard output.
@@ -55,25 +55,25 @@ const Stdout = "-"
 
 const targetAnnotation = "dcann_target"
 
-// Declare registers the named flag as an output path of kind t.
-func (t Target) Declare(flags *pflag.FlagSet, name string) {
+// DeclareFlag registers the named flag as an output path of kind t.
+func (t OutputKind) DeclareFlag(flags *pflag.FlagSet, name string) {
 	annotate(flags.Lookup(name), targetAnnotation, string(t))
 }
 
-// TargetOf returns the kind of a flag's output path, or "" if the flag is not an output path.
-func TargetOf(f *pflag.Flag) Target {
+// OutputKindOf returns the kind of a flag's output path, or "" if the flag is not an output path.
+func OutputKindOf(f *pflag.Flag) OutputKind {
 	if kind := f.Annotations[targetAnnotation]; kind != nil {
-		return Target(kind[0])
+		return OutputKind(kind[0])
 	}
 	return ""
 }
 
-func (t Target) streams() bool {
+func (t OutputKind) streams() bool {
 	return t == NewOrStdout || t == ResultsFile || t == SampleFile || t == DownloadFile || t == BackupFile
 }
 
 // Check returns an error if writing a file of kind t at path would destroy an unrelated file. It modifies nothing.
-func (t Target) Check(path string) error {
+func (t OutputKind) Check(path string) error {
 	switch {
 	case path == "", path == Stdout && t.streams():
 		return nil
@@ -99,7 +99,7 @@ func (t Target) Check(path string) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w, so it may not be an earlier %s: it belongs to %s. Change its owner, or delete it",
-			err, t, fileowner.Name(fileowner.Of(info)))
+			err, t, fileowner.UserName(fileowner.Of(info)))
 	case err != nil:
 		return err
 	case t != EditedFile && t.recognises(start):
@@ -134,10 +134,10 @@ func secretError(path string) error {
 	return fmt.Errorf("%s has a key or a recovery sheet, and is never written over: name another file", path)
 }
 
-// AddTarget checks an output path, and registers it for Write. args are the command's other arguments.
-func (s *Session) AddTarget(t Target, path string, args []string) error {
+// AddOutputPath checks an output path, and registers it for Write. args are the command's other arguments.
+func (s *Session) AddOutputPath(t OutputKind, path string, args []string) error {
 	if s.targets == nil {
-		s.targets = map[string]Target{}
+		s.targets = map[string]OutputKind{}
 	}
 	s.targets[path] = t
 
@@ -160,7 +160,7 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 	}
 
 	s.Command.Flags().VisitAll(func(f *pflag.Flag) {
-		if takes, _ := pflag.UnquoteUsage(f); takes == "file" && TargetOf(f) == "" {
+		if takes, _ := pflag.UnquoteUsage(f); takes == "file" && OutputKindOf(f) == "" {
 			inputs = append(inputs, f.Value.String())
 		}
 	})
@@ -210,7 +210,7 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	if t == "" || t == DownloadFile || t == BackupFile {
 		return fmt.Errorf("%s is not an output path of %s", path, s.Command.CommandPath())
 	}
-	if err := t.Check(path); err != nil { // the file may have changed since AddTarget
+	if err := t.Check(path); err != nil { // the file may have changed since AddOutputPath
 		return errtag.Usage(err)
 	}
 

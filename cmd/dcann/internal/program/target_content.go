@@ -10,7 +10,7 @@ import (
 )
 
 // earlierFiles matches the start of each kind of replaceable output file, in the format of any release.
-var earlierFiles = map[Target]*regexp.Regexp{
+var earlierFiles = map[OutputKind]*regexp.Regexp{
 	ResultsFile: regexp.MustCompile(`^\{"line":\d+,"id":` + // JSON
 		`|dcann_status"?\W"?dcann_(endpoints|strand)` + // CSV header
 		`|^did:dcann:\S+  ([a-z-]+ (passport|organisation)?(, .*)?\r?\n|(accepted|withdrawn) \S+  )` + // text
@@ -22,7 +22,7 @@ var earlierFiles = map[Target]*regexp.Regexp{
 
 // recognises reports whether a file that begins with start is of kind t, or blank. A crash can leave a file empty or full of
 // zeros.
-func (t Target) recognises(start []byte) bool {
+func (t OutputKind) recognises(start []byte) bool {
 	blank := len(start) < keyfile.MaxBytes && len(bytes.Trim(start, "\x00\r\n")) == 0
 	return blank || earlierFiles[t].Match(start)
 }
@@ -34,10 +34,10 @@ var secretLine = regexp.MustCompile(
 // isSecret reports whether a file that begins with start contains a private key, encrypted or not, or a recovery sheet.
 func isSecret(start []byte) bool {
 	key, err := keyfile.Parse(start)
-	encryptedKey := errors.Is(err, keyfile.ErrEncrypted) && len(start) < keyfile.MaxBytes && !keyfile.IsForAgeKey(start)
+	encryptedKey := errors.Is(err, keyfile.ErrEncrypted) && len(start) < keyfile.MaxBytes && !keyfile.IsEncryptedToAgeKey(start)
 	if encryptedKey || err == nil && key.Private != nil {
 		return true
 	}
-	text, _ := input.Text(start, "") // empty for a binary file
+	text, _ := input.DecodeText(start, "") // empty for a binary file
 	return secretLine.Match(text)
 }

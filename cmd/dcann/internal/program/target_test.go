@@ -16,7 +16,7 @@ import (
 func TestOutputPathOverwritesOnlyFileOfSameKind(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:babc"
-	files := map[string]Target{
+	files := map[string]OutputKind{
 		id + "  active passport\n  health       https://vault.example/\n":         ResultsFile,
 		id + "  pending organisation, proved as of 2027-01-05T10:00:00Z\n":        ResultsFile,
 		id + "  withdrawn uAbc  (path unknown)\n":                                 ResultsFile,
@@ -38,7 +38,7 @@ func TestOutputPathOverwritesOnlyFileOfSameKind(t *testing.T) {
 	}
 
 	path := filepath.Join(t.TempDir(), "file")
-	check := func(content string, kind Target, replaces bool) {
+	check := func(content string, kind OutputKind, replaces bool) {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +66,7 @@ func TestRecoverySheetIsDetectedInAnyEncoding(t *testing.T) {
 }
 
 // Key files are encrypted with a passphrase. A file that is encrypted to an age key is the user's own data.
-func TestAgeFileIsTreatedAsKeyOnlyIfPassphraseEncrypted(t *testing.T) {
+func TestOnlyPassphraseEncryptedAgeFileIsTreatedAsKey(t *testing.T) {
 	t.Parallel()
 	identity, keyErr := age.GenerateHybridIdentity()
 	passphrase, err := age.NewScryptRecipient("secret")

@@ -21,8 +21,8 @@ func PrintLine(w io.Writer, format string, args ...any) error {
 	return err
 }
 
-// LabelFirst returns name if i is 0, and "" otherwise. It labels only the first of several lines.
-func LabelFirst(i int, name string) string {
+// LabelIfFirstLine returns name if i is 0, and "" otherwise. It labels only the first of several lines.
+func LabelIfFirstLine(i int, name string) string {
 	if i > 0 {
 		return ""
 	}

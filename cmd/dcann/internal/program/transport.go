@@ -16,15 +16,15 @@ import (
 // TLS returns the TLS configuration for connecting to a registry. It trusts the CAs in --ca, or else the system CAs. The first
 // call in a run reads the file, and warns about --insecure.
 func (n *Network) TLS() (*tls.Config, error) {
-	current, err := n.CurrentTLS()
+	current, err := n.ReloadingTLSConfig()
 	if err != nil {
 		return nil, err
 	}
 	return current(), nil
 }
 
-// CurrentTLS is like TLS, for long-running programs. The returned function picks up changes to the --ca file.
-func (n *Network) CurrentTLS() (func() *tls.Config, error) {
+// ReloadingTLSConfig is like TLS, for long-running programs. The returned function picks up changes to the --ca file.
+func (n *Network) ReloadingTLSConfig() (func() *tls.Config, error) {
 	if n.tls != nil {
 		return n.tls.Value, nil
 	}
@@ -85,11 +85,11 @@ func (n *Network) transports() (*sharedTransports, error) {
 		return n.shared, nil
 	}
 
-	config, err := n.CurrentTLS()
+	config, err := n.ReloadingTLSConfig()
 	if err != nil {
 		return nil, err
 	}
-	n.shared = &sharedTransports{outbound.Reloading(config, outbound.NewFailover), outbound.Reloading(config, n.NewGuardedTransport)}
+	n.shared = &sharedTransports{outbound.NewReloadingTransport(config, outbound.NewFailover), outbound.NewReloadingTransport(config, n.NewPublicOnlyTransport)}
 	return n.shared, nil
 }
 
@@ -105,9 +105,9 @@ func (n *Network) Transport() (http.RoundTripper, error) {
 	return transport{shared.unguarded, n.session.CA}, nil
 }
 
-// GuardedTransport returns the transport for addresses that third parties have chosen, which blocks private addresses. It honours
+// PublicOnlyTransport returns the transport for addresses that third parties have chosen, which blocks private addresses. It honours
 // --ca, --insecure and the proxy flags.
-func (n *Network) GuardedTransport() (http.RoundTripper, error) {
+func (n *Network) PublicOnlyTransport() (http.RoundTripper, error) {
 	shared, err := n.transports()
 	if err != nil {
 		return nil, err
@@ -115,8 +115,8 @@ func (n *Network) GuardedTransport() (http.RoundTripper, error) {
 	return keepOpen{shared.guarded}, nil
 }
 
-// NewGuardedTransport is like GuardedTransport, but returns a new transport with its own TLS configuration, which may be nil.
-func (n *Network) NewGuardedTransport(config *tls.Config) http.RoundTripper {
+// NewPublicOnlyTransport is like GuardedTransport, but returns a new transport with its own TLS configuration, which may be nil.
+func (n *Network) NewPublicOnlyTransport(config *tls.Config) http.RoundTripper {
 	switch {
 	case n.session.ProxyByName:
 		return fetch.NewProxiedByNameTransport(config)

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// Set sets a flag from user input on the command line, in the environment or in a file. The flag's type, choices and name
+// SetFlag sets a flag from user input on the command line, in the environment or in a file. The flag's type, choices and name
 // determine how the value is parsed. The error includes neither the flag's name nor the value.
-func Set(f *pflag.Flag, typed string) error {
+func SetFlag(f *pflag.Flag, typed string) error {
 	switch f.Value.(type) {
 	case typedValue, typedList:
 		return f.Value.Set(typed)
@@ -28,7 +28,7 @@ func Set(f *pflag.Flag, typed string) error {
 
 func set(f *pflag.Flag, value pflag.Value, typed string) error {
 	delete(f.Annotations, warningAnnotation)
-	if off := f.Annotations[neverAnnotation]; off != nil && IsNever(typed) {
+	if off := f.Annotations[neverAnnotation]; off != nil && MeansDisabled(typed) {
 		return value.Set(off[0])
 	}
 
@@ -47,13 +47,13 @@ func set(f *pflag.Flag, value pflag.Value, typed string) error {
 func setByType(f *pflag.Flag, value pflag.Value, typed string) (err error) {
 	switch value.Type() {
 	case "duration":
-		d, err := input.Duration(typed)
+		d, err := input.ParseDuration(typed)
 		if err != nil {
 			return err
 		}
 		typed = d.String()
 	case "bool":
-		yes, err := input.Bool(typed)
+		yes, err := input.ParseBool(typed)
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 		return "", nil
 	}
 	if choices := f.Annotations[choicesAnnotation]; choices != nil {
-		if choice, err := input.OneOf(typed, choices...); err == nil || input.Nearest(typed, choices) != nil {
+		if choice, err := input.ParseChoice(typed, choices...); err == nil || input.ClosestMatches(typed, choices) != nil {
 			return choice, err
 		}
 		return typed, nil
@@ -137,23 +137,23 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 
 	switch f.Name {
 	case "class":
-		return input.Classes.Term(typed)
+		return input.Classes.ParseTerm(typed)
 	case "purpose":
-		return input.Purposes.Term(typed)
+		return input.Purposes.ParseTerm(typed)
 	case "life", "retention":
-		return input.Days(typed), nil
+		return input.NormaliseDays(typed), nil
 	case "frequency":
-		return input.Frequency(typed), nil
+		return input.NormaliseFrequency(typed), nil
 	case "country", "jurisdiction":
 		if f.Value.Type() == "string" { // in dcann zone, --country is a list of files
-			country, err := input.Country(typed)
+			country, err := input.ParseCountry(typed)
 			return string(country), err
 		}
 	case "follow":
 		if strings.EqualFold(input.Trim(typed), "all") {
 			return "all", nil
 		}
-		country, err := input.Country(typed)
+		country, err := input.ParseCountry(typed)
 		return string(country), err
 	case "undo", "version":
 		if op, err := input.OpID(typed); err == nil {
@@ -164,11 +164,11 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	case "operator", "contact", "name":
 		return strings.TrimSpace(typed), nil
 	case "lei":
-		return strings.ToUpper(input.Token(typed)), nil
+		return strings.ToUpper(input.CleanToken(typed)), nil
 	case "domain":
 		return cleanDomain(typed)
 	case "provider", "to", "passport":
-		return CleanID(typed), nil
+		return NormaliseID(typed), nil
 	case "registry", "to-registry", "endpoint", "redirect-uri", "wallet-url", "terms", "location", "licence", "upstream",
 		"bucket-endpoint", "http", "listen", "monitor", "node-listen", "node-address", "log-host", "origin", "trusted-proxies",
 		"invitation", "after":
@@ -180,7 +180,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 // cleanDomain rejects an internationalised name, with its ASCII form in the error. It does not convert the name silently, because
 // a look-alike letter would turn it into another domain.
 func cleanDomain(typed string) (string, error) {
-	domain := strings.ToLower(input.Token(typed))
+	domain := strings.ToLower(input.CleanToken(typed))
 	if ascii, err := idna.Lookup.ToASCII(domain); err == nil && ascii != domain {
 		return "", fmt.Errorf("expected the name's ASCII form, which is %s", ascii)
 	}
@@ -189,9 +189,9 @@ func cleanDomain(typed string) (string, error) {
 
 var afterComma = regexp.MustCompile(`, +(https?://)`)
 
-// CleanID returns typed in canonical form if it is an identifier, and otherwise unchanged.
-func CleanID(typed string) string {
-	if id, err := input.ID(typed); err == nil {
+// NormaliseID returns typed in canonical form if it is an identifier, and otherwise unchanged.
+func NormaliseID(typed string) string {
+	if id, err := input.ParseID(typed); err == nil {
 		return string(id)
 	}
 	return typed

@@ -57,7 +57,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err != nil {
 		return c, err
 	}
-	c.CurrentTLS, err = s.Network().CurrentTLS()
+	c.CurrentTLS, err = s.Network().ReloadingTLSConfig()
 	return c, err
 }
 

@@ -79,9 +79,9 @@ func (s *Session) AwaitZone(ctx context.Context) error {
 	return refresh.wait(ctx)
 }
 
-// StoredZone starts a refresh like StartZoneRefresh, and returns a follower loaded with the wallet directory's cached zone, or
+// CachedZoneFollower starts a refresh like StartZoneRefresh, and returns a follower loaded with the wallet directory's cached zone, or
 // nil if there is none. The cached zone may be out of date: use it to route reads, never to verify the responses.
-func (s *Session) StoredZone() *federation.Follower {
+func (s *Session) CachedZoneFollower() *federation.Follower {
 	refresh, err := s.beginZone()
 	if err != nil || refresh.follower.Load() != nil || refresh.follower.Zone() == nil {
 		return nil
@@ -133,7 +133,7 @@ func (s *Session) beginZone() (*zoneRefresh, error) {
 			needed := follower.Zone() == nil && !s.zone.optional.Load() // no retries if a cached zone is available
 			return needed && errors.Is(err, registry.Unavailable), 0
 		}
-		refresh.err = retry.Run(ctx, s.RetryIf(waitingHelps), func() error { return follower.RefreshQuickly(ctx) })
+		refresh.err = retry.Run(ctx, s.RetryPolicy(waitingHelps), func() error { return follower.RefreshQuickly(ctx) })
 	})
 	s.zone.latest = refresh
 	return refresh, nil

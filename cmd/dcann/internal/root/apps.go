@@ -59,4 +59,4 @@ func newOfferGroup(s *program.Session) *cobra.Command {
 	return c
 }
 
-func newVaults() passportcmd.GrantRevoker { return new(holdercmd.Access) }
+func newVaults() passportcmd.GrantRevoker { return new(holdercmd.WalletOptions) }

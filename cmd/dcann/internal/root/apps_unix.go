@@ -23,7 +23,7 @@ import (
 
 // The applications' hooks for "dcann config" and "dcann backup show".
 var (
-	applicationKinds    = []settings.Kind{gatecmd.Kind, webwalletcmd.Wallet, attestorcmd.Kind, coalitioncmd.Kind, connectorcmd.Kind}
+	applicationKinds    = []settings.Kind{gatecmd.Kind, webwalletcmd.WalletKind, attestorcmd.Kind, coalitioncmd.Kind, connectorcmd.Kind}
 	showGateBackup      = gatecmd.ShowBackup
 	showConnectorBackup = connectorcmd.ShowBackup
 )

@@ -85,8 +85,8 @@ func readBackupValues(path string) (map[string]fileValue, error) {
 	return values, err
 }
 
-// ServerOptions says how to connect to the bucket's server.
-func (b BackupSettings) ServerOptions() s3.Options {
+// S3Options says how to connect to the bucket's server.
+func (b BackupSettings) S3Options() s3.Options {
 	o := b.server
 	o.Setting = "backup"
 	o.Owner = "the bucket"
@@ -94,15 +94,15 @@ func (b BackupSettings) ServerOptions() s3.Options {
 	return o
 }
 
-// HeldAtStartPrefix starts the warning for a server whose data is older than its backups.
-const HeldAtStartPrefix = "the server will be held at its next start: "
+// RollbackWarningPrefix starts the warning for a server whose data is older than its backups.
+const RollbackWarningPrefix = "the server will be held at its next start: "
 
 // PredictFailure returns an error if backups will fail for a server with this country and data directory. If the server has made
 // backups before, the result is a hard error, because backup timers may have been writing unencrypted files. Otherwise the result
 // is a Warning, because no timer may exist yet.
 func (b BackupSettings) PredictFailure(country registry.Country, data string) error {
 	switch {
-	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoRecipient(value) }):
+	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !DisablesEncryption(value) }):
 		return nil
 	case s3.IsURL(b.Dir):
 		return Warning("backup-dir is a bucket, which takes only encrypted backups, but backup-recipients is not set. " +
@@ -112,7 +112,7 @@ func (b BackupSettings) PredictFailure(country registry.Country, data string) er
 	}
 
 	const fails = "backup-recipients is not set, so each backup without --recipient fails: " + backups.EncryptionAdvice
-	if lastbackup.Open(data).Seconds() > 0 {
+	if lastbackup.Open(data).UnixSeconds() > 0 {
 		return errors.New(fails + ". If your timers pass --recipient, put the same key into the setting")
 	}
 	return Warning(fails)
@@ -130,13 +130,13 @@ func (b BackupSettings) Check() error {
 	if _, err := s3.ParseEndpoint(b.server.Endpoint); err != nil && b.server.Endpoint != "" {
 		return fmt.Errorf("backup-endpoint: %w", err)
 	}
-	if _, err := s3.NewTransport(b.ServerOptions()); err != nil {
+	if _, err := s3.NewTransport(b.S3Options()); err != nil {
 		return err
 	}
 	if b.server.CredentialsFile == "" { // the backup job may have AWS_ variables that this process lacks
 		return nil
 	}
-	_, err := s3.Connect(b.ServerOptions())
+	_, err := s3.Connect(b.S3Options())
 	return err
 }
 
@@ -156,9 +156,9 @@ func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
 }
 
 // ParseRecipients parses age public keys, one per line. Text without a key is an error, so that a mistake never produces an
-// unencrypted backup. Only backups.NoRecipient yields an empty list.
+// unencrypted backup. Only backups.NoEncryption yields an empty list.
 func ParseRecipients(text string) ([]age.Recipient, error) {
-	if IsNoRecipient(text) {
+	if DisablesEncryption(text) {
 		return nil, nil
 	}
 	if IsAgeSecret(text) {
@@ -173,8 +173,10 @@ func ParseRecipients(text string) ([]age.Recipient, error) {
 	return recipients, nil
 }
 
-// IsNoRecipient reports whether text is backups.NoRecipient, which selects unencrypted backups.
-func IsNoRecipient(text string) bool { return strings.EqualFold(input.Trim(text), backups.NoRecipient) }
+// DisablesEncryption reports whether text is backups.NoEncryption, which selects unencrypted backups.
+func DisablesEncryption(text string) bool {
+	return strings.EqualFold(input.Trim(text), backups.NoEncryption)
+}
 
 // IsAgeSecret reports whether text contains an age secret key, which must never appear in a message.
 func IsAgeSecret(text string) bool { return strings.Contains(strings.ToUpper(text), "AGE-SECRET-KEY-") }

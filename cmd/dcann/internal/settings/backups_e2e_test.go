@@ -33,7 +33,7 @@ func TestBackupCAAndProxySettingsAreApplied(t *testing.T) {
 		settings, err := ReadBackupSettings(new(program.Session), fileWith(t, text))
 		check(t, err)
 		env := backups.Env{Now: time.Now, Say: t.Logf}.WithDefaultRetry(time.Minute)
-		env.Bucket = settings.ServerOptions()
+		env.Bucket = settings.S3Options()
 		in := backups.Input{Env: env}
 		defer in.Close()
 		_, err = in.List(t.Context(), "s3://vault")
@@ -47,7 +47,7 @@ func TestBackupCAAndProxySettingsAreApplied(t *testing.T) {
 	check(t, list("backup-endpoint: "+private.URL+"\nbackup-ca: "+authority))
 
 	// Nothing listens at this endpoint, so only the proxy leads to the server.
-	check(t, list("backup-endpoint: http://127.0.0.1:1\nbackup-proxy: "+storagetest.NewProxy(t, endpoint).URL))
+	check(t, list("backup-endpoint: http://127.0.0.1:1\nbackup-proxy: "+storagetest.NewS3FaultProxy(t, endpoint).URL))
 }
 
 func check(t *testing.T, err error) {

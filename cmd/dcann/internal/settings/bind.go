@@ -50,13 +50,13 @@ func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 		flags.DurationVar(p, name, *p, help)
 	case *int64:
 		if field.HasOption("size") {
-			flags.Var(Size[int64]{Bytes: p}, name, help)
+			flags.Var(ByteSizeFlag[int64]{Bytes: p}, name, help)
 		} else {
 			flags.Int64Var(p, name, *p, help)
 		}
 	case *uint64:
 		if field.HasOption("size") {
-			flags.Var(Size[uint64]{Bytes: p}, name, help)
+			flags.Var(ByteSizeFlag[uint64]{Bytes: p}, name, help)
 		} else {
 			flags.Uint64Var(p, name, *p, help)
 		}
@@ -74,6 +74,6 @@ func BindField(flags *pflag.FlagSet, field settingtag.Field) {
 		Annotate(flags, IsPath, name)
 	}
 	if off := field.Tag.Get("never"); off != "" {
-		program.AllowNever(flags, off, name)
+		program.AllowNeverAsValue(flags, off, name)
 	}
 }

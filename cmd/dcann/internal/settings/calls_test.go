@@ -30,7 +30,7 @@ func TestAdminSocketCallsAreLoggedWithoutQuery(t *testing.T) {
 	handler := adminrpc.Handle(func(*http.Request) (int, error) { return 0, registry.Errorf(registry.NotFound, "no such account") })
 	log := slog.New(slog.NewTextHandler(&lines, nil))
 	socket := httpservice.HTTPServer(handler, log)
-	httpservice.LogCalls(socket, log)
+	httpservice.LogAdminRequests(socket, log)
 	go func() { served <- httpservice.ServeUntil(ctx, socket, l, 0, log) }()
 
 	refusal := operator.Call(ctx, http.MethodPost, "/release?who=alice", nil, nil)

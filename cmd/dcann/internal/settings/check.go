@@ -41,7 +41,7 @@ func Check(a *program.Session, kinds []Kind, path string) CheckResult {
 	}
 
 	// Use the environment only if it belongs to this file's server, as it does inside the server's container.
-	env := map[string]string{program.PassphraseVariable: a.Env[program.PassphraseVariable]}
+	env := map[string]string{program.PassphraseEnvName: a.Env[program.PassphraseEnvName]}
 	if sameFile(path, a.Env[program.EnvName("config")]) {
 		env = a.Env
 	}
@@ -49,7 +49,7 @@ func Check(a *program.Session, kinds []Kind, path string) CheckResult {
 	var s *Settings
 	best := math.MinInt
 	for _, kind := range kinds {
-		candidate := kind.NewSettings(a.NewIsolated(env)) // keep this file's settings from affecting the next file
+		candidate := kind.NewSettings(a.NewIsolatedSession(env)) // keep this file's settings from affecting the next file
 		if fit := fitOf(kind, candidate.Flags, values); fit > best {
 			best = fit
 			s = candidate

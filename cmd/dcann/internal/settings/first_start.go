@@ -14,20 +14,20 @@ import (
 
 // This file keeps a server that has lost its data from starting as a new one (internal/server/DESIGN.md, "A first start").
 
-// SetIdentity sets Settings.Marker, the marker file which shows that the server has run before. identity is the server's
+// SetMarkerFile sets Settings.Marker, the marker file which shows that the server has run before. identity is the server's
 // organisation or, if it has none, its public key.
-func (s *Settings) SetIdentity(identity, keyFile string) {
+func (s *Settings) SetMarkerFile(identity, keyFile string) {
 	s.Marker = server.NewMarkerFile(s.kind.Name, identity, keyFile, s.Session.Env)
 }
 
-// PriorRunEvidence describes any evidence that a server with an empty store has run before, or returns "". Backups that cannot be
+// DescribePreviousRun describes any evidence that a server with an empty store has run before, or returns "". Backups that cannot be
 // listed are not evidence.
-func (s *Settings) PriorRunEvidence(ctx context.Context) string {
+func (s *Settings) DescribePreviousRun(ctx context.Context) string {
 	sign, _ := s.priorRunEvidence(ctx, s.Backups.Dir)
 	return sign
 }
 
-// priorRunEvidence is like PriorRunEvidence, but also returns advice on how to remove the evidence.
+// priorRunEvidence is like DescribePreviousRun, but also returns advice on how to remove the evidence.
 func (s *Settings) priorRunEvidence(ctx context.Context, backupDir string) (sign, remedy string) {
 	var signs, remedies []string
 	if paths := s.Marker.ExistingPaths(); len(paths) > 0 {
@@ -36,7 +36,7 @@ func (s *Settings) priorRunEvidence(ctx context.Context, backupDir string) (sign
 	}
 
 	series := backups.OrganisationSeries(s.kind.Name, s.Organisation())
-	if backupDir != "" && backups.HasBackupWithData(ctx, s.BackupEnv(), backupDir, series) {
+	if backupDir != "" && backups.HasNonEmptyBackup(ctx, s.BackupEnv(), backupDir, series) {
 		signs = append(signs, "backup-dir has backups with its customers")
 		remedies = append(remedies, "give it a backup-dir of its own")
 	}
@@ -45,7 +45,7 @@ func (s *Settings) priorRunEvidence(ctx context.Context, backupDir string) (sign
 
 // BackupEnv returns a backups.Env for inspecting the server's backups. It prints no messages.
 func (s *Settings) BackupEnv() backups.Env {
-	return backups.Env{Now: s.Session.Now, Say: func(string, ...any) {}, Bucket: s.Backups.ServerOptions()}
+	return backups.Env{Now: s.Session.Now, Say: func(string, ...any) {}, Bucket: s.Backups.S3Options()}
 }
 
 // CheckFirstStart returns a usage error if a server with an empty store has run before. Serve calls it automatically if

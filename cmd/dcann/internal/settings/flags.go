@@ -69,8 +69,8 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 	return netip.ParsePrefix(text)
 }
 
-// AddPassphrase adds --passphrase-file as a setting, for a server that has a key. It overrides the shared flag of that name.
-func AddPassphrase(f *pflag.FlagSet) {
+// AddPassphraseFlag adds --passphrase-file as a setting, for a server that has a key. It overrides the shared flag of that name.
+func AddPassphraseFlag(f *pflag.FlagSet) {
 	f.String("passphrase-file", "", program.PassphraseUsage)
 	Annotate(f, IsPath, "passphrase-file")
 }
@@ -97,7 +97,7 @@ type aliasValue struct{ of *pflag.Flag }
 
 func (v aliasValue) Set(text string) error {
 	v.of.Changed = true
-	return program.Set(v.of, text)
+	return program.SetFlag(v.of, text)
 }
 
 func (aliasValue) String() string { return "" }

@@ -8,20 +8,20 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Follow is the "follow" setting of a resolver or a gate: the countries whose logs it follows.
-type Follow struct{ codes []string }
+// FollowedCountries is the "follow" setting of a resolver or a gate: the countries whose logs it follows.
+type FollowedCountries struct{ codes []string }
 
-// Add defines the --follow flag. program.Set validates its values.
-func (s *Follow) Add(f *pflag.FlagSet) {
+// Add defines the --follow flag. program.SetFlag validates its values.
+func (s *FollowedCountries) Add(f *pflag.FlagSet) {
 	f.StringSliceVar(&s.codes, "follow", nil,
 		"`countries` whose logs to follow, such as de,fr, or all: changes apply within seconds, and unchanged records stay cached for a day")
 }
 
 // All reports whether the flag names all countries of the root zone or the trust file, including later ones.
-func (s *Follow) All() bool { return slices.Contains(s.codes, "all") }
+func (s *FollowedCountries) All() bool { return slices.Contains(s.codes, "all") }
 
 // Countries returns the value of resolver.Options.Follow.
-func (s *Follow) Countries() (all []registry.Country) {
+func (s *FollowedCountries) Countries() (all []registry.Country) {
 	for _, code := range s.codes {
 		if code != "" && code != "all" { // it is empty after a trailing comma
 			all = append(all, registry.Country(code))

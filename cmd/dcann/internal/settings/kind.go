@@ -22,7 +22,7 @@ type Kind struct {
 
 	// Exactly one of these constructors is set.
 	New           func() Role
-	NewStandalone func() Standalone
+	NewStandalone func() StandaloneServer
 
 	// OrgSetting is the name of the setting that holds the organisation's identifier. It is empty if no organisation runs the
 	// server.
@@ -54,7 +54,7 @@ type Kind struct {
 	// data directory holds only caches.
 	StorePattern string
 	// HasAcceptLossFlag is set if the role has the flag --accept-loss, and detects a lost store itself with
-	// Settings.PriorRunEvidence.
+	// Settings.DescribePreviousRun.
 	HasAcceptLossFlag bool
 }
 
@@ -76,9 +76,9 @@ type Role interface {
 	Open(context.Context, *Env) (*server.Parts, error)
 }
 
-// Standalone is a server that manages its own listeners, such as a node. It adds all its flags itself, and its Check method fills
+// StandaloneServer is a server that manages its own listeners, such as a node. It adds all its flags itself, and its Check method fills
 // in the Settings.
-type Standalone interface {
+type StandaloneServer interface {
 	Reader
 	Open(context.Context, *Settings, *server.Process) (server.Server, error)
 }
@@ -145,7 +145,7 @@ func (s *Settings) checkReadyFile() error {
 
 // open opens the server. The checks that may fail run first, before anything is written.
 func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, error) {
-	s.Session.Keyring().SetUnattended()
+	s.Session.Keyring().UseServerAgentTimeout()
 	if err := s.Role.Load(s); err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 			return nil, err
 		}
 	}
-	if own, ok := s.Role.(Standalone); ok {
+	if own, ok := s.Role.(StandaloneServer); ok {
 		return own.Open(ctx, s, p)
 	}
 	if !s.kind.HasAcceptLossFlag && s.lacksStore() {
@@ -170,7 +170,7 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 		}
 		own := parts.Checks
 		network := s.Session.Network().Warnings()
-		parts.Checks = func() readiness.List { return append(own(), readiness.Warn.Texts("ca", network()...)) }
+		parts.Checks = func() readiness.List { return append(own(), readiness.Warn.CheckFromMessages("ca", network()...)) }
 		parts.AgentKeys = s.Session.Keyring().AgentKeys()
 		return parts, nil
 	})

@@ -17,23 +17,23 @@ import (
 
 const socketFile = "admin.sock"
 
-// Organisation holds the settings that are specific to servers run by an organisation.
-type Organisation struct {
+// OrgSettings holds the settings that are specific to servers run by an organisation.
+type OrgSettings struct {
 	Setting          string // Kind.OrgSetting
 	Contact, Monitor string
 	Registries       RegistrySettings
 	Signer           grant.Signer // set once the files are read; has a key ID only if sign-key names one
 
 	// KeyFile tracks the current contents of the sign-key file, for a server that reloads its key.
-	KeyFile *pemfile.Watched[jws.PrivateKey]
+	KeyFile *pemfile.WatchedFile[jws.PrivateKey]
 
 	id, signKey, admin string
 }
 
-func (o *Organisation) add(s *Settings) {
+func (o *OrgSettings) add(s *Settings) {
 	f := s.Flags
 	o.Setting = s.kind.OrgSetting
-	AddPassphrase(f)
+	AddPassphraseFlag(f)
 	o.Registries.add(f)
 	f.StringVar(&o.id, s.kind.OrgSetting, "", "identifier of the organisation that runs the "+s.kind.Name)
 	f.StringVar(&o.signKey, "sign-key", "", "[ID=]FILE: a signing key listed in the organisation's record")
@@ -46,17 +46,17 @@ func (o *Organisation) add(s *Settings) {
 }
 
 // check validates the settings without opening any file. The error is a usage error.
-func (o *Organisation) check(s *Settings) error {
+func (o *OrgSettings) check(s *Settings) error {
 	if err := s.Require(s.kind.OrgSetting, "sign-key"); err != nil {
 		return err
 	}
-	id, err := input.ID(o.id)
+	id, err := input.ParseID(o.id)
 	if err != nil {
 		return errtag.Usagef("--%s: %v", s.kind.OrgSetting, err)
 	}
 	o.id = string(id)
 	_, keyFile := o.key()
-	s.SetIdentity(o.id, keyFile)
+	s.SetMarkerFile(o.id, keyFile)
 	if _, _, err := net.SplitHostPort(o.Monitor); o.Monitor != "" && err != nil {
 		return errtag.Usagef("the setting 'monitor' is %q: expected host:port", o.Monitor)
 	}
@@ -70,7 +70,7 @@ func (o *Organisation) check(s *Settings) error {
 func (s *Settings) Organisation() registry.ID { return registry.ID(s.Org.id) }
 
 // key splits the sign-key setting, [ID=]FILE. id is empty if the setting has none.
-func (o *Organisation) key() (id, file string) {
+func (o *OrgSettings) key() (id, file string) {
 	if id, file, named := strings.Cut(o.signKey, "="); named {
 		return id, file
 	}
@@ -94,7 +94,7 @@ func (s *Settings) loadOrganisation() []error {
 // SocketPath returns the path of the admin socket, or "" if there is none.
 func (s *Settings) SocketPath() string {
 	switch {
-	case s.kind.OrgSetting == "" || s.Org.admin == httpservice.AdminOff:
+	case s.kind.OrgSetting == "" || s.Org.admin == httpservice.AdminSocketDisabled:
 		return ""
 	case s.Org.admin == "":
 		return filepath.Join(s.Service.Data, socketFile)
@@ -108,7 +108,7 @@ func (s *Settings) checkSocket() error {
 	path, unix := strings.CutPrefix(admin, "unix:")
 	namesSocket := unix && path != ""
 	switch {
-	case admin != "" && admin != httpservice.AdminOff && !namesSocket:
+	case admin != "" && admin != httpservice.AdminSocketDisabled && !namesSocket:
 		return errtag.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
 	case len(s.SocketPath()) > httpservice.MaxSocketPath:
 		return errtag.Usagef("the path of the admin socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",

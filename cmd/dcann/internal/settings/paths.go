@@ -39,7 +39,7 @@ func setFrom(f *pflag.Flag, dir, value string) error {
 	if err := checkPaths(f, dir, value); err != nil {
 		return err
 	}
-	return program.Set(f, mapPaths(f, value, func(path string) string { return pathFrom(dir, path) }))
+	return program.SetFlag(f, mapPaths(f, value, func(path string) string { return pathFrom(dir, path) }))
 }
 
 // mapPaths applies replace to each path in a flag's value, and returns the result.

@@ -27,13 +27,13 @@ type Settings struct {
 
 	Common  Flags
 	Backups BackupSettings // zero unless Kind.HasBackups
-	Org     Organisation   // zero unless Kind.OrgSetting is set
+	Org     OrgSettings    // zero unless Kind.OrgSetting is set
 
 	ReadyFile string        `setting:"path" help:"file that receives the server's addresses as JSON after startup"`
 	Delay     time.Duration `flag:"shutdown-delay" min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
 	// The role may set these.
-	Marker   server.MarkerFile // see SetIdentity
+	Marker   server.MarkerFile // see SetMarkerFile
 	Unit     Unit              // extra needs of the systemd unit, such as writable directories; set by Check
 	Warnings []string          // valid but unsafe settings, which "dcann config check" reports
 	// Forecast returns the errors or Warnings that the server is expected to hit at its next start. Only "dcann config check"
@@ -63,7 +63,7 @@ func (k Kind) NewSettings(a *program.Session) *Settings {
 	c.Grace = k.Grace
 	Bind(f, c, "tls-cert", "tls-key", "shutdown-grace")
 	Bind(f, s)
-	program.ReadyFile.Declare(f, "ready-file")
+	program.ReadyFile.DeclareFlag(f, "ready-file")
 	Annotate(f, IsPath, "data")
 
 	c.Public = !k.FewConnections
@@ -120,9 +120,9 @@ func (k Kind) ShareFlags(a *program.Session, c program.Command, names ...string)
 // Configure reads the remaining settings from the environment and the file. The error is a usage error.
 func (s *Settings) Configure() error { return Configure(s.Session, s.Flags) }
 
-// AddNetwork adds the shared flags --ca, --proxy-all and --proxy-by-name to the server's settings. An organisation's server
+// AddNetworkFlags adds the shared flags --ca, --proxy-all and --proxy-by-name to the server's settings. An organisation's server
 // already has them.
-func (s *Settings) AddNetwork() {
+func (s *Settings) AddNetworkFlags() {
 	s.Flags.StringVar(&s.Session.CA, "ca", "", caUsage+" (DCANN_CA)")
 	s.Flags.BoolVar(&s.Session.ProxyAll, "proxy-all", false, program.ProxyAllUsage+" (DCANN_PROXY_ALL)")
 	s.Flags.BoolVar(&s.Session.ProxyByName, "proxy-by-name", false, program.ProxyByNameUsage+" (DCANN_PROXY_BY_NAME)")
@@ -174,15 +174,15 @@ func (s *Settings) read() (err error) {
 	return program.ConfigError(httpservice.CheckAddresses(s.addresses()...))
 }
 
-// IsAddress is the annotation for a Role's setting whose value is an additional listen address.
-const IsAddress = "dcann_address"
+// ListenAddressAnnotation is the annotation for a Role's setting whose value is an additional listen address.
+const ListenAddressAnnotation = "dcann_address"
 
 // addresses returns the settings that say where the server listens.
 func (s *Settings) addresses() []httpservice.Address {
 	public, _ := s.kind.addressNames()
 	all := []httpservice.Address{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.Org.Monitor}}
 	s.Flags.VisitAll(func(f *pflag.Flag) {
-		if _, listens := f.Annotations[IsAddress]; listens {
+		if _, listens := f.Annotations[ListenAddressAnnotation]; listens {
 			all = append(all, httpservice.Address{Setting: f.Name, Value: f.Value.String()})
 		}
 	})

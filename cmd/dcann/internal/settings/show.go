@@ -52,7 +52,7 @@ func inForce(flags *pflag.FlagSet, env map[string]string, values map[string]file
 func shownValue(f *pflag.Flag) string {
 	var items []string
 	switch value := f.Value.(type) {
-	case *Tree:
+	case *YAMLMapping:
 		entries, _ := value.Entries() // already validated
 		for _, e := range entries {
 			items = append(items, e.Name+": "+hidden)

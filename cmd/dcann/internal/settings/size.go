@@ -6,18 +6,18 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// Size is a pflag.Value for a number of bytes, such as 512MiB.
-type Size[T int64 | uint64] struct{ Bytes *T }
+// ByteSizeFlag is a pflag.Value for a number of bytes, such as 512MiB.
+type ByteSizeFlag[T int64 | uint64] struct{ Bytes *T }
 
-func (s Size[T]) Set(text string) error {
-	n, err := input.Size(text)
+func (s ByteSizeFlag[T]) Set(text string) error {
+	n, err := input.ParseSize(text)
 	if err == nil {
 		*s.Bytes = T(n)
 	}
 	return err
 }
 
-func (s Size[T]) String() string {
+func (s ByteSizeFlag[T]) String() string {
 	if s.Bytes == nil || *s.Bytes == 0 {
 		return "0" // pflag shows no default for 0
 	}
@@ -33,4 +33,4 @@ func (s Size[T]) String() string {
 	return strconv.FormatUint(uint64(n), 10) + unit
 }
 
-func (s Size[T]) Type() string { return "size" }
+func (s ByteSizeFlag[T]) Type() string { return "size" }

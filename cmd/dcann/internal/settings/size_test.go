@@ -21,7 +21,7 @@ func TestSizeFlagParsesAndFormatsUnits(t *testing.T) {
 		{"1TiB", "1TiB", 1 << 40},
 	} {
 		var n int64
-		s := Size[int64]{&n}
+		s := ByteSizeFlag[int64]{&n}
 		if err := s.Set(tt.text); err != nil || n != tt.want || s.String() != tt.shown {
 			t.Errorf("%q: %d, shown as %q, %v: expected %d, %q", tt.text, n, s, err, tt.want, tt.shown)
 		}
@@ -30,7 +30,7 @@ func TestSizeFlagParsesAndFormatsUnits(t *testing.T) {
 	// Malformed, negative and overflowing sizes are rejected, and leave the old value, 7.
 	for _, text := range []string{"", "-5", "1XB", "1,5GiB", "MiB", "9000000000TiB", "9223372036854775808"} {
 		n := int64(7)
-		if err := (Size[int64]{&n}).Set(text); err == nil || n != 7 || !strings.Contains(err.Error(), "such as 512MiB") {
+		if err := (ByteSizeFlag[int64]{&n}).Set(text); err == nil || n != 7 || !strings.Contains(err.Error(), "such as 512MiB") {
 			t.Errorf("%q: %d, %v: expected to be told what a size is", text, n, err)
 		}
 	}

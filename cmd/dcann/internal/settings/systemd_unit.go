@@ -14,7 +14,7 @@ import (
 
 // Unit describes the systemd unit of a server.
 type Unit struct {
-	Needs
+	HostRequirements
 	Name, Description string
 	Arguments         string // the program's arguments, quoted for a unit file
 

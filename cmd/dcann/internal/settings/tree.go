@@ -12,30 +12,30 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// Tree is a setting whose value is a YAML mapping, given in a file, a flag or an environment variable. It may contain secrets, so
+// YAMLMapping is a setting whose value is a YAML mapping, given in a file, a flag or an environment variable. It may contain secrets, so
 // it must never appear in a message.
-type Tree struct {
+type YAMLMapping struct {
 	text string
 	node *yaml.Node
 	dir  string // base directory for relative paths
 }
 
 // Set implements pflag.Value. It never fails, since pflag would print the text.
-func (t *Tree) Set(text string) error { *t = Tree{text: text}; return nil }
+func (t *YAMLMapping) Set(text string) error { *t = YAMLMapping{text: text}; return nil }
 
-func (*Tree) String() string { return "" }
+func (*YAMLMapping) String() string { return "" }
 
-func (*Tree) Type() string { return "YAML" }
+func (*YAMLMapping) Type() string { return "YAML" }
 
-// Entry is one name and its value in a Tree.
-type Entry struct {
-	Tree
+// YAMLEntry is one name and its value in a Tree.
+type YAMLEntry struct {
+	YAMLMapping
 	Name string
 	Line int
 }
 
 // Entries returns the mapping's entries in order. An absent or empty setting has none.
-func (t *Tree) Entries() (all []Entry, _ error) {
+func (t *YAMLMapping) Entries() (all []YAMLEntry, _ error) {
 	node := t.node
 	if node == nil {
 		var document yaml.Node
@@ -55,19 +55,19 @@ func (t *Tree) Entries() (all []Entry, _ error) {
 	for pair := range slices.Chunk(node.Content, 2) {
 		name := pair[0]
 		value := pair[1]
-		if slices.ContainsFunc(all, func(e Entry) bool { return e.Name == name.Value }) {
+		if slices.ContainsFunc(all, func(e YAMLEntry) bool { return e.Name == name.Value }) {
 			return nil, fmt.Errorf("%.40q appears twice (line %d): remove one", name.Value, name.Line)
 		}
 		if value.Alias != nil {
 			value = value.Alias
 		}
-		all = append(all, Entry{Tree{node: value, dir: t.dir}, name.Value, name.Line})
+		all = append(all, YAMLEntry{YAMLMapping{node: value, dir: t.dir}, name.Value, name.Line})
 	}
 	return all, nil
 }
 
 // Values returns the entry's scalar value, or the items of its list.
-func (e Entry) Values() (values []string, _ error) {
+func (e YAMLEntry) Values() (values []string, _ error) {
 	switch n := e.node; {
 	case n.Kind == yaml.ScalarNode && n.Style == 0 && typographic.MatchString(n.Value):
 		return nil, fmt.Errorf(`%.40s: its quotes are typographic: expected straight ones, " (line %d)`, e.Name, e.Line)
@@ -80,7 +80,7 @@ func (e Entry) Values() (values []string, _ error) {
 }
 
 // Apply sets the flags that have no value yet from the mapping. Hidden flags are treated as unknown settings.
-func (t *Tree) Apply(flags *pflag.FlagSet) error {
+func (t *YAMLMapping) Apply(flags *pflag.FlagSet) error {
 	entries, err := t.Entries()
 	for _, e := range entries {
 		f := flags.Lookup(e.Name)

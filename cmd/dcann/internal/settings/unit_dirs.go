@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// Needs lists the user, paths and addresses that a server needs on its machine. All paths are absolute.
-type Needs struct {
+// HostRequirements lists the user, paths and addresses that a server needs on its machine. All paths are absolute.
+type HostRequirements struct {
 	User      string
 	Data      string   // the data directory, which only this server uses
 	Writes    []string // other writable directories, which may be shared
@@ -23,7 +23,7 @@ type Needs struct {
 }
 
 // values returns the machine-dependent values for the unitFile template.
-func (n Needs) values() map[string]any {
+func (n HostRequirements) values() map[string]any {
 	values := map[string]any{"User": n.User, "Usage": program.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
 	if privileged(n.Addresses) {
 		values["Capability"] = "CAP_NET_BIND_SERVICE"
@@ -82,8 +82,8 @@ func InputPaths(flags *pflag.FlagSet) (paths []string) {
 }
 
 // setUp returns the instruction for creating dir. Among existing directories, only the data directory gets a new owner.
-func (n Needs) setUp(dir string) string {
-	word := text.ShellWord(dir)
+func (n HostRequirements) setUp(dir string) string {
+	word := text.ShellQuote(dir)
 	switch {
 	case isShared(dir):
 		return fmt.Sprintf("(%s is the system's: do not give it to %s. If that user cannot write there, name a directory below it)",

@@ -10,93 +10,93 @@ import (
 func TestSystemdUnitOwnsOnlyServerDirectories(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		needs      Needs
+		needs      HostRequirements
 		has, lacks string // patterns that the unit must match, and must not
 	}{
 		"the data": {
-			needs: Needs{Data: "/srv/100% it's"},
+			needs: HostRequirements{Data: "/srv/100% it's"},
 			has:   `^#   install -d -o dcann -m 0700 '/srv/100% it'\\''s'$`,
 			lacks: "Runtime",
 		},
 		"a mounted disk": {
-			needs: Needs{Data: "/data"},
+			needs: HostRequirements{Data: "/data"},
 			has:   `^RequiresMountsFor="/data"$`,
 			lacks: "^Wants=.*time-sync",
 		},
 		"a socket in /run": {
-			needs: Needs{Data: "/d", Writes: []string{"/run"}},
+			needs: HostRequirements{Data: "/d", Writes: []string{"/run"}},
 			has:   "'/run' is the system's",
 			lacks: "install.*/run|Runtime",
 		},
 		"a file in /tmp": {
-			needs: Needs{Data: "/d", Writes: []string{"/tmp"}},
+			needs: HostRequirements{Data: "/d", Writes: []string{"/tmp"}},
 			has:   "^PrivateTmp=no$",
 			lacks: "install.*/tmp",
 		},
 		"data in /var/lib": {
-			needs: Needs{Data: "/var/lib/"},
+			needs: HostRequirements{Data: "/var/lib/"},
 			has:   "^PrivateTmp=yes$",
 			lacks: "install",
 		},
 		"below /run": {
-			needs: Needs{Data: "/d", Writes: []string{"/run/a", "/var/run/b"}},
+			needs: HostRequirements{Data: "/d", Writes: []string{"/run/a", "/var/run/b"}},
 			has:   `^RuntimeDirectory="a" "b"$`,
 			lacks: "install.*/run",
 		},
 		"in /var/run/lock": {
-			needs: Needs{Data: "/d", Writes: []string{"/var/run/lock"}},
+			needs: HostRequirements{Data: "/d", Writes: []string{"/var/run/lock"}},
 			has:   "is the system's",
 			lacks: "Runtime",
 		},
 		"a web server's directory": {
-			needs: Needs{Data: "/d", Writes: []string{"/srv/www"}},
+			needs: HostRequirements{Data: "/d", Writes: []string{"/srv/www"}},
 			has:   `test -d '/srv/www' \|\| install`,
 			lacks: "0700.*www",
 		},
 		"settings in /tmp": {
-			needs: Needs{Data: "/d", Reads: []string{"/tmp/r.yaml"}},
+			needs: HostRequirements{Data: "/d", Reads: []string{"/tmp/r.yaml"}},
 			has:   "^PrivateTmp=no$",
 			lacks: "ReadWritePaths=.*tmp",
 		},
 		"a key on a disk": {
-			needs: Needs{Data: "/d", Reads: []string{"/keys/k.pem"}},
+			needs: HostRequirements{Data: "/d", Reads: []string{"/keys/k.pem"}},
 			has:   `^RequiresMountsFor="/keys/k.pem" `,
 			lacks: "ReadWritePaths=.*keys",
 		},
 		"the node's key": {
-			needs: Needs{Data: "/var/lib/dcann-wallet"},
+			needs: HostRequirements{Data: "/var/lib/dcann-wallet"},
 			has:   "^Inacc.*=-/etc/dcann/checkpoint-key.pem$",
 			lacks: "^Inacc.*wallet",
 		},
 		"the node's socket": {
-			needs: Needs{Data: "/var/lib/dcann-gate"},
+			needs: HostRequirements{Data: "/var/lib/dcann-gate"},
 			has:   "^InaccessiblePaths=-/var/lib/dcann$",
 			lacks: "^Inacc.*lib/dcann-gate",
 		},
 		"data in the node's directory": {
-			needs: Needs{Data: "/var/lib/dcann/gate"},
+			needs: HostRequirements{Data: "/var/lib/dcann/gate"},
 			has:   "^Inacc.*=-/var/lib/dcann-gate$",
 			lacks: "^Inacc.*/var/lib/dcann$",
 		},
 		"own backups": {
-			needs: Needs{Data: "/d", Backups: "/var/backups/dcann"},
+			needs: HostRequirements{Data: "/d", Backups: "/var/backups/dcann"},
 			has:   "^Inacc.*=-/var/backups/dcann-gate$",
 			lacks: "/var/backups/dcann$",
 		},
 		"own key in /etc/dcann": {
-			needs: Needs{Data: "/d", Reads: []string{"/etc/dcann/key.pem"}},
+			needs: HostRequirements{Data: "/d", Reads: []string{"/etc/dcann/key.pem"}},
 			has:   "^Inacc.*checkpoint",
 			lacks: "^Inacc.*/key.pem",
 		},
 		"a newline in a path": {
-			needs: Needs{Data: "/d\nUser=root"},
+			needs: HostRequirements{Data: "/d\nUser=root"},
 			has:   "systemctl enable systemd-time-wait-sync",
 			lacks: "^User=root",
 		},
 	} {
 		var unit strings.Builder
 		c.needs.User = "dcann"
-		if err := (Unit{Needs: c.needs}).write(&unit, "/usr/bin/dcann"); err != nil {
+		if err := (Unit{HostRequirements: c.needs}).write(&unit, "/usr/bin/dcann"); err != nil {
 			t.Fatal(err)
 		}
 
@@ -111,7 +111,7 @@ func TestSystemdUnitUsesDedicatedUser(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"dcann", "dcann-gate", "dcann-without-package"} {
 		var unit strings.Builder
-		if err := (Unit{Name: name, Needs: Needs{Data: "/nowhere"}}).Write(&unit); err != nil {
+		if err := (Unit{Name: name, HostRequirements: HostRequirements{Data: "/nowhere"}}).Write(&unit); err != nil {
 			t.Fatal(err)
 		}
 		if !strings.Contains(unit.String(), "\nUser="+name+"\n") || !strings.Contains(unit.String(), "nologin "+name+"\n") {

@@ -22,7 +22,7 @@ var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/l
 // defaultUser returns the user named after the unit. If the node's user owns the data directory, it returns that user instead,
 // because no other user could start the server.
 func (u Unit) defaultUser() string {
-	if info, err := os.Stat(u.Data); err == nil && fileowner.Name(fileowner.Of(info)) == nodeUnit {
+	if info, err := os.Stat(u.Data); err == nil && fileowner.UserName(fileowner.Of(info)) == nodeUnit {
 		return nodeUnit
 	}
 	return u.Name
@@ -30,7 +30,7 @@ func (u Unit) defaultUser() string {
 
 // hidden returns the paths in packageFiles that the server does not use. The unit makes them inaccessible, because servers that
 // share a user could otherwise read each other's files.
-func (n Needs) hidden() []string {
+func (n HostRequirements) hidden() []string {
 	used := slices.Concat([]string{n.Data, n.Backups}, n.Writes, n.Reads)
 	for _, path := range used {
 		if target, err := filepath.EvalSymlinks(path); err == nil {

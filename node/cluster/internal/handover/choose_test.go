@@ -78,7 +78,7 @@ func TestChooseSuccessor(t *testing.T) {
 
 // majorityAnswered counts the leader toward the majority, but needs at least one response from another voter. healthyMajority
 // needs a majority of healthy voters without the leader.
-func TestPollResultDetectsRespondingAndHealthyMajority(t *testing.T) {
+func TestPollDetectsWhetherMajorityIsHealthy(t *testing.T) {
 	t.Parallel()
 	var healthy candidate
 	full := candidate{faults: health.Faults{health.NewFault(wire.AbilityStore, wire.Unable, "full")}}

@@ -24,7 +24,7 @@ type Coordinator struct {
 	Contacts    Contacts
 	Clocks      Clocks
 	Replication Replication
-	Transfers   *TransferWatch
+	Transfers   *TransferWatchdog
 }
 
 // TransferToBest transfers leadership to the healthiest voter that has caught up, even if that voter is less healthy than this
@@ -83,7 +83,7 @@ func (c *Coordinator) TransferTo(name string) error {
 	}
 
 	if err != nil {
-		c.Transfers.SuspectHang() // the transfer may still be in progress
+		c.Transfers.RecordPossibleHang() // the transfer may still be in progress
 		return peerrpc.Unavailable("leadership was not handed over: %v; node %s remains the leader", err, c.Name)
 	}
 	return nil

@@ -99,7 +99,7 @@ func TestDecideStepDown(t *testing.T) {
 
 // Forcing an election helps only if the leader is unable to lead, the healthy followers form a majority, and the commit index has
 // reached minCommit. The last condition prevents an endless series of elections.
-func TestLeaderForcesElectionOnlyIfHealthyMajorityCanTakeOver(t *testing.T) {
+func TestForcedElectionRequiresHealthyMajority(t *testing.T) {
 	t.Parallel()
 	const minCommit = 10
 	slow := faultOf(wire.AbilityStore, wire.Impaired)

@@ -9,28 +9,28 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// TransferWatch stops the node with an error when a leadership transfer hangs.
+// TransferWatchdog stops the node with an error when a leadership transfer hangs.
 //
 // After an interrupted transfer, hashicorp/raft can reject all writes with ErrLeadershipTransferInProgress forever, and only a
-// restart helps. TransferWatch is safe for concurrent use.
-type TransferWatch struct {
+// restart helps. TransferWatchdog is safe for concurrent use.
+type TransferWatchdog struct {
 	Interval time.Duration // time between checks
 	Timeout  time.Duration // how long one transfer may block writes
 	Life     *lifecycle.Lifetime
 	Raft     Raft
 
 	// Events since the last check.
-	suspected   atomic.Bool // set by SuspectHang
+	suspected   atomic.Bool // set by RecordPossibleHang
 	newTransfer atomic.Bool // Raft has accepted a new transfer, so the previous one is not hung
 }
 
-// SuspectHang records a sign of a hung transfer: Raft rejected a write because of a transfer, or a transfer failed.
-func (w *TransferWatch) SuspectHang() { w.suspected.Store(true) }
+// RecordPossibleHang records a sign of a hung transfer: Raft rejected a write because of a transfer, or a transfer failed.
+func (w *TransferWatchdog) RecordPossibleHang() { w.suspected.Store(true) }
 
-func (w *TransferWatch) recordNewTransfer() { w.newTransfer.Store(true) }
+func (w *TransferWatchdog) recordNewTransfer() { w.newTransfer.Store(true) }
 
 // Run checks periodically for a hung transfer. It returns when the node closes, or after it has stopped the node.
-func (w *TransferWatch) Run(leader Leader) {
+func (w *TransferWatchdog) Run(leader Leader) {
 	ticker := time.Tick(w.Interval)
 
 	var blocked lifecycle.Stopwatch // runs for as long as every check finds writes rejected
@@ -65,8 +65,8 @@ func (w *TransferWatch) Run(leader Leader) {
 }
 
 // probe tries to append a tick, which is an entry without a client's command. It ignores the result, because AppendTick itself
-// calls SuspectHang if Raft rejects the write because of a transfer.
-func (w *TransferWatch) probe(leader Leader) {
+// calls RecordPossibleHang if Raft rejects the write because of a transfer.
+func (w *TransferWatchdog) probe(leader Leader) {
 	ctx, cancel := context.WithTimeout(context.Background(), w.Interval)
 	defer cancel()
 	_, _ = leader.AppendTick(ctx)

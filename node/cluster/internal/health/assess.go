@@ -42,8 +42,8 @@ func (a Assessment) PublicWarning(fault wire.HealthFault) error {
 	return fmt.Errorf("this node is %s: %w", describeGrade(fault.Fitness), a.errs[fault.Ability])
 }
 
-// Recovered reports whether the node's only faults are recently cleared ones.
-func (a Assessment) Recovered() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
+// HasOnlyClearedFaults reports whether the node's only faults are recently cleared ones.
+func (a Assessment) HasOnlyClearedFaults() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
 
 // pastFailure is the latest failure of a check that has Result.lingers set.
 type pastFailure struct {
@@ -55,7 +55,7 @@ type pastFailure struct {
 func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) Assessment {
 	a := Assessment{errs: map[wire.Ability]error{}}
 	for _, r := range firstFailures(results) {
-		a.Active = append(a.Active, NewFault(r.Ability, r.grade, errtext.Full(r.err)))
+		a.Active = append(a.Active, NewFault(r.Ability, r.grade, errtext.TextWithDetails(r.err)))
 		a.errs[r.Ability] = r.err
 	}
 
@@ -67,7 +67,7 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 		recent := ok && now.Sub(failure.at) < recoveryPeriod
 		if recent && !a.AllFaults().Has(r.Ability) {
 			a.errs[r.Ability] = fmt.Errorf("until a moment ago, %w", failure.err)
-			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, errtext.Full(a.errs[r.Ability])))
+			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, errtext.TextWithDetails(a.errs[r.Ability])))
 		}
 	}
 	return a

@@ -11,7 +11,7 @@ import (
 
 // A node's grade is that of its worst fault, and each ability has at most one fault. A cleared fault leaves the node impaired for
 // recoveryPeriod. Recovered is true if only such cleared faults remain.
-func TestAssessGradesNodeByWorstFault(t *testing.T) {
+func TestWorstFaultDeterminesHealthGrade(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	full := Result{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
@@ -54,14 +54,14 @@ func TestAssessGradesNodeByWorstFault(t *testing.T) {
 		},
 	} {
 		got := assess(tt.results, tt.past, now)
-		if got.AllFaults().Grade() != tt.grade || got.AllFaults().String() != tt.reasons || got.Recovered() != tt.recovered {
+		if got.AllFaults().Grade() != tt.grade || got.AllFaults().String() != tt.reasons || got.HasOnlyClearedFaults() != tt.recovered {
 			t.Errorf("%s: got %+v, want %s, %q, recovered %t", tt.name, got, tt.grade, tt.reasons, tt.recovered)
 		}
 	}
 }
 
 // A lower rank is healthier. The worst fault dominates the rank, and each additional fault makes it worse.
-func TestRankOrdersFaultsBySeverity(t *testing.T) {
+func TestFaultsAreRankedBySeverity(t *testing.T) {
 	t.Parallel()
 	slow := NewFault(wire.AbilityStore, wire.Impaired, "slow")
 	noWitnesses := NewFault(wire.AbilityPublish, wire.Impaired, "no witnesses")
@@ -83,26 +83,26 @@ func TestRankOrdersFaultsBySeverity(t *testing.T) {
 func TestClockOffsetFromMajority(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	behind := report.Received{At: now, ClockAhead: -time.Minute}
-	old := report.Received{At: now.Add(-report.MaxAge - 1), ClockAhead: -time.Minute}
+	behind := report.ReceivedReport{At: now, ClockAhead: -time.Minute}
+	old := report.ReceivedReport{At: now.Add(-report.MaxAge - 1), ClockAhead: -time.Minute}
 
 	// This report's Skew differs from n1's current skew (0), which means that n1's clock was stepped after the report arrived.
-	beforeStep := report.Received{At: now, ClockAhead: -time.Minute, Skew: time.Minute}
+	beforeStep := report.ReceivedReport{At: now, ClockAhead: -time.Minute, Skew: time.Minute}
 
 	for _, tt := range []struct {
 		name    string
-		reports map[string]report.Received
+		reports map[string]report.ReceivedReport
 		ahead   time.Duration
 		known   bool
 	}{
 		{name: "no reports", known: false},
-		{name: "this clock is wrong", reports: map[string]report.Received{"n2": behind, "n3": behind}, ahead: time.Minute, known: true},
-		{name: "another clock is wrong", reports: map[string]report.Received{"n2": behind, "n3": {At: now}}, known: true},
+		{name: "this clock is wrong", reports: map[string]report.ReceivedReport{"n2": behind, "n3": behind}, ahead: time.Minute, known: true},
+		{name: "another clock is wrong", reports: map[string]report.ReceivedReport{"n2": behind, "n3": {At: now}}, known: true},
 		// The median of two clocks lies halfway between them.
-		{name: "two clocks that differ", reports: map[string]report.Received{"n2": behind}, ahead: 30 * time.Second, known: true},
-		{name: "an old report", reports: map[string]report.Received{"n2": old}, known: false},
-		{name: "a report from before this clock was set", reports: map[string]report.Received{"n2": beforeStep}, known: false},
-		{name: "a nonvoter's report", reports: map[string]report.Received{"replica": behind}, known: false},
+		{name: "two clocks that differ", reports: map[string]report.ReceivedReport{"n2": behind}, ahead: 30 * time.Second, known: true},
+		{name: "an old report", reports: map[string]report.ReceivedReport{"n2": old}, known: false},
+		{name: "a report from before this clock was set", reports: map[string]report.ReceivedReport{"n2": beforeStep}, known: false},
+		{name: "a nonvoter's report", reports: map[string]report.ReceivedReport{"replica": behind}, known: false},
 	} {
 		ahead, known := offsetFromMajority("n1", []string{"n1", "n2", "n3"}, tt.reports, 0, now)
 		if ahead != tt.ahead || known != tt.known {

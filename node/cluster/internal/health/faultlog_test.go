@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestReplicationLagIsLoggedAsErrorOnlyIfItPersists(t *testing.T) {
+func TestOnlyPersistentLagIsLoggedAsError(t *testing.T) {
 	t.Parallel()
 	store := Faults{NewFault(wire.AbilityStore, wire.Unable, "a reason")}
 	steps := []struct {

@@ -16,7 +16,7 @@ const maxClockStep = clock.MaxOffset / 10
 // reports holds the status report that each voter last sent to this node. skew is this node's wall clock minus its monotonic
 // clock, which changes only when the wall clock is set. known is false if less than a majority of the voters has a usable report.
 func offsetFromMajority(
-	self string, voters []string, reports map[string]report.Received, skew time.Duration, now time.Time,
+	self string, voters []string, reports map[string]report.ReceivedReport, skew time.Duration, now time.Time,
 ) (ahead time.Duration, known bool) {
 	offsets := make([]time.Duration, 0, len(voters))
 	for _, name := range voters {

@@ -92,7 +92,7 @@ func (s *Storage) hasUnappliedCommand() bool {
 
 // checkWritable returns an error if this node cannot store or apply entries.
 func (s *Storage) checkWritable() error {
-	if err := s.SnapshotRefusal(); err != nil {
+	if err := s.LastSnapshotSpaceError(); err != nil {
 		return err
 	}
 	if free := s.Space.Free(); free < s.Space.reserve {
@@ -164,7 +164,7 @@ const refusalLasts = 15 * time.Second
 // CheckRoomForSnapshot returns an error if dir has no room for a snapshot of this size next to the current state. The node then
 // cannot catch up, so the error is also reported as a health fault.
 func (s *Storage) CheckRoomForSnapshot(dir string, size uint64) error {
-	needed := size + fsm.ReceiveReserve
+	needed := size + fsm.SnapshotDiskReserve
 	free, err := s.Space.disk.Free(dir)
 	if err != nil || free >= needed {
 		s.refusal.Store(nil)
@@ -176,8 +176,8 @@ func (s *Storage) CheckRoomForSnapshot(dir string, size uint64) error {
 	return err
 }
 
-// SnapshotRefusal returns the error from the last CheckRoomForSnapshot, or nil if that succeeded or is older than refusalLasts.
-func (s *Storage) SnapshotRefusal() error {
+// LastSnapshotSpaceError returns the error from the last CheckRoomForSnapshot, or nil if that succeeded or is older than refusalLasts.
+func (s *Storage) LastSnapshotSpaceError() error {
 	refusal := s.refusal.Load()
 	if refusal == nil || time.Since(refusal.at) >= refusalLasts {
 		return nil

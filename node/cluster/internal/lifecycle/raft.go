@@ -59,9 +59,9 @@ func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
 	return r.ReloadConfig(config)
 }
 
-// IsNotAppended reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
+// IsEntryNeverAppended reports whether the error of a Raft future guarantees that the entry is not in the Raft log and never will be.
 // After any other error, the outcome is unknown.
-func IsNotAppended(err error) bool {
+func IsEntryNeverAppended(err error) bool {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrEnqueueTimeout),
 		errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrAbortedByRestore):
@@ -76,23 +76,25 @@ func IsNotAppended(err error) bool {
 // Compare LeaderTerms by pointer. A leader that stops proposing and resumes in the same Raft term gets a new LeaderTerm.
 type LeaderTerm struct{ Term uint64 }
 
-// Participation tracks whether this node takes part in Raft yet. A node must not vote with an old copy of its data, so a starting
+// RaftParticipation tracks whether this node takes part in Raft yet. A node must not vote with an old copy of its data, so a starting
 // node first checks its data with its peers. Until that check passes, Raft runs and the node serves stale reads, but it receives
 // no Raft messages and does not campaign. Participation is safe for concurrent use.
-type Participation struct {
+type RaftParticipation struct {
 	once    sync.Once
 	started chan struct{}
 }
 
-func NewParticipation() *Participation { return &Participation{started: make(chan struct{})} }
+func NewRaftParticipation() *RaftParticipation {
+	return &RaftParticipation{started: make(chan struct{})}
+}
 
 // Start lets the node take part in Raft. Further calls do nothing.
-func (p *Participation) Start() { p.once.Do(func() { close(p.started) }) }
+func (p *RaftParticipation) Start() { p.once.Do(func() { close(p.started) }) }
 
 // Started returns a channel that is closed when Start is called.
-func (p *Participation) Started() <-chan struct{} { return p.started }
+func (p *RaftParticipation) Started() <-chan struct{} { return p.started }
 
-func (p *Participation) HasStarted() bool { return isClosed(p.started) }
+func (p *RaftParticipation) HasStarted() bool { return isClosed(p.started) }
 
 func isClosed(c <-chan struct{}) bool {
 	select {

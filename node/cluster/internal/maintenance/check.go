@@ -19,13 +19,13 @@ type CheckRequest struct {
 }
 
 // Check makes the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
-func (c *Comparer) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
+func (c *StateComparer) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
 	release, err := c.Life.AcquireState()
 	if err != nil {
 		return wire.CheckReport{}, err
 	}
 	defer release()
-	ctx, cancel := c.Life.Bind(ctx)
+	ctx, cancel := c.Life.ChildContext(ctx)
 	defer cancel()
 
 	var result wire.CheckReport
@@ -37,7 +37,7 @@ func (c *Comparer) Check(ctx context.Context, full bool) (wire.CheckReport, erro
 }
 
 // sendCheck sends the request to the leader, which may be this node. peerrpc.ErrNoLeader means that nothing was done.
-func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
+func (c *StateComparer) sendCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	leader := c.Raft.LeaderName()
 	if c.Leader.Leading() != nil || c.Others.Alone() || leader == c.Name {
 		return c.HandleCheck(ctx, request)
@@ -56,7 +56,7 @@ func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.Ch
 
 // HandleCheck runs a check on the leader. It appends a tick, which is an entry without a client's command, and compares the
 // members' hashes at that entry's index.
-func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
+func (c *StateComparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	if c.Leader.Leading() == nil {
 		return wire.CheckReport{}, c.Leader.Explain(peerrpc.ErrNoLeader)
 	}

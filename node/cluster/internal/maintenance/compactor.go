@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// SnapshotLogFactor multiplies the size limit of the Raft log while a snapshot is being sent to a follower. That follower next
+// LogLimitFactorDuringSnapshot multiplies the size limit of the Raft log while a snapshot is being sent to a follower. That follower next
 // needs the entries after the snapshot. If they were truncated meanwhile, it would need another snapshot.
-const SnapshotLogFactor = 8
+const LogLimitFactorDuringSnapshot = 8
 
 // maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist
 // (freelist.go).
@@ -41,7 +41,7 @@ type Compactor struct {
 	Log       *raftlog.Log
 	State     *state.Store
 	Machine   *fsm.Machine
-	Retention *Retention
+	Retention *RaftLogRetention
 
 	// CompactionLock is held while the Raft log is truncated or its file is rewritten.
 	CompactionLock *semaphore.Weighted
@@ -56,8 +56,8 @@ func (c *Compactor) trimIfDue() {
 	if size <= c.MaxLogBytes {
 		return
 	}
-	sendingSnapshot := c.Machine.Snapshots().MustKeepLog() || c.Retention.RetainIndex() != 0
-	if sendingSnapshot && size <= SnapshotLogFactor*c.MaxLogBytes {
+	sendingSnapshot := c.Machine.Snapshots().MustKeepRaftLog() || c.Retention.RetainIndex() != 0
+	if sendingSnapshot && size <= LogLimitFactorDuringSnapshot*c.MaxLogBytes {
 		return
 	}
 
@@ -68,8 +68,8 @@ func (c *Compactor) trimIfDue() {
 	defer c.CompactionLock.Release(1)
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
-	keep := c.Log.TrailingEntries(target) // how many of the last entries fit into target bytes
-	_ = c.trim(keep)                      // after an error, the next call tries again
+	keep := c.Log.CountNewestEntriesWithin(target) // how many of the last entries fit into target bytes
+	_ = c.trim(keep)                               // after an error, the next call tries again
 }
 
 // trim deletes all but the last keep entries of the Raft log. The deleted entries are usually already durable in the state, so
@@ -130,7 +130,7 @@ func (c *Compactor) truncateThrough(index uint64) error {
 // verifyLog reads the whole Raft log. If an entry is damaged, it truncates the log through that entry, because this node could
 // not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
 func (c *Compactor) verifyLog(ctx context.Context) error {
-	damaged, err := c.Log.Scan(ctx)
+	damaged, err := c.Log.ScanForCorruption(ctx)
 	if err != nil || damaged == 0 {
 		return err
 	}

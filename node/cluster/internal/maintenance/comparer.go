@@ -22,11 +22,11 @@ type StateMismatchRequest struct {
 	Hash  string `cbor:"2,keyasint"` // the majority's state hash
 }
 
-// Comparer checks that all members have the same state, by comparing their state hashes at one Raft index. Without it, a node
+// StateComparer checks that all members have the same state, by comparing their state hashes at one Raft index. Without it, a node
 // with a diverged state would serve wrong data unnoticed.
 //
 // The leader compares periodically (this file) and on an operator's request (check.go). Comparer is safe for concurrent use.
-type Comparer struct {
+type StateComparer struct {
 	Name     string        // this node's name
 	Interval time.Duration // time between periodic comparisons
 	Event    event.Reporter
@@ -35,7 +35,7 @@ type Comparer struct {
 	Raft       Raft
 	Others     Caller
 	Leader     LeaderFinder
-	Hasher     *Hasher
+	Hasher     *StateHasher
 	Quarantine *Quarantine
 
 	mu      sync.Mutex
@@ -43,7 +43,7 @@ type Comparer struct {
 }
 
 // Run compares the states once per Interval while this node leads. It returns when the node closes.
-func (c *Comparer) Run() {
+func (c *StateComparer) Run() {
 	c.Life.Repeat(c.Interval, func() {
 		if c.Leader.Leading() != nil {
 			c.CompareOnce(c.Life.Context())
@@ -55,7 +55,7 @@ func (c *Comparer) Run() {
 //
 // A node that differs from a majority of the voters is wrong, and is stopped, even if it is the leader. If no majority agrees,
 // as in a cluster of two, it is unknown which state is right. Then all nodes keep running, and the difference is logged.
-func (c *Comparer) CompareOnce(ctx context.Context) {
+func (c *StateComparer) CompareOnce(ctx context.Context) {
 	index := c.Hasher.applied()
 	members := c.Raft.Members().Servers
 	results := c.collectHashes(ctx, members, HashRequest{Index: index})
@@ -104,7 +104,7 @@ func referenceHash(members []raft.Server, results []wire.NodeCheck, leader strin
 	return results[max(leaderIndex, 0)].Hash, false
 }
 
-func (c *Comparer) logDifference(name string, index uint64, byMajority bool) {
+func (c *StateComparer) logDifference(name string, index uint64, byMajority bool) {
 	if byMajority {
 		what := fmt.Sprintf("the state of node %s differs from that of the majority as of entry %d: it is told to stop",
 			name, index)
@@ -118,17 +118,17 @@ func (c *Comparer) logDifference(name string, index uint64, byMajority bool) {
 }
 
 // stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats it.
-func (c *Comparer) stopMember(ctx context.Context, name string, request StateMismatchRequest) {
+func (c *StateComparer) stopMember(ctx context.Context, name string, request StateMismatchRequest) {
 	if name == c.Name {
 		c.HandleStateMismatch(name, request)
 		return
 	}
-	_ = c.Others.Call(ctx, name, peerrpc.MethodStateDiffers, request, &peerrpc.None{})
+	_ = c.Others.Call(ctx, name, peerrpc.MethodStateDiffers, request, &peerrpc.EmptyMessage{})
 }
 
 // HandleStateMismatch stops this node and keeps it from restarting on this state. It does so only if the request comes from the
 // current leader, and this node's hash really differs from the one in the request.
-func (c *Comparer) HandleStateMismatch(from string, request StateMismatchRequest) {
+func (c *StateComparer) HandleStateMismatch(from string, request StateMismatchRequest) {
 	hash, known := c.Hasher.hashAt(request.Index)
 	if from != c.Raft.LeaderName() || !known || hash == request.Hash {
 		return
@@ -138,14 +138,14 @@ func (c *Comparer) HandleStateMismatch(from string, request StateMismatchRequest
 }
 
 // HasStateMismatch reports whether the member's state differed in its last periodic comparison.
-func (c *Comparer) HasStateMismatch(name string) bool {
+func (c *StateComparer) HasStateMismatch(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.differs[name]
 }
 
 // swapDiffers records whether a member's state differs, and returns the previous value.
-func (c *Comparer) swapDiffers(name string, differs bool) (previous bool) {
+func (c *StateComparer) swapDiffers(name string, differs bool) (previous bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 

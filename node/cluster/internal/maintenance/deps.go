@@ -23,9 +23,9 @@ type SnapshotRaft interface {
 	Snapshot() raft.SnapshotFuture
 }
 
-// WatchedRaft is the part of Raft that Watchdog uses. VerifyLeader goes through Raft's main loop, and so shows that the loop
+// WatchdogRaft is the part of Raft that Watchdog uses. VerifyLeader goes through Raft's main loop, and so shows that the loop
 // runs.
-type WatchedRaft interface {
+type WatchdogRaft interface {
 	Members() raft.Configuration
 	VerifyLeader() raft.Future
 }

@@ -34,7 +34,7 @@ type HashReply struct {
 }
 
 // collectHashes requests all members' hashes in parallel. The results are in the order of members.
-func (c *Comparer) collectHashes(ctx context.Context, members []raft.Server, request HashRequest) []wire.NodeCheck {
+func (c *StateComparer) collectHashes(ctx context.Context, members []raft.Server, request HashRequest) []wire.NodeCheck {
 	results := make([]wire.NodeCheck, len(members))
 	var wg sync.WaitGroup
 	for i, member := range members {
@@ -45,7 +45,7 @@ func (c *Comparer) collectHashes(ctx context.Context, members []raft.Server, req
 }
 
 // fetchHash requests the hash of one member, which may be this node. Any error is returned in the result's Problem field.
-func (c *Comparer) fetchHash(ctx context.Context, name string, request HashRequest) wire.NodeCheck {
+func (c *StateComparer) fetchHash(ctx context.Context, name string, request HashRequest) wire.NodeCheck {
 	var reply HashReply
 	var err error
 	if name == c.Name {
@@ -60,8 +60,8 @@ func (c *Comparer) fetchHash(ctx context.Context, name string, request HashReque
 	return wire.NodeCheck{Name: name, Hash: reply.Hash, Problem: reply.Problem}
 }
 
-// Hasher serves this node's state hash in response to a HashRequest. It is safe for concurrent use.
-type Hasher struct {
+// StateHasher serves this node's state hash in response to a HashRequest. It is safe for concurrent use.
+type StateHasher struct {
 	Name      string // this node's name
 	State     *state.Store
 	StateDir  *fsm.Dir // nil if this node cannot install snapshots
@@ -73,7 +73,7 @@ type Hasher struct {
 }
 
 // HandleHash waits until this node has applied the requested index, and returns the hash of its state at that index.
-func (h *Hasher) HandleHash(ctx context.Context, request HashRequest) (HashReply, error) {
+func (h *StateHasher) HandleHash(ctx context.Context, request HashRequest) (HashReply, error) {
 	waitCtx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
 	if err := h.WaitIndex(waitCtx, request.Index); err != nil {
@@ -98,23 +98,23 @@ func (h *Hasher) HandleHash(ctx context.Context, request HashRequest) (HashReply
 }
 
 // applied returns the index of the last entry in this node's state.
-func (h *Hasher) applied() uint64 {
+func (h *StateHasher) applied() uint64 {
 	index, _ := h.State.Applied()
 	return index
 }
 
 // hashAt returns the hash of this node's state at a recent index, in hex.
-func (h *Hasher) hashAt(index uint64) (hash string, known bool) {
+func (h *StateHasher) hashAt(index uint64) (hash string, known bool) {
 	sum, known := h.State.HashAt(index)
 	return hex.EncodeToString(sum[:]), known
 }
 
 // verifyState reads all rows of a state snapshot from disk, and checks them against the state's hash. The scan is expensive and
 // any member can request it, so only one runs at a time.
-func (h *Hasher) verifyState(ctx context.Context) error {
+func (h *StateHasher) verifyState(ctx context.Context) error {
 	if h.ScanLock.Acquire(ctx, 1) != nil {
 		return peerrpc.Unavailable("timed out waiting for another check to finish reading the state of node %s: try again", h.Name)
 	}
 	defer h.ScanLock.Release(1)
-	return h.StateDir.VerifyCopy(ctx, h.State)
+	return h.StateDir.VerifyStateOnDisk(ctx, h.State)
 }

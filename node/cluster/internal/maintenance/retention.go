@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// Retention tracks which Raft entries must be kept for members that are receiving a snapshot. Until it has caught up, a receiver
+// RaftLogRetention tracks which Raft entries must be kept for members that are receiving a snapshot. Until it has caught up, a receiver
 // needs all entries from its snapshot's index on. Without them it would need another snapshot, and so on forever.
 //
 // Only the sender knows of a transfer, and leadership may change before it ends. So each node reports its LocalRetainIndex to the
 // leader, whose replies pass the lowest index to all nodes (RecordPeerIndex). An index of 0 means that no entries are needed.
 // Retention is safe for concurrent use.
-type Retention struct {
+type RaftLogRetention struct {
 	ProgressTimeout time.Duration            // how long a receiver may go without progress after its transfer
 	Applied         func() uint64            // returns this node's applied index
 	MemberApplied   func(name string) uint64 // returns a member's last known applied index
@@ -41,7 +41,7 @@ const (
 )
 
 // BeginTransfer records that the snapshot at index is being sent to a member. The caller must call end when the transfer is over.
-func (r *Retention) BeginTransfer(name string, index uint64) (end func()) {
+func (r *RaftLogRetention) BeginTransfer(name string, index uint64) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -60,7 +60,7 @@ func (r *Retention) BeginTransfer(name string, index uint64) (end func()) {
 }
 
 // update tracks the receivers' progress, and drops those that have caught up or stalled. Routine calls it once a second.
-func (r *Retention) update() {
+func (r *RaftLogRetention) update() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -84,7 +84,7 @@ func (r *Retention) update() {
 }
 
 // LocalRetainIndex returns the lowest Raft index that a receiver of this node's snapshots still needs, or 0 if there is none.
-func (r *Retention) LocalRetainIndex() (index uint64) {
+func (r *RaftLogRetention) LocalRetainIndex() (index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -95,7 +95,7 @@ func (r *Retention) LocalRetainIndex() (index uint64) {
 }
 
 // RecordPeerIndex records the lowest Raft index that must be kept, as reported by the named node.
-func (r *Retention) RecordPeerIndex(from string, index uint64) {
+func (r *RaftLogRetention) RecordPeerIndex(from string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -106,7 +106,7 @@ func (r *Retention) RecordPeerIndex(from string, index uint64) {
 }
 
 // RetainIndex returns the lowest Raft index that any snapshot receiver in the cluster still needs, or 0 if there is none.
-func (r *Retention) RetainIndex() uint64 {
+func (r *RaftLogRetention) RetainIndex() uint64 {
 	index := r.LocalRetainIndex()
 
 	r.mu.Lock()
@@ -120,7 +120,7 @@ func (r *Retention) RetainIndex() uint64 {
 }
 
 // hasRecentPeerIndex reports whether any other node has reported its retain index within peerIndexTTL.
-func (r *Retention) hasRecentPeerIndex() bool {
+func (r *RaftLogRetention) hasRecentPeerIndex() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 

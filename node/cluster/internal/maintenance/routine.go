@@ -16,8 +16,8 @@ import (
 // probeInterval is how often the state's disk is probed while entries wait for a flush.
 const probeInterval = 10 * time.Second
 
-// Routine runs the once-a-second maintenance tasks, such as flushing the state and trimming the Raft log.
-type Routine struct {
+// PeriodicTasks runs the once-a-second maintenance tasks, such as flushing the state and trimming the Raft log.
+type PeriodicTasks struct {
 	Name          string        // this node's name
 	FlushInterval time.Duration // the longest time between two flushes
 	FlushBytes    int64         // a flush is due once this many bytes have been applied since the last one
@@ -35,7 +35,7 @@ type Routine struct {
 }
 
 // Run runs the tasks until the node closes or fails. A task that fails is retried in the next round.
-func (r *Routine) Run() {
+func (r *PeriodicTasks) Run() {
 	ticker := time.Tick(time.Second)
 
 	last := r.newFlushRecord()
@@ -75,7 +75,7 @@ type flushRecord struct {
 // between would write a small table, which causes as much compaction as a full one.
 //
 // A failed flush loses nothing. After a crash, Raft only has more entries to replay.
-func (r *Routine) flushIfDue(last flushRecord) flushRecord {
+func (r *PeriodicTasks) flushIfDue(last flushRecord) flushRecord {
 	unflushed := r.Machine.UnflushedBytes()
 	if unflushed == 0 {
 		return last
@@ -101,7 +101,7 @@ func (r *Routine) flushIfDue(last flushRecord) flushRecord {
 	return r.newFlushRecord()
 }
 
-func (r *Routine) newFlushRecord() flushRecord {
+func (r *PeriodicTasks) newFlushRecord() flushRecord {
 	durable, _ := r.DurableIndex() // 0 on error, which never postpones a flush
 	now := time.Now()
 	return flushRecord{at: now, probed: now, durable: durable, unflushed: r.Machine.UnflushedBytes()}
@@ -111,7 +111,7 @@ func (r *Routine) newFlushRecord() flushRecord {
 // The node could keep writing to its open files, but would lose all of that when it exits.
 //
 // The error's kind is Invalid, because a restart does not help: the node would find no data, and might start a new registry.
-func (r *Routine) checkFilesExist() error {
+func (r *PeriodicTasks) checkFilesExist() error {
 	path := r.Log.Path()
 	_, err := os.Stat(path)
 	if err == nil && r.StateDir != nil {

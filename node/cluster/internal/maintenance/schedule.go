@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// Schedule divides the erasure deadline among the stages of an erasure scrub. Each stage may take a share of Deadline:
+// ScrubSchedule divides the erasure deadline among the stages of an erasure scrub. Each stage may take a share of Deadline:
 //   - In the state's tables, an erasure waits for the next pass to start (1/3), for that pass to end (1/6), and for older
 //     snapshots to be released (1/3).
 //   - In the Raft log, it waits for snapshot receivers to catch up (2/3), and for the next rewrite (1/6).
 //
 // In both cases, the remaining 1/6 is slack.
-type Schedule struct {
+type ScrubSchedule struct {
 	Period        time.Duration // minimum time between passes, and minimum age at which Raft entries are removed
 	Deadline      time.Duration // time within which erased data must be gone; at least three periods
 	MaxPassPeriod time.Duration // maximum time between passes; from Period to a third of Deadline
@@ -21,12 +21,12 @@ type Schedule struct {
 const bytesPerPeriod = 256 << 20
 
 // tick is how often the Scrubber looks for work.
-func (s Schedule) tick() time.Duration {
+func (s ScrubSchedule) tick() time.Duration {
 	return min(max(s.Period/20, 10*time.Millisecond), 10*time.Second)
 }
 
 // passPeriod returns the time between the starts of two consecutive passes over a state of this size.
-func (s Schedule) passPeriod(stateBytes uint64) time.Duration {
+func (s ScrubSchedule) passPeriod(stateBytes uint64) time.Duration {
 	periods := time.Duration(stateBytes/bytesPerPeriod + 1)
 	if periods > s.MaxPassPeriod/s.Period {
 		return s.MaxPassPeriod
@@ -35,7 +35,7 @@ func (s Schedule) passPeriod(stateBytes uint64) time.Duration {
 }
 
 // stepDelay returns how long after the start of a pass its next step may run. progress is the fraction of the pass that is done.
-func (s Schedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
+func (s ScrubSchedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
 	if stateBytes < bytesPerPeriod {
 		return 0
 	}
@@ -43,16 +43,16 @@ func (s Schedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
 }
 
 // logRetention is the age at which a Raft entry may be scrubbed. The 10% margin covers a node's startup after a period offline.
-func (s Schedule) logRetention() time.Duration { return s.Period + s.Period/10 }
+func (s ScrubSchedule) logRetention() time.Duration { return s.Period + s.Period/10 }
 
 // maxHold is the longest time that a snapshot may delay an erasure, either because it is still being read, or because its
 // receiver needs the Raft entries that follow it.
-func (s Schedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
+func (s ScrubSchedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 
-func (s Schedule) logRewriteInterval() time.Duration { return s.Period / 2 }
+func (s ScrubSchedule) logRewriteInterval() time.Duration { return s.Period / 2 }
 
 // minSnapshotLifetime is how long a snapshot may live even past maxHold. Otherwise an overdue node could never use a snapshot.
-func (s Schedule) minSnapshotLifetime() time.Duration { return s.Deadline / 3 }
+func (s ScrubSchedule) minSnapshotLifetime() time.Duration { return s.Deadline / 3 }
 
 // maxClockDifference is how far in the future a stored time may plausibly be, since it may come from another node's clock.
 const maxClockDifference = time.Minute

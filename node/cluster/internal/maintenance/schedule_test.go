@@ -7,13 +7,13 @@ import (
 
 // The time between scrub passes is one Period, plus one for each full 256 MiB of state, up to MaxPassPeriod. A pass is
 // spread over half of that time. Below 256 MiB, it runs without delays.
-func TestScrubPassPeriodGrowsWithStateSize(t *testing.T) {
-	byDefault := Schedule{Period: time.Hour, MaxPassPeriod: 56 * time.Hour}
-	hourly := Schedule{Period: time.Hour, MaxPassPeriod: time.Hour}
+func TestLargerStateIsScrubbedLessOften(t *testing.T) {
+	byDefault := ScrubSchedule{Period: time.Hour, MaxPassPeriod: 56 * time.Hour}
+	hourly := ScrubSchedule{Period: time.Hour, MaxPassPeriod: time.Hour}
 
 	for _, tt := range []struct {
 		name          string
-		schedule      Schedule
+		schedule      ScrubSchedule
 		bytes         uint64
 		period, takes time.Duration
 	}{

@@ -25,7 +25,7 @@ import (
 
 // Scrubber removes erased data from the node's files by a deadline, in bounded steps. It is safe for concurrent use.
 type Scrubber struct {
-	Schedule
+	ScrubSchedule
 	MinFree     uint64           // the bytes that must stay free on the disk
 	MeasureFree func() uint64    // returns the free bytes on the disk
 	Now         func() time.Time // the wall clock
@@ -35,7 +35,7 @@ type Scrubber struct {
 	State     *state.Store
 	StateDir  *fsm.Dir // nil if this node makes no snapshots
 	Compactor *Compactor
-	Retention *Retention
+	Retention *RaftLogRetention
 	Scrubs    ScrubRecord
 	Leader    Leader
 
@@ -47,8 +47,8 @@ type Scrubber struct {
 	tablesFault, logFault lifecycle.LastError
 
 	mu         sync.Mutex
-	oldest     uint64    // Raft index of the oldest queued erasure, as PendingAge last saw it
-	oldestSeen time.Time // when PendingAge first saw that erasure; zero if none is pending
+	oldest     uint64    // Raft index of the oldest queued erasure, as OldestErasureAge last saw it
+	oldestSeen time.Time // when OldestErasureAge first saw that erasure; zero if none is pending
 }
 
 // RunTableScrub periodically scrubs the state's tables, until the node closes.
@@ -103,7 +103,7 @@ func (s *Scrubber) ScrubNow(ctx context.Context) error {
 		return err
 	}
 	defer release()
-	ctx, cancel := s.Life.Bind(ctx)
+	ctx, cancel := s.Life.ChildContext(ctx)
 	defer cancel()
 
 	if s.isClean() {
@@ -144,7 +144,7 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 // expireSnapshots removes the snapshots that would keep the oldest erasure's data on disk past its deadline.
 func (s *Scrubber) expireSnapshots() error {
 	var overdue uint64
-	if s.PendingAge() >= s.maxHold() {
+	if s.OldestErasureAge() >= s.maxHold() {
 		overdue, _, _ = s.State.OldestErasure() // after an error, the next tick tries again
 	}
 
@@ -206,9 +206,9 @@ func (s *Scrubber) isQueued(index uint64) bool {
 	return oldest != 0 && oldest <= index
 }
 
-// PendingAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the erasure's time is
+// OldestErasureAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the erasure's time is
 // unknown or in the future, its age is measured from when this process first saw it.
-func (s *Scrubber) PendingAge() time.Duration {
+func (s *Scrubber) OldestErasureAge() time.Duration {
 	clean := s.isClean()
 	index, at, _ := s.State.OldestErasure() // on error, at is 0, which means unknown
 

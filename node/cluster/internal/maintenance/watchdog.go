@@ -22,7 +22,7 @@ type Watchdog struct {
 	ProbeDisk    func() error  // makes one synced write to the disk of the Raft log
 
 	Life    *lifecycle.Lifetime
-	Raft    WatchedRaft
+	Raft    WatchdogRaft
 	Log     *raftlog.Log
 	State   *state.Store
 	Machine *fsm.Machine

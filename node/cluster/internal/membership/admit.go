@@ -61,7 +61,7 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 	defer cancel()
 
 	var hello startup.HelloReply
-	err := c.Others.Call(ctx, name, peerrpc.MethodHello, peerrpc.None{}, &hello)
+	err := c.Others.Call(ctx, name, peerrpc.MethodHello, peerrpc.EmptyMessage{}, &hello)
 	if err != nil || !hello.HasRun || hello.ProcessID == process {
 		return nil // the node is down, has no data, or is the requesting process
 	}
@@ -69,7 +69,7 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 	address, _ := c.Others.AddressOf(name)
 	err = registry.Errorf(registry.Forbidden,
 		"node %s is already running with its data: a second node uses its name and certificate; stop one of them", name)
-	return errtext.Private(err, "it is already running at "+address)
+	return errtext.AddPrivateDetails(err, "it is already running at "+address)
 }
 
 // demote returns nil once the committed configuration has the member as a nonvoter.

@@ -46,7 +46,7 @@ type Autopilot struct {
 	CommittedMembers CommittedMembersFunc
 	LogEnd           func() (index, term uint64) // returns this node's last Raft log entry
 	Reports          *report.Table
-	Eligibility      *Eligibility
+	Eligibility      *VoterEligibility
 	Leader           Leader
 }
 
@@ -213,7 +213,7 @@ func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state 
 	var promotions []raft.ServerID
 	for _, id := range changes.Promotions {
 		eligible, _ := d.node.Eligibility.MayVote(reports[string(id)])
-		if eligible && d.node.Reports.ReportingFor(string(id)) >= StabilizationTime {
+		if eligible && d.node.Reports.ReportingDuration(string(id)) >= StabilizationTime {
 			promotions = append(promotions, id)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // A blocker is a problem that prevents a joining node's promotion. Join waits for it to clear until a timeout. It then fails with
 // Conflict if an operator must act (settings, signing key), and otherwise with Unavailable.
-func TestCheckBlocker(t *testing.T) {
+func TestJoinFailsIfPromotionStaysBlocked(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		ability wire.Ability

@@ -64,8 +64,8 @@ type Changer struct {
 	Data     StoredMembers
 	Others   Caller
 	Reports  *report.Table
-	Self     *Self
-	Prober   *Prober
+	Self     *OwnStatus
+	Prober   *JoinProber
 	Leader   Leader
 	Reads    ReadBarrier
 	Handover Handover
@@ -85,14 +85,14 @@ func (c *Changer) TransferLeadership(ctx context.Context, name string) error {
 	return c.send(ctx, Request{Change: ChangeTransfer, Name: name})
 }
 
-// send calls SendOnce, and retries while there is no leader.
+// send calls SendToLeaderOnce, and retries while there is no leader.
 func (c *Changer) send(ctx context.Context, request Request) error {
-	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendOnce(ctx, request) })
+	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendToLeaderOnce(ctx, request) })
 }
 
-// SendOnce forwards the request to the leader, or handles it locally if this node leads. peerrpc.ErrNoLeader means that nothing
+// SendToLeaderOnce forwards the request to the leader, or handles it locally if this node leads. peerrpc.ErrNoLeader means that nothing
 // was done.
-func (c *Changer) SendOnce(ctx context.Context, request Request) error {
+func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
 	if c.Others.Alone() {
 		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
 			"start it with --node-listen (dcann cluster init creates the settings for a cluster)")
@@ -220,7 +220,9 @@ func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, ex
 		case c.Name:
 			results <- nil
 		default:
-			go func() { results <- c.Others.Call(ctx, name, peerrpc.MethodConfirmLeadership, peerrpc.None{}, nil) }()
+			go func() {
+				results <- c.Others.Call(ctx, name, peerrpc.MethodConfirmLeadership, peerrpc.EmptyMessage{}, nil)
+			}()
 		}
 		voters++
 	}
@@ -242,7 +244,7 @@ func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) erro
 	switch {
 	case err == nil:
 		return nil
-	case lifecycle.IsNotAppended(err):
+	case lifecycle.IsEntryNeverAppended(err):
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
 	return cause.OutcomeUnknown.Attach(peerrpc.Unavailable("the change of the members was not confirmed: %v; "+

@@ -39,7 +39,7 @@ type Discovery struct {
 	CaughtUp func() bool          // reports whether this node has applied the leader's recent commits
 	Others   KnownNodes
 	Reports  *report.Table
-	Self     *Self
+	Self     *OwnStatus
 	Hello    startup.HelloFunc
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// Greeter sends and handles hellos, the calls outside Raft with which nodes describe themselves. startup.Peers implements it.
-type Greeter interface {
+// HelloExchanger sends and handles hellos, the calls outside Raft with which nodes describe themselves. startup.Peers implements it.
+type HelloExchanger interface {
 	Hello(ctx context.Context, peer peerrpc.Peer, hasRun bool) startup.PollResult
 	BuildHelloReply(from string) (startup.HelloReply, error)
 	TrustsHelloReply(name string) bool
@@ -26,7 +26,7 @@ type DuplicateDetector struct {
 	Life      *lifecycle.Lifetime
 	HasRun    func() (bool, error) // reports whether this node has data from a running cluster
 	CopyError func() error         // returns the error with which a duplicate stops
-	Others    Greeter
+	Others    HelloExchanger
 
 	// The maps are keyed by node name.
 	mu        sync.Mutex

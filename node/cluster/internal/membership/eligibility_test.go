@@ -25,7 +25,7 @@ func TestIsPromotable(t *testing.T) {
 		{name: "an old report", report: report.Report{Applied: configIndex}, age: MaxSilence + 1, want: false},
 		{name: "behind the configuration", report: report.Report{Applied: configIndex - 1}, want: false},
 	} {
-		member := report.Received{Report: tt.report, At: now.Add(-tt.age)}
+		member := report.ReceivedReport{Report: tt.report, At: now.Add(-tt.age)}
 		if got := isPromotable(member, configIndex, now); got != tt.want {
 			t.Errorf("%s: isPromotable = %t, want %t", tt.name, got, tt.want)
 		}
@@ -33,7 +33,7 @@ func TestIsPromotable(t *testing.T) {
 }
 
 // A member's promotion is blocked if it lacks a setting that the leader has, or has a fault that the leader does not.
-func TestFindBlocker(t *testing.T) {
+func TestMissingSettingOrFaultPreventsPromotion(t *testing.T) {
 	t.Parallel()
 	var plain report.Report
 	witnessed := report.Report{Settings: []string{"witnesses"}}

@@ -14,9 +14,9 @@ import (
 // probeTimeout is how long a joining node may take to respond.
 const probeTimeout = 5 * time.Second
 
-// Prober examines a node that is joining, for the Changer. It sends the node a hello, a call outside Raft whose reply states the
+// JoinProber examines a node that is joining, for the Changer. It sends the node a hello, a call outside Raft whose reply states the
 // node's release and settings, and whether it has data (HelloReply.HasRun). Prober is safe for concurrent use.
-type Prober struct {
+type JoinProber struct {
 	Raft           Raft
 	Links          peerrpc.Links // nil on a standalone node
 	Hello          startup.HelloFunc
@@ -25,14 +25,14 @@ type Prober struct {
 }
 
 // ping returns nil if the member responds.
-func (p *Prober) ping(ctx context.Context, name string) error {
+func (p *JoinProber) ping(ctx context.Context, name string) error {
 	return peerrpc.Ping(ctx, p.Links, name)
 }
 
 // checkVoterHasData returns an error if a voter is unreachable or has no data. It runs when an existing voter is joined again. An
 // operator who replaces disks one by one repeats the join to confirm that each node is back. If the join succeeded while the node
 // was still empty, the operator would move on to the next disk too early.
-func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
+func (p *JoinProber) checkVoterHasData(ctx context.Context, name string) error {
 	answer := p.Hello(ctx, peerrpc.Peer{Name: name})
 	switch {
 	case answer.Err != nil:
@@ -45,8 +45,8 @@ func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 
 // Probe checks, before the configuration is changed, that the node responds at the requested address and can be a member. A wrong
 // address would make the node unreachable.
-func (p *Prober) Probe(ctx context.Context, request Request) error {
-	prober, ok := p.Links.(peerrpc.Prober)
+func (p *JoinProber) Probe(ctx context.Context, request Request) error {
+	prober, ok := p.Links.(peerrpc.AddressCaller)
 	if !ok {
 		return nil // this network cannot call a node at an arbitrary address
 	}
@@ -75,7 +75,7 @@ func (p *Prober) Probe(ctx context.Context, request Request) error {
 }
 
 // isFormerMember reports whether the named node was dropped from the cluster by a disaster recovery, and has not rejoined since.
-func (p *Prober) isFormerMember(name string) bool {
+func (p *JoinProber) isFormerMember(name string) bool {
 	recovery, err := p.RecoveryRecord()
 	if err != nil || recovery == nil {
 		return false
@@ -84,12 +84,12 @@ func (p *Prober) isFormerMember(name string) bool {
 }
 
 // helloWithRetry sends a hello to a node at an address. It retries for up to probeTimeout, since the node may be starting.
-func helloWithRetry(ctx context.Context, prober peerrpc.Prober, name, address string) (startup.HelloReply, error) {
+func helloWithRetry(ctx context.Context, prober peerrpc.AddressCaller, name, address string) (startup.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 
 	var hello startup.HelloReply
-	request, err := peerrpc.Encode(peerrpc.None{})
+	request, err := peerrpc.Encode(peerrpc.EmptyMessage{})
 	if err != nil {
 		return hello, err
 	}

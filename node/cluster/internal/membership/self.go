@@ -14,9 +14,9 @@ import (
 // awayAfter is how long a node must have had no contact with a leader for its removal to be logged as event.NodeRemovedWhileAway.
 const awayAfter = 30 * time.Second
 
-// Self caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
+// OwnStatus caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
 // them is cheap enough for every request. It is safe for concurrent use.
-type Self struct {
+type OwnStatus struct {
 	Name              string // this node's name
 	Raft              Raft
 	RemovedByOwnState func() bool      // reports whether the committed configuration excludes this node
@@ -29,18 +29,18 @@ type Self struct {
 }
 
 // IsSoleVoter reports whether this node is the only voter, and has led since it started.
-func (s *Self) IsSoleVoter() bool { return s.soleVoter.Load() }
+func (s *OwnStatus) IsSoleVoter() bool { return s.soleVoter.Load() }
 
-func (s *Self) UpdateSoleVoter(hasLed bool) {
+func (s *OwnStatus) UpdateSoleVoter(hasLed bool) {
 	s.soleVoter.Store(hasLed && startup.IsSoleVoter(s.Raft.Members(), s.Name))
 }
 
 // IsRemoved reports whether this node is no longer a member.
-func (s *Self) IsRemoved() bool { return s.removed.Load() }
+func (s *OwnStatus) IsRemoved() bool { return s.removed.Load() }
 
 // UpdateRemoved recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader and its
 // own committed configuration excludes it.
-func (s *Self) UpdateRemoved() {
+func (s *OwnStatus) UpdateRemoved() {
 	if s.reportedRemoved.Load() {
 		s.removed.Store(true)
 		return
@@ -49,7 +49,7 @@ func (s *Self) UpdateRemoved() {
 }
 
 // RecordRemoval records whether other nodes report that this node was removed. It logs a removal once.
-func (s *Self) RecordRemoval(removed bool) {
+func (s *OwnStatus) RecordRemoval(removed bool) {
 	wasRemoved := s.reportedRemoved.Swap(removed)
 	if !removed || wasRemoved {
 		return
@@ -64,7 +64,7 @@ func (s *Self) RecordRemoval(removed bool) {
 }
 
 // RemovedError returns the RemovalMessage of this node as an error of kind Unavailable.
-func (s *Self) RemovedError() error {
+func (s *OwnStatus) RemovedError() error {
 	return &registry.Error{
 		Kind: registry.Unavailable, Detail: RemovalMessage(s.Name), RetryAfter: peerrpc.RetryAfter, Cause: event.ErrNodeRemoved,
 	}

@@ -29,7 +29,7 @@ func TestStartupCheckIgnoresReplicasOfAnotherRegistry(t *testing.T) {
 // A starting node needs replies from a majority of the voters, itself included. n1 knows of three voters, so one reply from a
 // voter with intact data is enough. If that reply carries a newer configuration (one with a higher index), the majority is
 // computed over the new voters.
-func TestMajorityAnswered(t *testing.T) {
+func TestStartupNeedsRepliesFromMajority(t *testing.T) {
 	t.Parallel()
 	const ownConfigIndex = 5
 	five := []peerrpc.Peer{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4"}, {Name: "n5"}}

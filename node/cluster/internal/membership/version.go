@@ -27,7 +27,7 @@ const maxUnlogged = 8192
 // command of that version.
 func CheckClusterVersion(
 	clusterVersion uint32, leader string, ownUnlogged uint64,
-	members raft.Configuration, reports map[string]report.Received, now time.Time,
+	members raft.Configuration, reports map[string]report.ReceivedReport, now time.Time,
 ) error {
 	if err := checkUnlogged(clusterVersion, leader, ownUnlogged); err != nil {
 		return err

@@ -22,16 +22,16 @@ func TestCheckClusterVersion(t *testing.T) {
 	members := raft.Configuration{Servers: []raft.Server{{ID: "leader"}, {ID: "other", Suffrage: raft.Nonvoter}}}
 
 	// reported builds the other member's status report.
-	reported := func(maxClusterVersion uint32, unlogged uint64, age time.Duration) map[string]report.Received {
+	reported := func(maxClusterVersion uint32, unlogged uint64, age time.Duration) map[string]report.ReceivedReport {
 		r := report.Report{MaxClusterVersion: maxClusterVersion, UnloggedEntries: unlogged}
-		return map[string]report.Received{"other": {Report: r, At: now.Add(-age)}}
+		return map[string]report.ReceivedReport{"other": {Report: r, At: now.Add(-age)}}
 	}
 
 	for _, tt := range []struct {
 		name        string
 		version     uint32
 		ownUnlogged uint64
-		reports     map[string]report.Received
+		reports     map[string]report.ReceivedReport
 		want        error
 	}{
 		{

@@ -59,14 +59,14 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 
 	waitCtx, cancel := c.waitContext(ctx, term, checkpoint, consultTimeout)
 	defer cancel()
-	consultErr := c.client.Consult(waitCtx, c.consultation)
+	consultErr := c.client.ConfirmLogIsCurrent(waitCtx, c.consultation)
 
 	// Store any objection even if the consultation failed, and return it in preference to consultErr.
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return err
 	}
 	if consultErr != nil {
-		return errtext.Private(errUnconfirmed, errtext.ForOperator(consultErr))
+		return errtext.AddPrivateDetails(errUnconfirmed, errtext.ForOperator(consultErr))
 	}
 
 	c.consulted = true
@@ -111,9 +111,9 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 	if trust != nil {
 		c.client = logsigner.NewWitnesses(trust, transport, nil)
 		c.client.Event = c.Event
-		c.client.InheritFrom(previous)
+		c.client.CopyStateFrom(previous)
 		if last := c.State.Log().Published(); last != nil {
-			c.client.Resume(last.Checkpoint)
+			c.client.InitFromCheckpoint(last.Checkpoint)
 		}
 	}
 	c.lastClient.Store(c.client)
@@ -130,7 +130,7 @@ func sameTrust(a, b *proof.Trust) bool {
 // that this leader wants to sign. The log only grows, so no earlier leader can have signed a larger checkpoint.
 func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
 	log := c.State.Log()
-	c.consultation = logsigner.Consultation{
+	c.consultation = logsigner.LogConfirmationRequest{
 		MaxSignedSize: first.Size,
 		Keys:          append([]string{key}, c.State.Policy().Checkpoint...),
 		Log:           log,

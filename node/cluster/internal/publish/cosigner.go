@@ -38,7 +38,7 @@ type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // Cosigner gets checkpoints cosigned by the external witnesses. Package logsigner speaks the witness protocol; Cosigner decides
 // when to ask, and how long to wait.
 //
-// Only the Sealer's goroutine uses a Cosigner. The exceptions are UnwitnessedCount and Failure, which any goroutine may call.
+// Only the Sealer's goroutine uses a Cosigner. The exceptions are UnwitnessedCheckpointCount and Failure, which any goroutine may call.
 type Cosigner struct {
 	Name          string // this node's name
 	LogSigner     *logsigner.Signer
@@ -61,7 +61,7 @@ type Cosigner struct {
 	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
 	// over when the term or the witnesses change.
 	term             *lifecycle.LeaderTerm // the term that consultation was prepared for, or nil
-	consultation     logsigner.Consultation
+	consultation     logsigner.LogConfirmationRequest
 	maxSignedIsExact bool // consultation.MaxSignedSize is exact rather than an upper bound
 	consulted        bool // a quorum of witnesses has responded
 
@@ -80,8 +80,8 @@ func (c *Cosigner) Failure(witness string) error {
 	return client.Failure(witness)
 }
 
-// UnwitnessedCount returns how many checkpoints were published without a quorum of cosignatures.
-func (c *Cosigner) UnwitnessedCount() uint64 { return c.unwitnessed.Load() }
+// UnwitnessedCheckpointCount returns how many checkpoints were published without a quorum of cosignatures.
+func (c *Cosigner) UnwitnessedCheckpointCount() uint64 { return c.unwitnessed.Load() }
 
 // close waits for the requests to the witnesses to end. The caller must have cancelled their context.
 func (c *Cosigner) close() {
@@ -121,7 +121,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	}
 
 	// An operator's decision to overrule a witness expires once that witness cosigns again, so its next objection stops signing.
-	_ = c.client.ExpireOverrules(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
+	_ = c.client.ExpireOverruledObjections(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
 	lackedQuorum := c.lacksQuorum
 	c.lacksQuorum = !c.trust.IsQuorum(signers)
@@ -145,7 +145,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 
 // hasRecovered reports whether the last checkpoint lacks a cosignature quorum, but enough witnesses are working again.
 func (c *Cosigner) hasRecovered() bool {
-	return c.lacksQuorum && c.client != nil && c.client.QuorumWorks()
+	return c.lacksQuorum && c.client != nil && c.client.HasWorkingQuorum()
 }
 
 // checkObjections stores the witnesses' objections from this term, and returns an error while any objection is active.

@@ -51,7 +51,7 @@ func newEmptyNode(t *testing.T) *testNode {
 		noError(t, store.Close())
 	})
 
-	n := &testNode{t: t, term: &lifecycle.LeaderTerm{Term: 1}, configIndex: FoundingIndex}
+	n := &testNode{t: t, term: &lifecycle.LeaderTerm{Term: 1}, configIndex: BootstrapIndex}
 	n.Publisher = n.newPublisher(store, life)
 	return n
 }
@@ -67,7 +67,7 @@ func (n *testNode) newPublisher(store *state.Store, life *lifecycle.Lifetime) *P
 	return &Publisher{
 		LogSigner: signer, Timeout: time.Minute, Life: life, State: store, CommittedMembers: members, Leader: n,
 		Signer: &Signer{LogSigner: signer, State: store, StallTimeout: time.Hour},
-		RootCheck: &RootCheck{
+		RootCheck: &RootHashCheck{
 			Name: "a", Timeout: time.Minute, Life: life, Raft: n, State: store, Others: n, Objections: objections,
 			WaitIndex:  func(context.Context, uint64) error { return nil },
 			Quarantine: func(reason error) { n.quarantined = reason },

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// FoundingIndex is the Raft index of a cluster's first configuration.
-const FoundingIndex = 1
+// BootstrapIndex is the Raft index of a cluster's first configuration.
+const BootstrapIndex = 1
 
 // largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. known is false unless
 // the replies are certain to be complete.
@@ -37,7 +37,7 @@ func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int
 	voters := startup.VoterNames(raft.Configuration{Servers: servers})
 
 	allAnswered := true
-	complete := configIndex == FoundingIndex // the configuration has never changed
+	complete := configIndex == BootstrapIndex // the configuration has never changed
 	for _, last := range c.askLastSigned(ctx, voters) {
 		if last == nil {
 			allAnswered = false

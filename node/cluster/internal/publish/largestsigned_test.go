@@ -10,7 +10,7 @@ import (
 
 // A new leader queries the voters for the largest checkpoint that any node has signed. If it trusted incomplete replies, it would
 // mistake an honest witness's larger checkpoint for evidence of a rollback.
-func TestLargestSignedSizeNeedsRepliesFromAllSigners(t *testing.T) {
+func TestLargestCheckpointIsUnknownUntilAllSignersReply(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
@@ -24,15 +24,15 @@ func TestLargestSignedSizeNeedsRepliesFromAllSigners(t *testing.T) {
 		wantSize    int64
 		wantKnown   bool
 	}{
-		{name: "founding members", configIndex: FoundingIndex, c: &logsigner.LastSigned{}, wantSize: 5, wantKnown: true},
-		{name: "a voter is down", configIndex: FoundingIndex, wantSize: 5},
+		{name: "founding members", configIndex: BootstrapIndex, c: &logsigner.LastSigned{}, wantSize: 5, wantKnown: true},
+		{name: "a voter is down", configIndex: BootstrapIndex, wantSize: 5},
 		{name: "members changed since", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7, ConfigIndex: 8}, wantSize: 7},
 		{name: "same members", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7, ConfigIndex: 9}, wantSize: 7, wantKnown: true},
 		{name: "earlier epoch", configIndex: 9, c: &logsigner.LastSigned{TimelineNumber: timeline - 1, Size: 7, ConfigIndex: 9}, wantSize: 5},
 		{name: "unknown configuration", configIndex: 0, c: &logsigner.LastSigned{TimelineNumber: timeline, Size: 7}, wantSize: 7},
 	} {
 		n.configIndex = tc.configIndex
-		n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{TimelineNumber: timeline, Size: 5, ConfigIndex: FoundingIndex}}}
+		n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{TimelineNumber: timeline, Size: 5, ConfigIndex: BootstrapIndex}}}
 		if tc.c != nil {
 			n.replies["c"] = RootReply{Signed: tc.c}
 		}
@@ -45,12 +45,12 @@ func TestLargestSignedSizeNeedsRepliesFromAllSigners(t *testing.T) {
 }
 
 // All voters reply, but the Raft configuration changes during the calls, so a voter may have been missed.
-func TestLargestSignedSizeIsUnknownIfMembershipChanges(t *testing.T) {
+func TestLargestCheckpointIsUnknownIfMembershipChanges(t *testing.T) {
 	n := newTestNode(t)
 	n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{}}, "c": {Signed: &logsigner.LastSigned{}}}
 	var configIndex uint64
 	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
-		configIndex++ // FoundingIndex at the first call
+		configIndex++ // BootstrapIndex at the first call
 		return n.Members().Servers, configIndex
 	}
 
@@ -60,7 +60,7 @@ func TestLargestSignedSizeIsUnknownIfMembershipChanges(t *testing.T) {
 }
 
 // A node reports its last signed checkpoint only when it is neither leading nor signing. Otherwise the reply could be outdated.
-func TestLastSignedCheckpointIsWithheldWhileLeadingOrSigning(t *testing.T) {
+func TestNodeWithholdsLastCheckpointWhileLeadingOrSigning(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
 	reported := func() *logsigner.LastSigned {
@@ -86,7 +86,7 @@ func TestLastSignedCheckpointIsWithheldWhileLeadingOrSigning(t *testing.T) {
 }
 
 // A follower signs the published checkpoint again to test its key. That must not change what it reports to later leaders.
-func TestResigningCheckpointKeepsRecordedRaftConfigIndex(t *testing.T) {
+func TestSigningCheckpointAgainKeepsItsConfigIndex(t *testing.T) {
 	n := newTestNode(t)
 	n.configIndex = 7
 	noError(t, n.publishNext())

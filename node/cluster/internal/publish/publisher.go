@@ -32,7 +32,7 @@ type Publisher struct {
 	State            *state.Store
 	CommittedMembers CommittedMembersFunc
 	Leader           Leader
-	RootCheck        *RootCheck
+	RootCheck        *RootHashCheck
 	Signer           *Signer
 	Cosigner         *Cosigner
 
@@ -129,7 +129,7 @@ func (p *Publisher) logFailure(err error) {
 	p.failure.Store(&failure{term: p.Leader.Leading(), err: err})
 	if time.Since(p.failureLoggedAt) > failureLogInterval {
 		p.failureLoggedAt = time.Now()
-		p.Event(event.PublishingFailed, "the log is not published: "+errtext.Full(err), "error", errtext.Full(err))
+		p.Event(event.PublishingFailed, "the log is not published: "+errtext.TextWithDetails(err), "error", errtext.TextWithDetails(err))
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 
 // The leader, a, signs a checkpoint only if one of the other two voters reports the same root hash. If both report another
 // hash for the same size, the leader's own state is wrong, and it quarantines itself.
-func TestSigningNeedsMajorityForRootHash(t *testing.T) {
+func TestMajorityMustConfirmRootBeforeSigning(t *testing.T) {
 	for _, tc := range []struct {
 		b, c           string // behaviour of the other two voters
 		wantSigned     bool
@@ -84,7 +84,7 @@ func TestPublishedLogIsNotContinuedWithAnotherKey(t *testing.T) {
 
 // A restore changes the log's origin, so the policy's checkpoint keys stop matching. Every voter warns about that, but none
 // becomes unhealthy.
-func TestPolicyKeysForAnotherLogCauseWarningNotFault(t *testing.T) {
+func TestNodeOnlyWarnsIfPolicyKeysBelongToAnotherLog(t *testing.T) {
 	n := newEmptyNode(t)
 	otherLog, err := proof.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
 	noError(t, err)
@@ -114,7 +114,7 @@ func TestRestoredNodeSkipsKeyCheckForEndedTimeline(t *testing.T) {
 }
 
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
-func TestRelayedWitnessObjectionStopsSigningUntilOverruled(t *testing.T) {
+func TestRelayedObjectionPreventsSigningUntilOverruled(t *testing.T) {
 	n := newTestNode(t)
 	objection := logsigner.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
 	n.replies = map[string]RootReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}

@@ -76,8 +76,8 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 // and be deposed between the two checks, and both would be false.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
-// RootCheck compares the log's root hash among the voters, before the leader signs it. It is safe for concurrent use.
-type RootCheck struct {
+// RootHashCheck compares the log's root hash among the voters, before the leader signs it. It is safe for concurrent use.
+type RootHashCheck struct {
 	Name    string        // this node's name
 	Timeout time.Duration // limits the wait for a majority's replies
 
@@ -91,7 +91,7 @@ type RootCheck struct {
 }
 
 // answer returns this node's reply to a request, without RootReply.Signed.
-func (r *RootCheck) answer(ctx context.Context, request RootRequest) (RootReply, error) {
+func (r *RootHashCheck) answer(ctx context.Context, request RootRequest) (RootReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
 	if err := r.WaitIndex(ctx, request.Index); err != nil {
@@ -105,7 +105,7 @@ func (r *RootCheck) answer(ctx context.Context, request RootRequest) (RootReply,
 
 // confirm returns nil once a majority of the voters reports the checkpoint's root hash. If a majority reports a different hash,
 // this node's state is corrupt, and the node is quarantined.
-func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) error {
+func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 
@@ -154,7 +154,7 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 }
 
 // askRoot returns the reply of one voter, or a zero reply if the call fails. This node itself votes for its own checkpoint.
-func (r *RootCheck) askRoot(ctx context.Context, name string, request RootRequest, own proof.Checkpoint) RootReply {
+func (r *RootHashCheck) askRoot(ctx context.Context, name string, request RootRequest, own proof.Checkpoint) RootReply {
 	if name == r.Name {
 		return RootReply{Size: own.Size, Root: own.Root}
 	}

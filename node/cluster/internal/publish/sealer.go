@@ -63,7 +63,7 @@ func (s *Sealer) Run() {
 	for {
 		// Subscribe before Step reads the log, or an entry in between would be missed.
 		const wakeOnSeals = false // only a client's write calls for another seal
-		grown := s.State.NotifyAppend(wakeOnSeals)
+		grown := s.State.NextAppendSignal(wakeOnSeals)
 		pause, wakeOnGrowth := s.Step(ctx)
 		if !wakeOnGrowth {
 			grown = nil

@@ -24,7 +24,7 @@ type publicError string
 func (e publicError) Error() string { return string(e) }
 
 // Warning returns the reason why the log is not being published, or nil if this node knows of none. The error may carry details
-// for the operator (errtext.Private). Signer faults and witness objections are omitted, because they have their own warnings.
+// for the operator (errtext.AddPrivateDetails). Signer faults and witness objections are omitted, because they have their own warnings.
 func (p *Publisher) Warning() error {
 	err := cmp.Or(p.Signer.checkFirstKey(), p.lastFailure())
 	if err == nil || p.Signer.Fault() != nil || len(p.Cosigner.Objections.Active()) > 0 {
@@ -32,7 +32,7 @@ func (p *Publisher) Warning() error {
 	}
 
 	if _, public := errors.AsType[publicError](err); !public {
-		err = errtext.Private(errors.New(errtext.CauseOrLog(err)), errtext.ForOperator(err))
+		err = errtext.AddPrivateDetails(errors.New(errtext.CauseOrLogHint(err)), errtext.ForOperator(err))
 	}
 	return fmt.Errorf("the log is not published: %w", err)
 }

@@ -165,5 +165,5 @@ func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) err
 	if status < http.StatusBadRequest || status == http.StatusNotFound || status == http.StatusMethodNotAllowed {
 		return nil
 	}
-	return cause.Status(status)
+	return cause.FromHTTPStatus(status)
 }

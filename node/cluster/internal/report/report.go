@@ -56,8 +56,8 @@ type Report struct {
 	OnlyBehind bool `cbor:"24,keyasint,omitempty"` // its only store fault is a backlog of entries to apply
 }
 
-// Received is a Report as the leader received it.
-type Received struct {
+// ReceivedReport is a Report as the leader received it.
+type ReceivedReport struct {
 	Report
 	At         time.Time     // when the report arrived
 	LeaderTerm uint64        // the leader's term when the report arrived
@@ -68,21 +68,21 @@ type Received struct {
 // Table holds the latest report of each node. It is safe for concurrent use. The zero value is an empty table.
 type Table struct {
 	mu        sync.Mutex
-	latest    map[string]Received
+	latest    map[string]ReceivedReport
 	forgotten map[string]time.Time // the time of each node's last Forget
 }
 
-func (t *Table) Put(name string, r Received) {
+func (t *Table) Put(name string, r ReceivedReport) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	if t.latest == nil {
-		t.latest = make(map[string]Received)
+		t.latest = make(map[string]ReceivedReport)
 	}
 	t.latest[name] = r
 }
 
-// Forget drops the report of a node that has lost its data, and restarts the node's ReportingFor timer.
+// Forget drops the report of a node that has lost its data, and restarts the node's ReportingDuration timer.
 func (t *Table) Forget(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -94,9 +94,9 @@ func (t *Table) Forget(name string) {
 	t.forgotten[name] = time.Now()
 }
 
-// ReportingFor returns how long a node has been reporting: the time from its last Forget to its latest report. It is 0 if there
+// ReportingDuration returns how long a node has been reporting: the time from its last Forget to its latest report. It is 0 if there
 // is no report, and very long if Forget was never called for the node.
-func (t *Table) ReportingFor(name string) time.Duration {
+func (t *Table) ReportingDuration(name string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -108,7 +108,7 @@ func (t *Table) ReportingFor(name string) time.Duration {
 }
 
 // All returns a copy of the table, by node name.
-func (t *Table) All() map[string]Received {
+func (t *Table) All() map[string]ReceivedReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.latest)

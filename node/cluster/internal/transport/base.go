@@ -6,15 +6,15 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// Base is the unfiltered Raft transport of a node.
-type Base struct {
+// Unfiltered is the unfiltered Raft transport of a node.
+type Unfiltered struct {
 	raft.Transport
 
 	sendToSelf func(id raft.ServerID) // sends a TimeoutNow request to this node
 }
 
 // NewLoopback returns the transport of a standalone node, which has no network.
-func NewLoopback(name string) *Base {
+func NewLoopback(name string) *Unfiltered {
 	address, own := raft.NewInmemTransport(raft.ServerAddress(name))
 	_, sender := raft.NewInmemTransport("")
 	sender.Connect(address, own)
@@ -22,13 +22,13 @@ func NewLoopback(name string) *Base {
 	sendToSelf := func(id raft.ServerID) {
 		_ = sender.TimeoutNow(id, address, newTimeoutNow(), new(raft.TimeoutNowResponse))
 	}
-	return &Base{Transport: own, sendToSelf: sendToSelf}
+	return &Unfiltered{Transport: own, sendToSelf: sendToSelf}
 }
 
 // NewNetwork returns a transport that reaches the other nodes over links. It receives messages only from the nodes for which
 // accepts returns true.
-func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*Base, error) {
-	if guard, ok := links.(peerrpc.RaftGuard); ok {
+func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*Unfiltered, error) {
+	if guard, ok := links.(peerrpc.RaftConnFilter); ok {
 		guard.GuardRaft(accepts)
 	}
 
@@ -40,15 +40,15 @@ func NewNetwork(links peerrpc.Links, accepts func(from string) bool) (*Base, err
 	sendToSelf := func(id raft.ServerID) {
 		go func() { _ = network.TimeoutNow(id, network.LocalAddr(), newTimeoutNow(), new(raft.TimeoutNowResponse)) }()
 	}
-	return &Base{Transport: network, sendToSelf: sendToSelf}, nil
+	return &Unfiltered{Transport: network, sendToSelf: sendToSelf}, nil
 }
 
 // StartElection makes this node start an election at once. name is this node's name. A sole voter calls it at startup, to avoid
 // waiting for a heartbeat timeout. If the request is lost, that timeout starts the election.
-func (b *Base) StartElection(name string) { b.sendToSelf(raft.ServerID(name)) }
+func (b *Unfiltered) StartElection(name string) { b.sendToSelf(raft.ServerID(name)) }
 
 // Close closes the transport, which ends all snapshot transfers.
-func (b *Base) Close() error { return closeTransport(b.Transport) }
+func (b *Unfiltered) Close() error { return closeTransport(b.Transport) }
 
 func closeTransport(t raft.Transport) error {
 	if closer, ok := t.(raft.WithClose); ok {

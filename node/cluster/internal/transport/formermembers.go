@@ -13,14 +13,14 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// FormerMembers drops Raft messages from the members that a disaster recovery left behind.
+// FormerMemberFilter drops Raft messages from the members that a disaster recovery left behind.
 //
 // After the loss of a majority, an operator recovers one node: it appends a "recovery entry", a configuration without the
 // lost nodes, in a much higher term. If the lost nodes come back, they are still a majority of the old configuration. By
 // Raft's rules they could take the recovered node over, and undo the writes that it has acknowledged since.
 //
 // FormerMembers is safe for concurrent use.
-type FormerMembers struct {
+type FormerMemberFilter struct {
 	Name     string // this node's name
 	Recovery *startup.RecoveryRecord
 	Raft     Raft
@@ -34,7 +34,7 @@ type FormerMembers struct {
 
 // Refuse rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's term. The
 // former members would adopt that term, and could then win an election in a later one.
-func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
+func (f *FormerMemberFilter) Refuse(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
 		return false
@@ -64,7 +64,7 @@ func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 
 // hasRejoined reports whether a former member has joined the recovered cluster. If rpc is inconclusive, but an AppendEntries
 // request with an earlier PrevLogEntry could decide it, retryAt is that index. Otherwise retryAt is 0.
-func (f *FormerMembers) hasRejoined(sender string, rpc raft.RPC) (rejoined bool, retryAt uint64) {
+func (f *FormerMemberFilter) hasRejoined(sender string, rpc raft.RPC) (rejoined bool, retryAt uint64) {
 	// This node may itself have just joined, and not have the recovery entry yet. Its configuration is then from before the
 	// recovery, and so says nothing about who is a member now.
 	if f.Raft.LastIndex() < f.Recovery.Index {
@@ -85,7 +85,7 @@ func (f *FormerMembers) hasRejoined(sender string, rpc raft.RPC) (rejoined bool,
 // isFromLeaderSinceRecovery reports whether rpc comes from a leader that was elected after the recovery. The term shows that,
 // because the nodes that were left behind never reach the term of the recovery entry. A node that has just joined may rely on
 // the term alone: it has no entry to compare yet, and no data to lose.
-func (f *FormerMembers) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
+func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
 		return request.Term >= f.Recovery.Term
@@ -99,7 +99,7 @@ func (f *FormerMembers) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 //
 // If the request is inconclusive, but one with an earlier PrevLogEntry could decide it, retryAt is that index. Otherwise retryAt
 // is 0.
-func (f *FormerMembers) SharesHistory(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
+func (f *FormerMemberFilter) SharesHistory(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
 	prev := request.PrevLogEntry
 	if prev < f.Recovery.Index {
 		isRecoveryEntry := func(l *raft.Log) bool { return l.Index == f.Recovery.Index && l.Term == f.Recovery.Term }
@@ -125,7 +125,7 @@ func (f *FormerMembers) SharesHistory(request *raft.AppendEntriesRequest) (share
 
 // termAt returns the term of this node's entry at index. The last applied entry may be missing from the Raft log, so the state is
 // checked first.
-func (f *FormerMembers) termAt(index uint64) (uint64, error) {
+func (f *FormerMemberFilter) termAt(index uint64) (uint64, error) {
 	if applied, term := f.State.Applied(); applied == index {
 		return term, nil
 	}
@@ -137,7 +137,7 @@ func (f *FormerMembers) termAt(index uint64) (uint64, error) {
 
 // splitBrainAdvice tells the operator how to choose between the two clusters. The program cannot choose: the node may have
 // been recovered while the majority was alive and only partitioned from it.
-func (f *FormerMembers) splitBrainAdvice() string {
+func (f *FormerMemberFilter) splitBrainAdvice() string {
 	return fmt.Sprintf("the registry is split, and one side must be discarded. Block clients from the old side, and back up both sides. "+
 		"Run dcann watch --registry URL --until-now --after %d against each side to list the writes that only that side has. "+
 		"Keep the recovered side, unless it has no writes of its own and its new log never reached clients. "+
@@ -147,7 +147,7 @@ func (f *FormerMembers) splitBrainAdvice() string {
 }
 
 // warnOnce logs that a former member still runs, once for each name.
-func (f *FormerMembers) warnOnce(name string) {
+func (f *FormerMemberFilter) warnOnce(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 

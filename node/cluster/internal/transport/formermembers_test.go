@@ -13,7 +13,7 @@ import (
 func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	var messages []string
-	former := &FormerMembers{
+	former := &FormerMemberFilter{
 		Name:     "n1",
 		Recovery: &startup.RecoveryRecord{Position: 7},
 		Event:    func(_ event.Kind, what string, _ ...any) { messages = append(messages, what) },

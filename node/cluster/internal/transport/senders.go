@@ -13,7 +13,7 @@ import (
 
 // AcceptsSender reports whether Raft may receive messages from the named node. Raft itself follows any sender with a later term,
 // and the sender's name in a message is not authenticated. So the network layer calls this method with the name from the sender's
-// certificate (peerrpc.RaftGuard).
+// certificate (peerrpc.RaftConnFilter).
 //
 // It waits until this node takes part in Raft. By then this node has learned which voters joined while it was down.
 func (f *Filter) AcceptsSender(name string) bool {

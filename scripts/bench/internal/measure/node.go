@@ -53,7 +53,7 @@ func (n *Node) Path(name string) string { return filepath.Join(n.dir, name) }
 func (n *Node) URL() string { return n.url }
 
 // Start starts the node's process, and waits until it is ready.
-func (n *Node) Start() { n.client = newClient(n.Process.StartReady()) }
+func (n *Node) Start() { n.client = newClient(n.Process.StartAndAwaitReady()) }
 
 // BenchResult is the output of dcann bench.
 type BenchResult struct {
@@ -65,7 +65,7 @@ type BenchResult struct {
 
 // Command runs a dcann command against the node, and returns its output.
 func (n *Node) Command(args ...any) (string, error) {
-	cmd := n.site.WithEnv("DCANN_REGISTRY=" + n.url).CommandOf(n.site.Program)
+	cmd := n.site.WithEnv("DCANN_REGISTRY=" + n.url).ProgramCommand(n.site.Program)
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, fmt.Sprint(arg))
 	}

@@ -4,10 +4,10 @@ import "log"
 
 const maxSeries = 5
 
-// UntilSteady calls series until its cost stops rising, and returns the last cost. It checks written bytes as well as CPU time,
+// RepeatUntilCostIsSteady calls series until its cost stops rising, and returns the last cost. It checks written bytes as well as CPU time,
 // because a machine that speeds up could hide a rise in CPU time. The bytes have a larger tolerance, because compactions are few
 // and large.
-func UntilSteady(series func() (Cost, error)) (Cost, error) {
+func RepeatUntilCostIsSteady(series func() (Cost, error)) (Cost, error) {
 	var previous Cost
 	for range maxSeries {
 		c, err := series()

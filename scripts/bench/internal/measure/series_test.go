@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// UntilSteady repeats a measurement until its cost stops rising noticeably, at most five times, and returns the last
-// one. Each row has the costs of successive runs, and ends where UntilSteady must stop.
-func TestUntilSteadyRepeatsWhileCPUTimeRises(t *testing.T) {
+// RepeatUntilCostIsSteady repeats a measurement until its cost stops rising noticeably, at most five times, and returns the last
+// one. Each row has the costs of successive runs, and ends where RepeatUntilCostIsSteady must stop.
+func TestMeasurementIsRepeatedWhileCPUTimeRises(t *testing.T) {
 	tests := [][]time.Duration{
 		// A rise of up to 10% counts as steady, and so does a fall.
 		{100, 105},
@@ -17,7 +17,7 @@ func TestUntilSteadyRepeatsWhileCPUTimeRises(t *testing.T) {
 	}
 	for _, costs := range tests {
 		ran := 0
-		got, err := UntilSteady(func() (Cost, error) {
+		got, err := RepeatUntilCostIsSteady(func() (Cost, error) {
 			ran++
 			return Cost{CPUTime: costs[ran-1]}, nil
 		})
@@ -28,10 +28,10 @@ func TestUntilSteadyRepeatsWhileCPUTimeRises(t *testing.T) {
 }
 
 // Written bytes may rise by up to 25%: 100 to 200 is still a rise, and 200 to 210 is steady.
-func TestUntilSteadyRepeatsWhileWrittenBytesRise(t *testing.T) {
+func TestMeasurementIsRepeatedWhileWrittenBytesRise(t *testing.T) {
 	written := []int64{100, 200, 210}
 	ran := 0
-	got, err := UntilSteady(func() (Cost, error) {
+	got, err := RepeatUntilCostIsSteady(func() (Cost, error) {
 		ran++
 		return Cost{CPUTime: time.Second, TableBytes: written[ran-1]}, nil
 	})

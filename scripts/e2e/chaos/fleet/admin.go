@@ -48,8 +48,8 @@ func (n *Node) Remove(ctx context.Context, other *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: other.Name}, nil)
 }
 
-// Transfer transfers leadership to the given node, or to any voter if that argument is nil.
-func (n *Node) Transfer(ctx context.Context, to *Node) error {
+// TransferLeadership transfers leadership to the given node, or to any voter if that argument is nil.
+func (n *Node) TransferLeadership(ctx context.Context, to *Node) error {
 	name := ""
 	if to != nil {
 		name = to.Name

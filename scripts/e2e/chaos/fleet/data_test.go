@@ -62,7 +62,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 }
 
 // A process that was killed has no last error.
-func TestExitReportsLastPrintedError(t *testing.T) {
+func TestExitIncludesLastPrintedError(t *testing.T) {
 	t.Parallel()
 	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
 	if got, want := (Exit{ExitUsage, output}).LastError(), "dcann: usage: the data of node n1\nsecond line"; got != want {

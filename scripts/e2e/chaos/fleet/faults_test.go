@@ -16,7 +16,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
-	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
 func TestMain(m *testing.M) {
@@ -50,7 +49,7 @@ func listenIn(t *testing.T, n *namespaces, node int) (socket net.PacketConn) {
 
 func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 	t.Parallel()
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	n := newNamespaces(t, 2)
 	client, err := net.ListenPacket("udp4", n.subnet+".254:0")
 	if err != nil {
@@ -90,7 +89,7 @@ func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 // testDisk mounts a new disk image until the test ends.
 func testDisk(t *testing.T) *disk {
 	t.Helper()
-	sitetest.SkipIfShort(t)
+	testkit.SkipIfShort(t)
 	testkit.NeedRoot(t)
 	dir := t.TempDir()
 	mount := filepath.Join(dir, "m")
@@ -140,9 +139,9 @@ func TestPowerCutDropsUnsyncedData(t *testing.T) {
 	}
 }
 
-// TestDiskIsWritableAfterPowerCutWithSecondMount holds a bind mount during a power cut. Until that mount is released, the kernel
+// TestBindMountedDiskIsWritableAfterPowerCut holds a bind mount during a power cut. Until that mount is released, the kernel
 // remounts the same shut-down instance, on which every call fails.
-func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
+func TestBindMountedDiskIsWritableAfterPowerCut(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
 	held := filepath.Join(t.TempDir(), "held")
@@ -168,7 +167,7 @@ func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
 	}
 }
 
-func TestFrozenDiskBlocksAndFullDiskFailsWrites(t *testing.T) {
+func TestWritesHangOnFrozenDiskAndFailOnFullDisk(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
 	written := make(chan error, 1)

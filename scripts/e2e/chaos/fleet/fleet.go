@@ -72,7 +72,7 @@ func New(s *sitetest.Site, c Config) *Fleet {
 	}
 
 	s.T.Cleanup(f.stop)
-	proc.Output(s.T, s.CommandOf(s.Program, args...))
+	proc.Output(s.T, s.ProgramCommand(s.Program, args...))
 	return f
 }
 
@@ -94,7 +94,7 @@ func (f *Fleet) provision(n *Node) {
 	}
 
 	// All clients share one IP address, so the per-address rate limits are disabled.
-	n.site = s.WithEnv("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFree), fmt.Sprint("DCANN_LOG_BYTES=", LogBytes),
+	n.site = s.WithEnv("DCANN_DATA="+n.DataDir(), fmt.Sprint("DCANN_MIN_FREE=", MinFree), fmt.Sprint("DCANN_LOG_BYTES=", RaftLogBytes),
 		"DCANN_REQUESTS_PER_SECOND=-1", "DCANN_CREATIONS_PER_HOUR=-1")
 	if f.clocks {
 		n.site = n.site.WithEnv("DCANN_CHAOS_CLOCK=" + n.clockFile())
@@ -120,15 +120,15 @@ func (f *Fleet) Replica() *Node { return f.nodes[Voters] }
 // HasNamespaces reports whether each node has its own network namespace, so that links can be cut.
 func (f *Fleet) HasNamespaces() bool { return f.config.Namespaces }
 
-// HasDisks reports whether the nodes have file systems of their own.
-func (f *Fleet) HasDisks() bool { return f.config.Disks }
+// SupportsDiskFaults reports whether the nodes have file systems of their own.
+func (f *Fleet) SupportsDiskFaults() bool { return f.config.Disks }
 
-// HasClocks reports whether the nodes' clocks can be set wrong.
-func (f *Fleet) HasClocks() bool { return f.clocks }
+// SupportsClockFaults reports whether the nodes' clocks can be set wrong.
+func (f *Fleet) SupportsClockFaults() bool { return f.clocks }
 
 // Command runs dcann as an operator would, and returns its output.
 func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
-	r, err := proc.Exec(ctx, f.site.CommandOf(f.site.Program, args...))
+	r, err := proc.Exec(ctx, f.site.ProgramCommand(f.site.Program, args...))
 	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 
@@ -137,11 +137,11 @@ func (f *Fleet) NodeCommand(ctx context.Context, n *Node, what string, args ...s
 	return f.Command(ctx, append([]string{"cluster", what, "--admin", n.admin()}, args...)...)
 }
 
-// Cut drops all packets in one direction between two nodes, until Mend. It needs Config.Namespaces.
-func (f *Fleet) Cut(from, to *Node) error { return f.wires.Cut(from.number, to.number) }
+// CutLink drops all packets in one direction between two nodes, until Mend. It needs Config.Namespaces.
+func (f *Fleet) CutLink(from, to *Node) error { return f.wires.Cut(from.number, to.number) }
 
-// Mend restores a link that Cut has cut.
-func (f *Fleet) Mend(from, to *Node) error { return f.wires.Mend(from.number, to.number) }
+// RestoreLink restores a link that Cut has cut.
+func (f *Fleet) RestoreLink(from, to *Node) error { return f.wires.Mend(from.number, to.number) }
 
 // Heal restores all links and disks, resumes frozen nodes, resets all clocks, and starts every node that is down.
 func (f *Fleet) Heal(ctx context.Context) error {
@@ -150,7 +150,7 @@ func (f *Fleet) Heal(ctx context.Context) error {
 		if f.config.Namespaces {
 			for _, other := range f.nodes {
 				if n != other {
-					errs = append(errs, f.Mend(n, other))
+					errs = append(errs, f.RestoreLink(n, other))
 				}
 			}
 		}

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// AbortDisk makes the node's file system reject all writes, as the kernel does after an error. PowerCut remounts it, which clears
+// FailDiskWrites makes the node's file system reject all writes, as the kernel does after an error. PowerCut remounts it, which clears
 // the fault.
-func (n *Node) AbortDisk() error {
+func (n *Node) FailDiskWrites() error {
 	if _, err := run("mount", "-o", "remount,abort", n.dir); err != nil {
 		return err
 	}
@@ -26,9 +26,9 @@ func (n *Node) AbortDisk() error {
 	return nil
 }
 
-// StarveOfDescriptors sets the running process's file descriptor limit to 0, so that it can open no file or connection. If starve
+// ExhaustFileDescriptors sets the running process's file descriptor limit to 0, so that it can open no file or connection. If starve
 // is false, it lifts the limit.
-func (n *Node) StarveOfDescriptors(starve bool) error {
+func (n *Node) ExhaustFileDescriptors(starve bool) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {
@@ -65,9 +65,9 @@ func (n *Node) BlockPort() (undo func() error, _ error) {
 	return func() error { return rule("del") }, rule("add")
 }
 
-// RestartWith edits one of the node's configuration files and restarts the node. undo restores the file and restarts the node
+// RestartWithEditedFile edits one of the node's configuration files and restarts the node. undo restores the file and restarts the node
 // again.
-func (n *Node) RestartWith(file string, edit func(old []byte) []byte) (undo func() error, _ error) {
+func (n *Node) RestartWithEditedFile(file string, edit func(old []byte) []byte) (undo func() error, _ error) {
 	path := n.fleet.site.Path(filepath.Join("d", n.Name, file))
 	old, err := os.ReadFile(path)
 	if err != nil {

@@ -37,7 +37,7 @@ func (n *Node) pipeLog() (*os.File, error) {
 		defer file.Close()
 		defer r.Close()
 		for err := os.ErrDeadlineExceeded; errors.Is(err, os.ErrDeadlineExceeded); {
-			n.reading.Lock() // released every 20 ms, so that StallLog can acquire it
+			n.reading.Lock() // released every 20 ms, so that StallServerLog can acquire it
 			_ = r.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
 			_, err = io.Copy(file, r)
 			n.reading.Unlock()
@@ -46,9 +46,9 @@ func (n *Node) pipeLog() (*os.File, error) {
 	return w, nil
 }
 
-// StallLog stops draining the node's server log until ResumeLog. It also fills the pipe, so that the node's next log write
+// StallServerLog stops draining the node's server log until ResumeServerLog. It also fills the pipe, so that the node's next log write
 // blocks.
-func (n *Node) StallLog() {
+func (n *Node) StallServerLog() {
 	n.reading.Lock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -58,4 +58,4 @@ func (n *Node) StallLog() {
 	}
 }
 
-func (n *Node) ResumeLog() { n.reading.Unlock() }
+func (n *Node) ResumeServerLog() { n.reading.Unlock() }

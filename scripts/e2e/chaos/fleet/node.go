@@ -31,7 +31,7 @@ type Node struct {
 	Env     []string // settings of this node alone; set them before Start
 
 	disks   sync.Mutex // held while whileStopped works on the data
-	reading sync.Mutex // held while the server log is copied, and by StallLog; lock before mu
+	reading sync.Mutex // held while the server log is copied, and by StallServerLog; lock before mu
 
 	mu      sync.Mutex
 	wanted  bool          // whether to restart the node when it exits
@@ -47,9 +47,9 @@ type Node struct {
 // systemd unit.
 const restartDelay = 200 * time.Millisecond
 
-// LogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted constantly and a
+// RaftLogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted constantly and a
 // node that was down for a few seconds needs a full snapshot.
-const LogBytes = 1 << 20
+const RaftLogBytes = 1 << 20
 
 // URL returns the address for clients.
 func (n *Node) URL() string { return "http://" + n.HTTP }
@@ -101,8 +101,8 @@ func (n *Node) spawn() error {
 // command returns the node's dcann serve command. host is the number of the network host on which it runs, usually n.number. env
 // overrides the node's usual environment.
 func (n *Node) command(host int, env ...string) *exec.Cmd {
-	s := n.site.WithPrefix(n.fleet.wires.Prefix(host)...).WithEnv(slices.Concat(n.fleet.config.Env, n.Env, env)...)
-	return s.CommandOf(s.Program, "serve", "--config", n.ConfigFile())
+	s := n.site.WithCommandPrefix(n.fleet.wires.Prefix(host)...).WithEnv(slices.Concat(n.fleet.config.Env, n.Env, env)...)
+	return s.ProgramCommand(s.Program, "serve", "--config", n.ConfigFile())
 }
 
 // supervise waits for p to exit, and restarts the node unless it was stopped on purpose.
@@ -216,8 +216,8 @@ func (n *Node) stopped() bool {
 	return len(fields) > 0 && fields[0] == "T"
 }
 
-// Exits returns the number of unexpected exits of the node's processes, by exit status.
-func (n *Node) Exits() map[string]int {
+// UnexpectedExits returns the number of unexpected exits of the node's processes, by exit status.
+func (n *Node) UnexpectedExits() map[string]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return maps.Clone(n.exits)
@@ -261,9 +261,9 @@ func (n *Node) PeakMemory() (int64, error) {
 	return n.process.PeakMemory()
 }
 
-// ExitBlockedOnDisk reports whether the process is exiting, but its remaining threads are blocked on the disk in the kernel.
+// IsExitBlockedOnDisk reports whether the process is exiting, but its remaining threads are blocked on the disk in the kernel.
 // Nothing can kill them until the disk works again.
-func (n *Node) ExitBlockedOnDisk() bool {
+func (n *Node) IsExitBlockedOnDisk() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.process == nil {

@@ -32,7 +32,7 @@ type loopback []string
 // newLoopback reserves the ports, so that they are still free when a node restarts.
 func newLoopback(s *sitetest.Site, nodes int) loopback {
 	found := make(loopback, 2*nodes)
-	host := testkit.Loopback()
+	host := testkit.LoopbackHost()
 	for i := range found {
 		found[i] = s.FreeAddressOn(host)
 	}

@@ -22,7 +22,7 @@ const auditors = 16
 // Audit runs after all faults are repaired. It checks that every node holds every acknowledged operation, and reports missing
 // ones to Config.Violation. It also appends a final linearizable read at each node to every subject's history, for history.Check.
 // It returns an error if a node does not respond.
-func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
+func (l *Load) Audit(ctx context.Context, subjects []*history.PassportHistory) error {
 	all, working := errgroup.WithContext(ctx)
 	all.SetLimit(auditors)
 	for _, s := range subjects {
@@ -39,8 +39,8 @@ func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
 // auditor is the client number under which Audit records its final reads.
 const auditor = 1 << 20
 
-func (l *Load) audit(ctx context.Context, s *history.Subject) error {
-	acked := s.Acked()
+func (l *Load) audit(ctx context.Context, s *history.PassportHistory) error {
+	acked := s.AckedOperations()
 	for _, n := range l.config.Nodes {
 		ops, err := l.caller.history(ctx, n, s.ID)
 		if err != nil {
@@ -66,7 +66,7 @@ func (l *Load) audit(ctx context.Context, s *history.Subject) error {
 }
 
 // lastRead makes one linearizable read. It retries, since a busy node may reject requests for a while.
-func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *history.Event) error {
+func (l *Load) lastRead(ctx context.Context, n Node, s *history.PassportHistory, e *history.Event) error {
 	for range 5 {
 		*e = history.Event{Client: auditor}
 		err := l.caller.read(ctx, n, s.ID, wire.Linearizable, 0, e)

@@ -87,7 +87,7 @@ func (f *file) enter(now time.Duration) bool {
 
 // leave ends a call and records its event, if e is not nil. If the passport is closed and no other call is in flight, leave
 // returns the finished history.
-func (f *file) leave(e *history.Event) *history.Subject {
+func (f *file) leave(e *history.Event) *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if e != nil {
@@ -98,7 +98,7 @@ func (f *file) leave(e *history.Event) *history.Subject {
 	if !f.closed || f.busy > 0 {
 		return nil
 	}
-	return &history.Subject{ID: f.holder.create.ID, Events: f.events}
+	return &history.PassportHistory{ID: f.holder.create.ID, Events: f.events}
 }
 
 func (f *file) learn(e *history.Event) {
@@ -115,7 +115,7 @@ func (f *file) learn(e *history.Event) {
 
 // close stops further calls on the passport. It returns the finished history if no call is in flight. Otherwise the last call of
 // leave returns it.
-func (f *file) close() *history.Subject {
+func (f *file) close() *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -125,7 +125,7 @@ func (f *file) close() *history.Subject {
 	if f.busy > 0 || len(f.events) == 0 {
 		return nil
 	}
-	return &history.Subject{ID: f.holder.create.ID, Events: f.events}
+	return &history.PassportHistory{ID: f.holder.create.ID, Events: f.events}
 }
 
 // client is one client of a desk. It belongs to one goroutine.

@@ -24,7 +24,7 @@ type Config struct {
 
 	// Done receives a passport's history after its last call. Violation receives invalid responses and Audit's findings. Both may
 	// be called concurrently.
-	Done      func(*history.Subject)
+	Done      func(*history.PassportHistory)
 	Violation func(history.Violation)
 }
 

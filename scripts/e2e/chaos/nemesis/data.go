@@ -75,7 +75,7 @@ func clonedNode(ctx context.Context, l *lane) error {
 
 	l.config.Log.Info("cloned node", "node", n.Name)
 	return l.withCopy(ctx, ClonedNode, n, func(data string) error {
-		exits := fmt.Sprint(n.Exits())
+		exits := fmt.Sprint(n.UnexpectedExits())
 		trying, stop := context.WithTimeout(ctx, recoveryTimeout)
 		defer stop()
 		end, err := n.RunClone(trying, data)
@@ -87,8 +87,8 @@ func clonedNode(ctx context.Context, l *lane) error {
 		case end.Code <= 0 || !strings.Contains(end.LastError(), "under the name"):
 			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf(
 				"a clone of %s ran beside it: expected that it ends by itself and says why, within %v: %s", n.Name, recoveryTimeout, end)})
-		case fmt.Sprint(n.Exits()) != exits:
-			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.Exits())})
+		case fmt.Sprint(n.UnexpectedExits()) != exits:
+			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.UnexpectedExits())})
 		}
 
 		l.recovered(ctx, ClonedNode, n)

@@ -49,7 +49,7 @@ func diskWith(left int64) func(context.Context, Target) (func() error, error) {
 }
 
 func readOnlyDisk(_ context.Context, p Target) (func() error, error) {
-	return func() error { return errors.Join(p.PowerCut(), p.Start()) }, p.AbortDisk()
+	return func() error { return errors.Join(p.PowerCut(), p.Start()) }, p.FailDiskWrites()
 }
 
 func hungDisk(_ context.Context, p Target) (func() error, error) { return p.ThawDisk, p.FreezeDisk() }
@@ -61,8 +61,8 @@ func crawlingDisk(_ context.Context, p Target) (func() error, error) {
 
 // noDescriptors reapplies the descriptor limit every second, so that it also hits a restarted process.
 func noDescriptors(_ context.Context, p Target) (func() error, error) {
-	starve := func() error { return p.StarveOfDescriptors(true) }
-	return keepUp(time.Second, starve, func() error { return p.StarveOfDescriptors(false) }), nil
+	starve := func() error { return p.ExhaustFileDescriptors(true) }
+	return keepUp(time.Second, starve, func() error { return p.ExhaustFileDescriptors(false) }), nil
 }
 
 // keepUp calls strike at every interval until heal is called. heal then calls undo.
@@ -107,14 +107,14 @@ func noKey(ctx context.Context, p Target) (func() error, error) {
 // misconfigure restarts a node with a wrong configuration file. If the node was the leader, misconfigure then tries to transfer
 // leadership back to it.
 func misconfigure(ctx context.Context, p Target, file string, edit func([]byte) []byte) (func() error, error) {
-	undo, err := p.RestartWith(file, edit)
+	undo, err := p.RestartWithEditedFile(file, edit)
 	if err == nil {
 		err = testkit.Poll(ctx, recoveryTimeout, testkit.Condition(p.Name+" is ready", func() bool { return p.Ready(ctx) }))
 	}
 	if err == nil && p.Leads {
 		ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 		defer cancel()
-		_ = p.Peer.Transfer(ctx, p.Node) // the cluster may refuse
+		_ = p.Peer.TransferLeadership(ctx, p.Node) // the cluster may refuse
 	}
 	return undo, err
 }
@@ -143,5 +143,5 @@ func (p Target) cutFrom(others ...*fleet.Node) (mend func() error, _ error) {
 		}
 		return err
 	}
-	return func() error { return each(p.Fleet.Mend) }, each(p.Fleet.Cut)
+	return func() error { return each(p.Fleet.RestoreLink) }, each(p.Fleet.CutLink)
 }

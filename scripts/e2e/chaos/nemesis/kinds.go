@@ -39,7 +39,7 @@ var lanes = []struct {
 		{KillFollower, nil, killFollower},
 		{StopLeader, nil, stopLeader},
 		{StopFollower, nil, stopFollower},
-		{PowerCut, (*fleet.Fleet).HasDisks, powerCut},
+		{PowerCut, (*fleet.Fleet).SupportsDiskFaults, powerCut},
 		{RestartAll, nil, restartAll},
 	}},
 	{"wires", 1000, 3000, []fault{
@@ -47,8 +47,8 @@ var lanes = []struct {
 		{OneWayLoss, (*fleet.Fleet).HasNamespaces, oneWay},
 	}},
 	{"disks", 2500, 5000, []fault{
-		{FullDisk, (*fleet.Fleet).HasDisks, fullDisk},
-		{SlowDisk, (*fleet.Fleet).HasDisks, slowDisk},
+		{FullDisk, (*fleet.Fleet).SupportsDiskFaults, fullDisk},
+		{SlowDisk, (*fleet.Fleet).SupportsDiskFaults, slowDisk},
 	}},
 	{"members", 4000, 8000, []fault{
 		{RemoveAndRejoin, nil, members},
@@ -63,7 +63,7 @@ var lanes = []struct {
 		{ClonedNode, nil, clonedNode},
 	}},
 	{"clocks", 3000, 7000, []fault{
-		{WrongClock, (*fleet.Fleet).HasClocks, wrongClock},
+		{WrongClock, (*fleet.Fleet).SupportsClockFaults, wrongClock},
 	}},
 	{"clients", 4000, 8000, []fault{
 		{HalfOpen, nil, halfOpen},

@@ -23,7 +23,7 @@ type Kind string
 type Config struct {
 	Fleet *fleet.Fleet
 	Seed  uint64
-	Kinds []Kind // the kinds to choose from; default: PossibleKinds
+	Kinds []Kind // the kinds to choose from; default: SupportedKinds
 	Log   *slog.Logger
 	// Acknowledged returns how many writes have been acknowledged so far.
 	Acknowledged func() int
@@ -73,8 +73,8 @@ func Kinds() []Kind {
 	return kinds
 }
 
-// PossibleKinds returns the kinds of fault that f supports.
-func PossibleKinds(f *fleet.Fleet) []Kind {
+// SupportedKinds returns the kinds of fault that f supports.
+func SupportedKinds(f *fleet.Fleet) []Kind {
 	var kinds []Kind
 	for _, lane := range lanes {
 		for _, fault := range lane.faults {
@@ -88,7 +88,7 @@ func PossibleKinds(f *fleet.Fleet) []Kind {
 
 func New(c Config) *Nemesis {
 	if c.Kinds == nil {
-		c.Kinds = PossibleKinds(c.Fleet)
+		c.Kinds = SupportedKinds(c.Fleet)
 	}
 	return &Nemesis{config: c, fleet: c.Fleet, claims: newClaims(), done: map[Kind]int{}}
 }
@@ -113,8 +113,8 @@ func (n *Nemesis) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Injected returns how many faults of each kind were injected so far.
-func (n *Nemesis) Injected() map[Kind]int {
+// InjectedCounts returns how many faults of each kind were injected so far.
+func (n *Nemesis) InjectedCounts() map[Kind]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return maps.Clone(n.done)

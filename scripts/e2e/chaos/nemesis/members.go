@@ -117,7 +117,7 @@ func transfer(ctx context.Context, l *lane) error {
 
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if err := leader.Transfer(ctx, to); err != nil {
+	if err := leader.TransferLeadership(ctx, to); err != nil {
 		l.config.Log.Info("not transferred", "error", err)
 		return errSkipped
 	}

@@ -87,7 +87,7 @@ func powerCut(ctx context.Context, l *lane) error {
 }
 
 func restartAll(ctx context.Context, l *lane) error {
-	cut := l.random.IntN(2) == 0 && l.fleet.HasDisks()
+	cut := l.random.IntN(2) == 0 && l.fleet.SupportsDiskFaults()
 	if !l.claims.everyone(ctx) {
 		return errSkipped
 	}
@@ -125,8 +125,8 @@ func stalledLog(ctx context.Context, l *lane) error {
 		n = leader
 	}
 	l.config.Log.Info("stalled log", "node", n.Name)
-	n.StallLog()
-	defer n.ResumeLog()
+	n.StallServerLog()
+	defer n.ResumeServerLog()
 	l.pause(ctx, 500, 3000)
 	l.recovered(ctx, StalledLog)
 	return nil

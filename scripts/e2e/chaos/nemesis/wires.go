@@ -63,7 +63,7 @@ func (l *lane) cut(ctx context.Context, kind Kind, cables []cable, least, most i
 		repaired = true
 		var errs []error
 		for _, c := range cables {
-			errs = append(errs, l.fleet.Mend(c.from, c.to))
+			errs = append(errs, l.fleet.RestoreLink(c.from, c.to))
 		}
 		return errors.Join(errs...)
 	}
@@ -71,7 +71,7 @@ func (l *lane) cut(ctx context.Context, kind Kind, cables []cable, least, most i
 
 	for _, c := range cables {
 		l.config.Log.Info("cut", "from", c.from.Name, "to", c.to.Name)
-		if err := l.fleet.Cut(c.from, c.to); err != nil {
+		if err := l.fleet.CutLink(c.from, c.to); err != nil {
 			return err
 		}
 	}

@@ -37,7 +37,7 @@ import (
 
 // Kind describes the attestor server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "attestor", OrgSetting: "attestor", DefaultAddress: "127.0.0.1:7460", Grace: 10 * time.Second,
-	StorePattern: accountsFile, New: func() settings.Role { return orgrole.NewKeyVerified(new(role)) }}
+	StorePattern: accountsFile, New: func() settings.Role { return orgrole.NewRequiringVerifiedKey(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -45,7 +45,7 @@ const (
 )
 
 func NewCommand(a *program.Session) *cobra.Command {
-	c := serving.Command(Kind, a, &cobra.Command{
+	c := serving.MakeServerCommand(Kind, a, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
 		Short: "run a server that attests identities by OpenID Connect login",
 		Long: `Runs an attestor. A wallet redirects the holder here to log in at your OpenID Connect provider. The
@@ -58,14 +58,14 @@ time. For in-person checks, see dcann attest.`,
       --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
       --wallet-url https://wallet.example/
   dcann attestor --config /etc/dcann/attestor.yaml`,
-		Annotations: map[string]string{cli.Effect: cli.Serves},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
 	})
 	c.AddCommand(newReleaseCommand(a))
 	return c
 }
 
 func newReleaseCommand(a *program.Session) *cobra.Command {
-	return serving.AdminCommand(Kind, a, &cobra.Command{
+	return serving.MakeAdminCommand(Kind, a, &cobra.Command{
 		Use:   "release ACCOUNT|PASSPORT",
 		Short: "unlink a customer's lost passport, so that a new one can be linked",
 		Long: `Unlinks an account, given by its sub at your provider, or all accounts of a passport. Verify first
@@ -73,14 +73,14 @@ that the request comes from your customer. The old passport's links stay valid u
 the customer has two linked passports until then.`,
 		Example:     "  dcann attestor release --config attestor.yaml customer-4711",
 		Args:        cli.ExactArgs("ACCOUNT|PASSPORT"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}, func(ctx context.Context, o *settings.AdminClient, args []string) error {
 		if err := cli.ConfirmLoss(ctx, a, "after this, the account can be linked to a second passport while the first link is valid"); err != nil {
 			return err
 		}
 
 		var links []attestor.AccountLink
-		path := pathRelease + "?who=" + url.QueryEscape(program.CleanID(args[0]))
+		path := pathRelease + "?who=" + url.QueryEscape(program.NormaliseID(args[0]))
 		if err := o.Call(ctx, http.MethodPost, path, nil, &links); err != nil {
 			return err
 		}
@@ -96,7 +96,7 @@ the customer has two linked passports until then.`,
 // role holds the settings that are specific to an attestor.
 type role struct {
 	config attestor.Config
-	secret *pemfile.Watched[string] // nil without SecretFile
+	secret *pemfile.WatchedFile[string] // nil without SecretFile
 
 	Kinds      []string `flag:"kind" help:"kinds to attest, comma-separated: passport, mobile, broadband or bank"`
 	Assurance  string   `default:"low" help:"assurance level of your logins: low, substantial or high"`
@@ -166,7 +166,7 @@ func (r *role) checkProvider() error {
 	}
 
 	for _, pair := range r.Names {
-		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
+		ours, theirs, _ := strings.Cut(input.CleanToken(pair), "=")
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
 		p.Names[ours] = theirs
 		if theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
@@ -226,7 +226,7 @@ func webURL(setting, typed string) (*url.URL, error) {
 	return u, nil
 }
 
-func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, error) {
+func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks, error) {
 	transport, err := env.Session.Network().Transport()
 	if err != nil {
 		return nil, err
@@ -257,20 +257,20 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathRelease, adminrpc.Handle(func(call *http.Request) ([]attestor.AccountLink, error) {
-		links, err := c.Accounts.Release(call.FormValue("who"))
+		links, err := c.Accounts.Unlink(call.FormValue("who"))
 		if err == nil && links == nil {
 			err = registry.Errorf(registry.NotFound, "%.80q is not an account or passport that has an identity link at this attestor",
 				call.FormValue("who"))
 		}
-		httpservice.NoteCall(call, "released", len(links))
+		httpservice.AddLogAttrs(call, "released", len(links))
 		return links, err
 	}))
 
-	return &orgserver.Parts{Public: handler, Admin: admin, Run: server.AsJob(handler.Run), Close: c.Accounts.Close,
+	return &orgserver.AppHooks{Public: handler, Admin: admin, Run: server.AsJob(handler.Run), Close: c.Accounts.Close,
 		Checks: func() readiness.List {
 			return readiness.List{
 				readiness.Fail.Check("attesting", handler.NotReady()),
-				readiness.Warn.Texts("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
+				readiness.Warn.CheckFromMessages("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
 			}
 		}}, nil
 }

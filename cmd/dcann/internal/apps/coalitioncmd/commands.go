@@ -30,7 +30,7 @@ const (
 )
 
 func NewCommand(a *program.Session) *cobra.Command {
-	c := serving.Command(Kind, a, &cobra.Command{
+	c := serving.MakeServerCommand(Kind, a, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
 		Short: "run a server that publishes statistics for peer comparison",
 		Long: `Runs a coalition, which serves an offer and its questions on its accredited domain. Holders who
@@ -41,21 +41,21 @@ Like a gate, it needs --trust, or --zone and --zone-root.`,
 		Example: `  dcann coalition --coalition did:dcann:fr:b… --sign-key sign.pem --questions savings.json \
     --class AgeRange,FinancialStatus --data ./coalition --trust trust.txt
   dcann coalition --config /etc/dcann/coalition.yaml`,
-		Annotations: map[string]string{cli.Effect: cli.Serves},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
 	})
 	c.AddCommand(newStatusCommand(a), newPublishCommand(a))
 	return c
 }
 
 func newStatusCommand(a *program.Session) *cobra.Command {
-	return serving.AdminCommand(Kind, a, &cobra.Command{
+	return serving.MakeAdminCommand(Kind, a, &cobra.Command{
 		Use:   "status",
 		Short: "show the members at each vault, and when the next table is due",
 		Long: `Shows the results of the running coalition's last poll of the vaults. Keep these numbers private:
 they have no added noise, so they reveal when a single person joins.`,
 		Example:     "  dcann coalition status --config coalition.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}, func(ctx context.Context, o *settings.AdminClient, _ []string) error {
 		var s coalition.Status
 		if err := o.Call(ctx, http.MethodPost, pathStatus, nil, &s); err != nil {
@@ -128,10 +128,10 @@ command warns, and prompts in a terminal.
 If a vault is unreachable, nothing is published and the exit code is 3.`,
 		Example:     "  dcann coalition publish --config coalition.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 	}
 	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
-	return serving.AdminCommand(Kind, a, c, func(ctx context.Context, o *settings.AdminClient, _ []string) (err error) {
+	return serving.MakeAdminCommand(Kind, a, c, func(ctx context.Context, o *settings.AdminClient, _ []string) (err error) {
 		var asked bool
 		if (&cli.Prompt{Session: a}).Interactive() {
 			if asked, err = askIfFew(ctx, a, o); err != nil {
@@ -151,7 +151,7 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 
 func inWords(c *coalition.CountResult) string {
 	var parts []string
-	for _, o := range coalition.Outcomes {
+	for _, o := range coalition.GrantOutcomes {
 		if n := c.Outcomes[o]; n > 0 || o == coalition.Counted {
 			parts = append(parts, fmt.Sprintf("%d %s", n, o))
 		}

@@ -37,7 +37,7 @@ import (
 
 // Kind describes the coalition server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "coalition", OrgSetting: "coalition", DefaultAddress: "127.0.0.1:7470", Grace: 10 * time.Second,
-	StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewKeyVerified(new(role)) }}
+	StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewRequiringVerifiedKey(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
@@ -120,14 +120,14 @@ func parseQuestions(text []byte) (*compare.Questions, error) {
 
 // term returns the full IRI of the term that the user typed.
 func term(v input.Vocabulary, prefix, typed string) (string, error) {
-	name, err := v.Term(typed)
+	name, err := v.ParseTerm(typed)
 	return prefix + strings.TrimPrefix(name, prefix), err
 }
 
-func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, error) {
+func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.AppHooks, error) {
 	transport, err := env.Session.Network().Transport()
 	if !r.AllowPrivate { // package company still allows localhost if both parties are in test countries
-		transport, err = env.Session.Network().GuardedTransport()
+		transport, err = env.Session.Network().PublicOnlyTransport()
 	}
 	if err != nil {
 		return nil, err
@@ -159,11 +159,11 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (*orgserver.Parts, er
 		return c.Status(), err
 	}))
 	admin.Handle("POST "+pathPublish, adminrpc.Handle(func(r *http.Request) (*coalition.CountResult, error) {
-		httpservice.NoteCall(r, "partial", r.FormValue("partial"))
-		return c.Publish(r.Context(), r.FormValue("partial") == "true")
+		httpservice.AddLogAttrs(r, "partial", r.FormValue("partial"))
+		return c.PublishNow(r.Context(), r.FormValue("partial") == "true")
 	}))
 
-	return &orgserver.Parts{Public: c.Handler(), Admin: admin, Run: server.AsJob(c.Run),
+	return &orgserver.AppHooks{Public: c.Handler(), Admin: admin, Run: server.AsJob(c.Run),
 		Checks: func() readiness.List { return checks(c.Status()) },
 		Close: func() error {
 			config.Company.Close()
@@ -185,7 +185,7 @@ func collect(s metric.Scrape, status coalition.Status) {
 	s.Gauge("dcann_coalition_due_seconds", "Unix time at which the next table is due.", float64(status.Due.Unix()))
 	if count := status.Count; count != nil {
 		s.Gauge("dcann_coalition_last_count_seconds", "How long the last count took.", count.Seconds)
-		for _, o := range coalition.Outcomes {
+		for _, o := range coalition.GrantOutcomes {
 			s.Gauge("dcann_coalition_last_count_grants", "Grants in the last count, by outcome.", float64(count.Outcomes[o]),
 				"outcome", string(o))
 		}
@@ -200,15 +200,15 @@ func checks(s coalition.Status) readiness.List {
 		}
 	}
 	return readiness.List{
-		readiness.Fail.Texts("record", s.Problem),
-		readiness.Warn.Texts("count", s.Failure),
-		readiness.Warn.Texts("vaults", vaults...),
+		readiness.Fail.CheckFromMessages("record", s.Problem),
+		readiness.Warn.CheckFromMessages("count", s.Failure),
+		readiness.Warn.CheckFromMessages("vaults", vaults...),
 	}
 }
 
 // providers lists the active providers of all countries. The list is unverified, so each provider's record is verified later,
 // before its gate is contacted.
-func providers(ctx context.Context, r *orgserver.Registries) (all []registry.ID, failed error) {
+func providers(ctx context.Context, r *orgserver.TrustedRegistries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
 		listed, err := providersIn(ctx, r, country)
 		for _, entry := range listed {
@@ -219,7 +219,7 @@ func providers(ctx context.Context, r *orgserver.Registries) (all []registry.ID,
 	return all, failed
 }
 
-func providersIn(ctx context.Context, r *orgserver.Registries, country registry.Country) ([]client.DirectoryEntry, error) {
+func providersIn(ctx context.Context, r *orgserver.TrustedRegistries, country registry.Country) ([]client.DirectoryEntry, error) {
 	home, err := r.Trust.Registry(ctx, country)
 	if err != nil {
 		return nil, err

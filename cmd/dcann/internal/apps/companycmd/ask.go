@@ -70,8 +70,8 @@ func (r *askFlags) ask() (grant.Ask, error) {
 		return ask, nil
 	}
 
-	ask.Purpose = cli.ExpandTerms(dpv.PurposePrefix, []string{r.Purpose})[0]
-	ask.Class = cli.ExpandTerms(dpv.PersonalDataPrefix, r.Class)
+	ask.Purpose = cli.ExpandVocabularyTerms(dpv.PurposePrefix, []string{r.Purpose})[0]
+	ask.Class = cli.ExpandVocabularyTerms(dpv.PersonalDataPrefix, r.Class)
 	shapes, classes, since, err := r.shapes.Read()
 	if err != nil {
 		return ask, err
@@ -107,8 +107,8 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	case f.Changed("pay") && len(pay) != 3:
 		return ask, errtag.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
 	case f.Changed("pay"):
-		ask.Consideration = &grant.Consideration{Kind: "money", Amount: input.Amount(pay[0]),
-			Currency: strings.ToUpper(input.Trim(pay[1])), Per: input.Days(strings.ToLower(pay[2]))}
+		ask.Consideration = &grant.Consideration{Kind: "money", Amount: input.NormaliseAmount(pay[0]),
+			Currency: strings.ToUpper(input.Trim(pay[1])), Per: input.NormaliseDays(strings.ToLower(pay[2]))}
 	case f.Changed("discount"):
 		ask.Consideration = &grant.Consideration{Kind: "discount", Percent: r.discount}
 	}
@@ -131,7 +131,7 @@ func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error
 	}
 
 	for _, value := range values {
-		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a trailing ?
+		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.CleanToken would drop a trailing ?
 		kind, err := grant.ParseLinkKind(name)
 		if err != nil {
 			return nil, errtag.Usagef("--link: %v", err)

@@ -85,7 +85,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 // replaced during the call, its successor is appended to the file.
 func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
 	file := a.grantFile
-	saved, err := program.ReadText(file, program.MaxGrantFile)
+	saved, err := program.ReadText(file, program.MaxGrantFileSize)
 	if err != nil {
 		return err
 	}

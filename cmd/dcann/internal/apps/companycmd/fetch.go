@@ -20,7 +20,7 @@ import (
 )
 
 func NewFetchCommand(s *program.Session) *cobra.Command {
-	return cli.Group("fetch", "access a holder's data under a grant",
+	return cli.NewGroupCommand("fetch", "access a holder's data under a grant",
 		`These commands locate the holder's vault through verified records, so they need a trust file or a
 root zone.
 
@@ -53,7 +53,7 @@ the request. For a sign-in alone, the command prints the holder's passport ident
 state, so you must accept each LINK only once, and only from the session that it was created for.`,
 		Example:     `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
 		Args:        cli.ExactArgs("LINK", "ANSWER"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.link = args[0]
 			opts.answer = args[1]
@@ -93,7 +93,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 }
 
 func answerIn(link string) (url.Values, error) {
-	answer, err := url.Parse(input.Link(link))
+	answer, err := url.Parse(input.CleanURL(link))
 	if err != nil || answer.RawQuery == "" {
 		return nil, errtag.Usagef("argument ANSWER: expected the whole URL that the person was redirected to, in quotes")
 	}

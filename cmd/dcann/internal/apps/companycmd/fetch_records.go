@@ -39,7 +39,7 @@ records are printed and the exit code is nonzero.`,
 		Example: `  dcann fetch records --key sign.pem alice.grant purchase
   dcann fetch records --key sign.pem --from 2026-01 --to 2026-03 -o csv alice.grant purchase > alice.csv`,
 		Args:        cli.ExactArgs("GRANT", "SHAPE"),
-		Annotations: map[string]string{cli.Effect: cli.Reads, cli.PrintsCSV: "yes"},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads, cli.CSVOutputAnnotation: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.shape = args[1]
@@ -61,9 +61,9 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 	}
 
 	s := opts.session
-	write := recordtext.NDJSON(s.Stdout)
+	write := recordtext.NewNDJSONWriter(s.Stdout)
 	if s.Output == "csv" {
-		write = recordtext.CSV(s.Stdout, sh, !s.StdoutIsTerminal())
+		write = recordtext.NewCSVWriter(s.Stdout, sh, !s.StdoutIsTerminal())
 	}
 
 	return opts.withAccess(ctx, func(access *company.Access) error {

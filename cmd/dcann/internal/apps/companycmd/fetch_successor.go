@@ -28,7 +28,7 @@ NAME and PROVIDER from the holder. If the holder signed it as the successor of G
 terms, it is printed and appended to the GRANT file.`,
 		Example:     `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("GRANT", "NAME", "PROVIDER"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.name = args[1]
@@ -39,7 +39,7 @@ terms, it is printed and appended to the GRANT file.`,
 }
 
 func runFetchSuccessor(ctx context.Context, opts *fetchSuccessorOptions) error {
-	name, err := grant.ParseName(input.Token(opts.name))
+	name, err := grant.ParseName(input.CleanToken(opts.name))
 	if err != nil {
 		return errtag.Usagef("NAME: %v", err)
 	}

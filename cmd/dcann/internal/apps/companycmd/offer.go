@@ -18,7 +18,7 @@ import (
 
 // NewOfferCommand returns the command "dcann offer", with the subcommands that companies use.
 func NewOfferCommand(s *program.Session) *cobra.Command {
-	return cli.Group("offer", "publish offers as a company, or find and accept them as a holder",
+	return cli.NewGroupCommand("offer", "publish offers as a company, or find and accept them as a holder",
 		`An offer is a public request for data that says what the holder gets in return. A company serves its
 offers as a file at https://DOMAIN`+grant.PathOffers+`, where wallet hosts collect them.
 
@@ -55,7 +55,7 @@ func newOfferListCommand(s *program.Session) *cobra.Command {
 		Long:        "Lists the offers in the file, offline. To see which ones wallets accept, use dcann offer check.",
 		Example:     "  dcann offer list --file /srv/www" + grant.PathOffers,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 	addFileFlag(c, &opts.file)
 	c.RunE = func(*cobra.Command, []string) error { return runOfferList(opts) }
@@ -85,11 +85,11 @@ func newOfferWithdrawCommand(s *program.Session) *cobra.Command {
 Existing grants, and your promises in them, stay in force.`,
 		Example:     "  dcann offer withdraw city-bike",
 		Args:        cli.MinimumArgs("ID"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	addFileFlag(c, &opts.file)
-	program.EditedFile.Declare(c.Flags(), "file")
+	program.EditedFile.DeclareFlag(c.Flags(), "file")
 	c.RunE = func(_ *cobra.Command, ids []string) error {
 		opts.ids = ids
 		return runOfferWithdraw(opts)
@@ -154,7 +154,7 @@ func showOfferLines(session *program.Session, lines []grant.OfferLine) error {
 			s.ID = o.ID
 			s.Title = o.Title
 			s.Tags = o.Tags
-			s.Gives = render.OfferConsideration(o)
+			s.Gives = render.DescribeOfferReward(o)
 			s.Expires = o.Expires.UTC()
 			if !session.Now().Before(o.Expires) {
 				s.Status = "expired"

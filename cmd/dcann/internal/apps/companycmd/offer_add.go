@@ -39,14 +39,14 @@ Wallets match the tags and title against holders' wishes, so use tags in your cu
       --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --life P90D --discount 10 \
       --redirect-uri https://shop.example/accepted did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.listing.ID, "id", "", "your name for the offer, such as city-bike; recorded in the resulting grants")
 	c.Flags().StringVar(&opts.listing.Title, "title", "", "title shown to holders, at most 100 characters")
 	c.Flags().StringSliceVar(&opts.listing.Tags, "tag", nil, "1 to 16 keywords, using a-z, 0-9 and -")
 	addFileFlag(c, &opts.file)
-	program.EditedFile.Declare(c.Flags(), "file")
+	program.EditedFile.DeclareFlag(c.Flags(), "file")
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -54,9 +54,9 @@ Wallets match the tags and title against holders' wishes, so use tags in your cu
 		return runOfferAdd(c.Context(), opts)
 	}
 	cli.RequireFlags(c, "key", "id", "title", "tag", "purpose", "life", "redirect-uri")
-	cli.Choices(c, "shape", cli.ShapeNames()...)
-	cli.Choices(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
-	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
+	cli.RestrictFlagValues(c, "shape", cli.ShapeNames()...)
+	cli.RestrictFlagValues(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
+	cli.RestrictFlagValues(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
 	return c
 }
 

@@ -33,11 +33,11 @@ it weekly from a timer, and after changing your key. An offer that a wallet woul
 unchanged, and the exit code is 1.`,
 		Example:     "  dcann offer renew --key sign.pem --file /srv/www" + grant.PathOffers,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	addFileFlag(c, &opts.file)
-	program.EditedFile.Declare(c.Flags(), "file")
+	program.EditedFile.DeclareFlag(c.Flags(), "file")
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, ids []string) error {

@@ -52,7 +52,7 @@ covers the request. For a sign-in alone, omit all flags that describe a grant.`,
       --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…
   dcann request --key sign.pem --sign-in --redirect-uri https://shop.example/back did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	f := c.Flags()
 	opts.add(f)
@@ -76,10 +76,10 @@ covers the request. For a sign-in alone, omit all flags that describe a grant.`,
 		return withGrantFlags(c, args)
 	}
 	cli.RequireFlags(c, "key", "redirect-uri")
-	cli.Choices(c, "shape", cli.ShapeNames()...)
-	cli.Choices(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
-	cli.Choices(c, "assurance", cli.AssuranceLevels...)
-	cli.Choices(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
+	cli.RestrictFlagValues(c, "shape", cli.ShapeNames()...)
+	cli.RestrictFlagValues(c, "action", string(grant.Read), string(grant.Append), string(grant.Subscribe))
+	cli.RestrictFlagValues(c, "assurance", cli.AssuranceLevels...)
+	cli.RestrictFlagValues(c, "onward", grant.OnwardNone, grant.OnwardProcessors)
 	return c
 }
 

@@ -16,10 +16,10 @@ import (
 
 // Kind describes the connector server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddress: "127.0.0.1:7480", Grace: 10 * time.Second,
-	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewKeyVerified(new(role)) }}
+	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.Role { return orgrole.NewRequiringVerifiedKey(new(role)) }}
 
 func NewCommand(a *program.Session) *cobra.Command {
-	c := serving.Command(Kind, a, &cobra.Command{
+	c := serving.MakeServerCommand(Kind, a, &cobra.Command{
 		Use:   "connector --config FILE",
 		Short: `give your web application "Sign in with your data passport", an API and webhooks`,
 		Long: `Runs a connector, which gives your applications an OpenID Connect provider, a REST API for customer
@@ -29,7 +29,7 @@ events, but no customer data.
 Start with dcann connector init, which writes the settings. Browsers and vaults must be able to
 reach --http on your accredited domain. Expose --api only to your applications.`,
 		Example:     `  dcann connector --config connector/connector.yaml`,
-		Annotations: map[string]string{cli.Effect: cli.Serves},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
 	})
 	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a), newRotateKeysCommand(a))
 	return c

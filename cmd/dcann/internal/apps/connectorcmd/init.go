@@ -63,12 +63,12 @@ If the company is already registered, pass --company and --sign-key instead of -
       --webhook https://shop.example/webhook --wallet-url https://wallet.example/
   dcann connector init --dir connector`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	f := c.Flags()
 	o := &initOptions{session: a, flags: f, dir: orginit.Dir{Session: a}}
 	f.StringVar(&o.dir.Name, "dir", "", "directory for the settings, the keys and the data")
-	program.EditedFile.Declare(f, "dir")
+	program.EditedFile.DeclareFlag(f, "dir")
 	f.StringVar(&o.name, "name", "", "the company's legal name")
 	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+orginit.RotationKeyFile+")")
 	o.first.add(f)
@@ -109,7 +109,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	if id == "" {
 		// The outbox keeps the signed operation until this command succeeds, so a rerun gets the same identifier.
 		company := &registry.Record{Roles: []registry.Role{registry.RoleRecipient}, Uses: uses}
-		if id, err = o.dir.Register(ctx, company, o.name, settings.URL, o.rotation); err != nil {
+		if id, err = o.dir.RegisterOrg(ctx, company, o.name, settings.URL, o.rotation); err != nil {
 			return err
 		}
 		if !isNew {
@@ -142,7 +142,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 	var err error
 	var checked registry.ID
 	if typed := s.Flags.Lookup("company").Value.String(); typed != "" {
-		id, err = input.ID(typed)
+		id, err = input.ParseID(typed)
 		checked = id
 	} else { // validate with a dummy identifier, since only its country matters
 		var country registry.Country
@@ -198,7 +198,7 @@ type listed struct {
 
 // complete adds any missing uses to the company's record, and returns the record.
 func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []registry.Purpose) (wire.Record, error) {
-	r, err := o.dir.Record(ctx, id, registry.RoleRecipient)
+	r, err := o.dir.FetchOrgRecord(ctx, id, registry.RoleRecipient)
 	var has listed
 	if err == nil {
 		err = wire.Decode(r.Record, &has)
@@ -224,7 +224,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	if _, _, err := change.Submit(ctx, add); err != nil {
 		return r, err
 	}
-	return o.dir.Record(ctx, id, registry.RoleRecipient)
+	return o.dir.FetchOrgRecord(ctx, id, registry.RoleRecipient)
 }
 
 // report prints the company's status and the remaining setup steps.

@@ -124,7 +124,7 @@ func (s *firstSettings) derive() (err error) {
 	}
 
 	var known []string
-	for _, some := range []map[string]string{login.StandardShapes, datedScopes} {
+	for _, some := range []map[string]string{login.ShapesByStandardScope, datedScopes} {
 		for name := range some {
 			known = append(known, name)
 		}
@@ -132,7 +132,7 @@ func (s *firstSettings) derive() (err error) {
 	slices.Sort(known)
 	s.Scopes = slices.DeleteFunc(strings.Fields(strings.Join(s.Scopes, " ")), func(name string) bool { return name == "openid" })
 	for i, typed := range s.Scopes {
-		if s.Scopes[i], err = input.OneOf(typed, known...); err != nil {
+		if s.Scopes[i], err = input.ParseChoice(typed, known...); err != nil {
 			return errtag.Usagef("--scope %q: %v", typed, err)
 		}
 	}
@@ -162,7 +162,7 @@ func (o *initOptions) adopt(ctx context.Context) error {
 		return err
 	}
 
-	r, err := o.dir.Record(ctx, id, registry.RoleRecipient)
+	r, err := o.dir.FetchOrgRecord(ctx, id, registry.RoleRecipient)
 	if err != nil {
 		return err
 	}

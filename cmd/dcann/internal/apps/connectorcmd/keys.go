@@ -22,7 +22,7 @@ func serveRotateKeys(p *login.Provider) http.Handler {
 }
 
 func newRotateKeysCommand(a *program.Session) *cobra.Command {
-	return serving.AdminCommand(Kind, a, &cobra.Command{
+	return serving.MakeAdminCommand(Kind, a, &cobra.Command{
 		Use:   "rotate-keys",
 		Short: "replace the login keys at once, after a leak",
 		Long: `Replaces the keys that sign ID tokens and encrypt login state, on all connectors that share --store.
@@ -32,7 +32,7 @@ their permissions are kept. Logins in progress must start again, and access toke
 Restart your applications afterwards, because they may have cached the old public keys.`,
 		Example:     "  dcann connector rotate-keys --config connector.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Emergency},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Emergency},
 	}, func(ctx context.Context, o *settings.AdminClient, _ []string) error {
 		if err := o.Call(ctx, http.MethodPost, pathRotateKeys, nil, nil); err != nil {
 			return err

@@ -26,7 +26,7 @@ import (
 // Once a webhook has failed for five minutes, the connector warns and sets a metric, but stays ready. Both clear when a retry
 // succeeds.
 func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
+	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewWithHTTPS(t)
 		v := w.Vault(nil)
 		shop := w.Company(nil)
@@ -74,7 +74,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 
 		// A new customer causes a webhook, which fails until the receiver is repaired.
 		path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
-		rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID,
+		rogue.Must(c.Store.AddCustomer(ctx, customers.NewCustomerRequest{Application: "shop", Passport: alice.ID,
 			Grant: alice.GiveGrant(v, w.DraftGrant(v, shop, path))}))
 		after(4*time.Minute, "", "0")
 		after(2*time.Minute, "the webhook of the application shop keeps failing: "+

@@ -39,7 +39,7 @@ login. Customers that you have deleted since the backup (DELETE /v1/customers/{d
 delete them again. The login keys are new, so logins in progress must start again.`,
 		Example: `  dcann connector restore --config connector.yaml --identity backup-key.txt
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	s := Kind.ShareFlags(a, c, "config", "data", "store")
@@ -62,11 +62,11 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 		return errtag.Usagef("--config or --data is required to locate the connector's data")
 	}
 
-	if err := o.Locate(s.Backups, args); err != nil {
+	if err := o.LocateBackup(s.Backups, args); err != nil {
 		return err
 	}
-	company := registry.ID(input.Token(s.Flags.Lookup(Kind.OrgSetting).Value.String()))
-	if err := o.PlanConnector(ctx, company); err != nil || o.PlanOnly {
+	company := registry.ID(input.CleanToken(s.Flags.Lookup(Kind.OrgSetting).Value.String()))
+	if err := o.PlanConnectorRestore(ctx, company); err != nil || o.PlanOnly {
 		return err
 	}
 
@@ -120,7 +120,7 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
 
-	contacts, err := customers.ReadOutboundContacts(ctx, rows)
+	contacts, err := customers.ListOutboundServers(ctx, rows)
 	if err != nil {
 		a.Say("WARNING: cannot tell which webhooks and vaults the connector will call: %v", err)
 		return

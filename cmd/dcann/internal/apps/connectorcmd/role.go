@@ -25,13 +25,13 @@ import (
 
 const rowsFile = "connector.db"
 
-func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, err error) {
-	settings.SetDefaultLog(login.RateLimitLog(env.Log)) // zitadel/oidc logs each rejection to the default logger
+func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.AppHooks, err error) {
+	settings.SetDefaultLog(login.NewRateLimitedLogger(env.Log)) // zitadel/oidc logs each rejection to the default logger
 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log, CheckFirstStart: env.CheckFirstStart,
 		Clients: env.Clients}
-	config.Vaults, err = env.Session.Network().GuardedTransport()
+	config.Vaults, err = env.Session.Network().PublicOnlyTransport()
 	if r.private {
 		config.Vaults, err = env.Session.Network().Transport()
 	}
@@ -45,7 +45,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 	if config.Rows, err = openRows(ctx, r.store, env.Service.Data); err != nil {
 		return nil, err
 	}
-	config.ReadResolver = env.NewOutageResolver(connector.MaxStaleDuringOutage)
+	config.ReadResolver = env.NewOutageTolerantResolver(connector.MaxProofAgeDuringOutage)
 	defer func() {
 		if err != nil {
 			config.ReadResolver.Close()
@@ -60,20 +60,20 @@ func (r *role) Open(ctx context.Context, env *orgrole.Env) (_ *orgserver.Parts, 
 	listener, err := httpservice.ListenTCP(r.api)
 	if err != nil {
 		c.Close()
-		return nil, httpservice.OpenError("api "+r.api, err)
+		return nil, httpservice.ClassifyOpenError("api "+r.api, err)
 	}
 
 	env.Metrics.MustRegister(metrics(c))
-	lastBackup := env.OpenLastBackup()
+	lastBackup := env.OpenLastBackupRecord()
 	check := r.newRollbackCheck(ctx, env, config.Rows, lastBackup)
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config, check))
-	admin.Handle("POST "+pathBackup+lastbackup.ComparePath, adminrpc.Handle(check.serveCompare))
+	admin.Handle("POST "+pathBackup+lastbackup.RollbackCheckPath, adminrpc.Handle(check.serveCompare))
 	admin.Handle("POST "+pathBackupName, adminrpc.Handle(check.serveName))
 	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup, check))
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
 	api := env.Drain.Handler(httpservice.NoStoreByDefault(countRequests(env.Metrics, check.guard(c.API))))
-	return &orgserver.Parts{Public: check.guard(c.Public), Admin: admin,
+	return &orgserver.AppHooks{Public: check.guard(c.Public), Admin: admin,
 		Checks: func() readiness.List { return append(c.Checks(), readiness.Fail.Check("rollback", check.err())) },
 		Describe: func(ready *server.Addresses) {
 			ready.Issuer = config.URL

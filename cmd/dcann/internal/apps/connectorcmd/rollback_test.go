@@ -72,7 +72,7 @@ func (s backedUpStore) snapshot() (rollBack func()) {
 	}
 }
 
-func TestConnectorOnSharedStoreIsOnHoldOnlyAfterRollback(t *testing.T) {
+func TestSharedStoreIsPutOnHoldOnlyAfterRollback(t *testing.T) {
 	for _, row := range []struct {
 		name                string
 		lostOwn, lostOthers bool // the rollback undoes this connector's, or the other's, latest backup

@@ -36,7 +36,7 @@ type role struct {
 	private    bool
 	acceptLoss time.Time
 
-	defaults, scopes, applications, wallets, offers settings.Tree
+	defaults, scopes, applications, wallets, offers settings.YAMLMapping
 }
 
 func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) }
@@ -44,10 +44,10 @@ func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
 	s.Forecast = r.forecast
-	r.settings.Poll = updates.DefaultPoll
+	r.settings.Poll = updates.DefaultPollInterval
 	settings.Bind(f, &r.settings)
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, served over plain HTTP; keep it private")
-	settings.Annotate(f, settings.IsAddress, "api")
+	settings.Annotate(f, settings.ListenAddressAnnotation, "api")
 	f.StringVar(&r.store, "store", "",
 		"postgres://USER@HOST/DATABASE, for several connectors, with the password in PGPASSWORD or PGPASSFILE "+
 			"(default DATA/"+rowsFile+")")
@@ -81,7 +81,7 @@ func (r *role) Load(s *settings.Settings) error {
 	if err := r.readTrees(); err != nil {
 		return err
 	}
-	id, err := input.ID(s.Flags.Lookup("company").Value.String())
+	id, err := input.ParseID(s.Flags.Lookup("company").Value.String())
 	if err != nil {
 		return err
 	}
@@ -93,8 +93,8 @@ func (r *role) readTrees() error {
 	r.settings.Scopes = login.Scopes{}
 	for _, part := range []struct {
 		name string
-		tree *settings.Tree
-		add  func(settings.Entry) error
+		tree *settings.YAMLMapping
+		add  func(settings.YAMLEntry) error
 	}{
 		{"scopes", &r.scopes, r.addScope}, {"applications", &r.applications, r.addApplication},
 		{"wallets", &r.wallets, r.addWallet}, {"offers", &r.offers, r.addOffer},
@@ -116,7 +116,7 @@ func (r *role) readTrees() error {
 	return nil
 }
 
-func (r *role) addScope(e settings.Entry) error {
+func (r *role) addScope(e settings.YAMLEntry) error {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	read := companycmd.AddRequestFlags(f)
 	months := f.Int("months", 0, "")
@@ -127,7 +127,7 @@ func (r *role) addScope(e settings.Entry) error {
 		return err
 	}
 
-	if shape, ok := login.StandardShapes[e.Name]; ok && !f.Changed("shape") {
+	if shape, ok := login.ShapesByStandardScope[e.Name]; ok && !f.Changed("shape") {
 		_ = f.Set("shape", shape) // cannot fail
 	}
 	ownUse := f.Changed("action") || f.Changed("frequency")
@@ -155,7 +155,7 @@ func (r *role) addScope(e settings.Entry) error {
 }
 
 // parseApplication parses an application's settings. Secret files are not read until the returned functions are called.
-func parseApplication(e settings.Entry) (a customers.Application, secret, webhookSecret func() ([]string, error), err error) {
+func parseApplication(e settings.YAMLEntry) (a customers.Application, secret, webhookSecret func() ([]string, error), err error) {
 	a.ID = e.Name
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringArrayVar(&a.RedirectURIs, "redirect-uris", nil, "")
@@ -169,7 +169,7 @@ func parseApplication(e settings.Entry) (a customers.Application, secret, webhoo
 	return a, secret, webhookSecret, err
 }
 
-func (r *role) addApplication(e settings.Entry) error {
+func (r *role) addApplication(e settings.YAMLEntry) error {
 	a, secret, webhookSecret, err := parseApplication(e)
 	if err != nil {
 		return err
@@ -240,7 +240,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	}
 }
 
-func (r *role) addWallet(e settings.Entry) error {
+func (r *role) addWallet(e settings.YAMLEntry) error {
 	urls, err := e.Values()
 	if err != nil || len(urls) != 1 {
 		return fmt.Errorf("expected one URL after the wallet's name (line %d)", e.Line)
@@ -249,7 +249,7 @@ func (r *role) addWallet(e settings.Entry) error {
 	return nil
 }
 
-func (r *role) addOffer(e settings.Entry) (err error) {
+func (r *role) addOffer(e settings.YAMLEntry) (err error) {
 	o := updates.Offer{}
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringVar(&o.Title, "title", "", "")

@@ -47,7 +47,7 @@ No data leaves this machine, and nothing is kept without --data.`,
   dcann demo --full
   dcann demo --once && echo it works`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Serves},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
 	}
 
 	c.Flags().BoolVar(&o.Once, "once", false, "exit after the story; the exit code reports success or failure")
@@ -76,7 +76,7 @@ No data leaves this machine, and nothing is kept without --data.`,
 // NOTIFY_SOCKET.
 func serverVariables(s *program.Session) (env []string) {
 	for name, value := range s.Env {
-		if !strings.HasPrefix(name, program.VariablePrefix) && name != "NOTIFY_SOCKET" {
+		if !strings.HasPrefix(name, program.EnvPrefix) && name != "NOTIFY_SOCKET" {
 			env = append(env, name+"="+value)
 		}
 	}

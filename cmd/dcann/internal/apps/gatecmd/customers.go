@@ -22,7 +22,7 @@ import (
 )
 
 func newCustomerCommand(a *program.Session) *cobra.Command {
-	c := cli.Group("customer", "list, bill and erase customers, and set their quotas",
+	c := cli.NewGroupCommand("customer", "list, bill and erase customers, and set their quotas",
 		"A customer is a passport that has had a folder at this gate.",
 		newCustomerListCommand(a), newCustomerShowCommand(a), newCustomerSetCommand(a), newPurgeCommand(a), newEraseCommand(a))
 	c.Example = "  dcann gate customer list --config gate.yaml"
@@ -100,7 +100,7 @@ closed their passport before that month. To determine that, the gate looks up ev
 to 100 per second. With --retry, the listing resumes after a gate restart.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
 	}
 	var month cli.MonthFlag
 	c.Flags().Var(&month, "month", "month to report, such as 2026-07 (default: this month)")
@@ -126,7 +126,7 @@ func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Cust
 	defer progress.End()
 
 	all := []gate.Customer{}
-	for in := (admin.Call{Month: month}); ; in.After = all[len(all)-1].Passport {
+	for in := (admin.Request{Month: month}); ; in.After = all[len(all)-1].Passport {
 		body, err := o.send(ctx, admin.PathCustomers, in)
 		if err != nil {
 			return nil, err
@@ -152,7 +152,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 	if a.Output == "csv" {
 		csv := [][]string{customerColumns}
 		for _, c := range all {
-			csv = append(csv, customerCells(c, admin.UsageIn(c, month)))
+			csv = append(csv, customerCells(c, admin.MonthlyUsage(c, month)))
 		}
 		return writeCSV(a, csv)
 	}
@@ -160,7 +160,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 	return a.Show(forJSON(all, customerForJSON), func(w io.Writer) {
 		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + month, "SENT", "RECEIVED"}}
 		for _, c := range all {
-			u := admin.UsageIn(c, month)
+			u := admin.MonthlyUsage(c, month)
 			text = append(text, []string{string(c.Passport), c.Label, c.Plan, describeStatus(c), storedSize(c, c.Bytes),
 				storedSize(c, c.DeletedBytes), storedSize(c, u.Peak), program.FormatBytes(u.Sent), program.FormatBytes(u.Received)})
 		}
@@ -186,10 +186,10 @@ func newCustomerShowCommand(a *program.Session) *cobra.Command {
 		Use:         "show PASSPORT",
 		Short:       "show a customer's details and monthly usage",
 		Long:        "Shows a customer's label, plan, quota, stored data and usage. -o csv prints one row per month.",
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
-		if err := o.call(ctx, admin.PathCustomer, admin.Call{Passport: id}, &c); err != nil {
+		if err := o.call(ctx, admin.PathCustomer, admin.Request{Passport: id}, &c); err != nil {
 			return err
 		}
 		return showCustomer(a, c)
@@ -237,12 +237,12 @@ func newCustomerSetCommand(a *program.Session) *cobra.Command {
 current usage deletes nothing, but blocks new files until usage is below it. A gate with an upstream
 stores quotas, but does not enforce them.`,
 		Example:     "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	profile := addProfileFlags(c)
 
 	return passportCommand(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
-		in := admin.Call{Passport: id, Profile: profile()}
+		in := admin.Request{Passport: id, Profile: profile()}
 		changed := gate.Customer{}
 		if in.Profile == (admin.ProfileChanges{}) {
 			return errtag.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
@@ -261,7 +261,7 @@ func confirmDeletion(ctx context.Context, a *program.Session, of gate.Customer, 
 		lines = []string{fmt.Sprintf("the store has no customer %s, but orphaned files may remain (%d found so far)", of.Passport, of.Files)}
 	}
 
-	return (&cli.Prompt{Session: a}).Require(ctx, lines, question)
+	return (&cli.Prompt{Session: a}).RequireConfirmation(ctx, lines, question)
 }
 
 func newPurgeCommand(a *program.Session) *cobra.Command {
@@ -275,17 +275,17 @@ gate's revocation journal.
 
 Verify independently that the request comes from the customer. Wallets cannot purge, because a thief
 with the device could then destroy data permanently.`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	return passportCommand(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var before, after gate.Customer
-		if err := o.call(ctx, admin.PathCustomer, admin.Call{Passport: id}, &before); err != nil {
+		if err := o.call(ctx, admin.PathCustomer, admin.Request{Passport: id}, &before); err != nil {
 			return err
 		}
 		if err := confirmDeletion(ctx, a, before, "Remove the deleted versions for good?"); err != nil {
 			return err
 		}
-		if err := o.longCall(ctx, admin.PathPurge, admin.Call{Passport: id}, &after); err != nil {
+		if err := o.longCall(ctx, admin.PathPurge, admin.Request{Passport: id}, &after); err != nil {
 			return err
 		}
 		return a.ReportDone(after, "purged; %s now has %s", id, describeData(after))

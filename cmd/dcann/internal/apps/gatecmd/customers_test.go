@@ -32,9 +32,9 @@ func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	}
 
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var in admin.Call
+		var in admin.Request
 		_ = json.UnmarshalRead(r.Body, &in)
-		w.Header().Set("Trailer", adminrpc.TrailerError)
+		w.Header().Set("Trailer", adminrpc.ErrorTrailer)
 		_, _ = io.WriteString(w, answers[in.After])
 		if text := answers[in.After]; text[len(text)-1] != ']' {
 			w.(http.Flusher).Flush()

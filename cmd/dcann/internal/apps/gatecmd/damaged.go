@@ -23,13 +23,13 @@ bucket or DATA/files. The gate rechecks it within an hour. With --upstream, the 
 damage.`,
 		Example:     "  dcann gate file damaged --config gate.yaml --scrub",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 	scrub := c.Flags().Bool("scrub", false, "first run an integrity check of all files, at full speed")
 
 	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var all []gate.DamagedFile
-		if err := o.longCall(ctx, admin.PathDamagedFiles, admin.Call{Scrub: *scrub}, &all); err != nil {
+		if err := o.longCall(ctx, admin.PathDamagedFiles, admin.Request{Scrub: *scrub}, &all); err != nil {
 			return err
 		}
 		if *scrub {

@@ -34,19 +34,19 @@ the folders that may remain there, and exits with 1. Delete them, and rerun it w
 
 With several gates, run the command on each, because each gate caches passports. It is safe to
 rerun.`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	wait := c.Flags().Bool("wait", false, "scan the whole vault for leftovers now, at full speed")
 	deleted := c.Flags().Bool("files-deleted", false, "confirm that you have deleted the upstream's folders that an earlier run named")
 	return passportCommand(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var found []gate.Customer
-		if err := o.call(ctx, admin.PathCustomers, admin.Call{Passport: id}, &found); err != nil {
+		if err := o.call(ctx, admin.PathCustomers, admin.Request{Passport: id}, &found); err != nil {
 			return err
 		}
 		if len(found) == 0 {
 			var orphans []gate.Orphan
 			// Prompt even if this listing fails, because the erase may still find orphaned files and delete them.
-			if err := o.longCall(ctx, admin.PathOrphans, admin.Call{Passport: id, Quick: true}, &orphans); err != nil || len(orphans) > 0 {
+			if err := o.longCall(ctx, admin.PathOrphans, admin.Request{Passport: id, Quick: true}, &orphans); err != nil || len(orphans) > 0 {
 				found = []gate.Customer{{Passport: id, Files: int64(len(orphans))}}
 			}
 		}
@@ -55,11 +55,11 @@ rerun.`,
 				return err
 			}
 		}
-		return runErase(ctx, o, admin.Call{Passport: id, Quick: !*wait, FilesDeleted: *deleted})
+		return runErase(ctx, o, admin.Request{Passport: id, Quick: !*wait, FilesDeleted: *deleted})
 	})
 }
 
-func runErase(ctx context.Context, o *operator, in admin.Call) error {
+func runErase(ctx context.Context, o *operator, in admin.Request) error {
 	var done admin.EraseResponse
 	if err := o.longCall(ctx, admin.PathErase, in, &done); err != nil {
 		return fmt.Errorf("the erase has not finished, so run it again: %w", err)
@@ -86,7 +86,7 @@ func runErase(ctx context.Context, o *operator, in admin.Call) error {
 	}
 	if done.Searching {
 		o.Say("still waiting: the search of the whole vault for the customer's orphaned files, invitation and other remains. "+
-			"The gate does it in the background, and logs its end for the customer %s. To search now, use --wait", gate.Alias(in.Passport))
+			"The gate does it in the background, and logs its end for the customer %s. To search now, use --wait", gate.PassportAlias(in.Passport))
 	} else if in.Quick {
 		o.warnOfOrphans(ctx)
 	}

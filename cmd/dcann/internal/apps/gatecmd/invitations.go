@@ -24,7 +24,7 @@ func addProfileFlags(c *cobra.Command) func() admin.ProfileChanges {
 	f := c.Flags()
 	f.StringVar(&t.Label, "label", "", "your own name or number for the customer; visible only to you")
 	f.StringVar(&t.Plan, "plan", "", "the customer's plan name, for billing")
-	f.Var(settings.Size[int64]{Bytes: &t.QuotaBytes}, "quota",
+	f.Var(settings.ByteSizeFlag[int64]{Bytes: &t.QuotaBytes}, "quota",
 		"storage quota, such as 50GiB; overrides the gate's max-bytes")
 	f.Int64Var(&t.QuotaFiles, "quota-files", 0, "maximum number of files; overrides the gate's max-files")
 	return func() admin.ProfileChanges {
@@ -81,7 +81,7 @@ If two accounts have the same folder, or one's folder is inside the other's, nei
 		Example: `  dcann gate invite --config gate.yaml accounts.csv --class PersonalDocuments --out invitations.csv
   dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
 		Args:        cli.OptionalArg("LIST"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	f := c.Flags()
 	opts := &inviteOptions{profile: addProfileFlags(c)}
@@ -91,7 +91,7 @@ If two accounts have the same folder, or one's folder is inside the other's, nei
 	f.StringVar(&opts.strand, "strand", "", "the name of a folder in the customer's wallet (default files)")
 	f.StringVar(&opts.column, "column", "account", "`name` of the list's column that identifies an account")
 	f.StringVar(&opts.out, "out", "", "CSV `file` to which a list's codes are appended")
-	program.ResumableFile.Declare(f, "out")
+	program.ResumableFile.DeclareFlag(f, "out")
 
 	return adminCommand(a, c, func(ctx context.Context, o *operator, args []string) error {
 		if len(args) == 0 {
@@ -109,7 +109,7 @@ func inviteOne(ctx context.Context, o *operator, opts *inviteOptions) error {
 		return err
 	}
 
-	in := admin.Call{ValidSeconds: int64(opts.valid / time.Second), Profile: opts.profile()}
+	in := admin.Request{ValidSeconds: int64(opts.valid / time.Second), Profile: opts.profile()}
 	for _, folder := range opts.folders {
 		in.Folders = append(in.Folders, gate.InvitedFolder{Path: folder, Strand: opts.strand, Class: opts.class})
 	}
@@ -131,7 +131,7 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 		Long:        "Lists the invitations from dcann gate invite, oldest first. The gate does not store their codes.",
 		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
 	}, listInvitations)
 
 	cancel := adminCommand(a, &cobra.Command{
@@ -141,23 +141,23 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 dcann gate invitation list.`,
 		Example:     "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
 		Args:        cli.ExactArgs("ID"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}, func(ctx context.Context, o *operator, args []string) error {
-		in := admin.Call{ID: args[0]}
+		in := admin.Request{ID: args[0]}
 		if err := o.longCall(ctx, admin.PathCancelInvitation, in, nil); err != nil { // the gate may have to search for the id
 			return err
 		}
 		return o.ReportDone(in, "cancelled the invitation %s", args[0])
 	})
 
-	c := cli.Group("invitation", "list and cancel invitations", "To create an invitation, use dcann gate invite.", list, cancel)
+	c := cli.NewGroupCommand("invitation", "list and cancel invitations", "To create an invitation, use dcann gate invite.", list, cancel)
 	c.Example = list.Example
 	return c
 }
 
 func listInvitations(ctx context.Context, o *operator, _ []string) error {
 	var all []gate.Invitation
-	if err := o.longCall(ctx, admin.PathInvitations, admin.Call{}, &all); err != nil {
+	if err := o.longCall(ctx, admin.PathInvitations, admin.Request{}, &all); err != nil {
 		return err
 	}
 	slices.SortFunc(all, gate.Invitation.Compare)

@@ -87,7 +87,7 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 	defer out.close()
 
 	// The gate may have issued codes for the pending batch of an interrupted run. Recover those first.
-	call := admin.Call{ValidSeconds: int64(opts.valid / time.Second), Recover: true}
+	call := admin.Request{ValidSeconds: int64(opts.valid / time.Second), Recover: true}
 	if out.pending.Accounts != nil {
 		if _, err := sendPending(ctx, o, call, out); err != nil {
 			return err
@@ -136,7 +136,7 @@ func (a *account) refuseSharedFolder(index *listIndex) {
 }
 
 // sendPending sends the pending accounts to the gate, and saves their codes.
-func sendPending(ctx context.Context, o *operator, call admin.Call, out *codeFile) ([]admin.Invitation, error) {
+func sendPending(ctx context.Context, o *operator, call admin.Request, out *codeFile) ([]admin.Invitation, error) {
 	for _, a := range out.pending.Accounts {
 		call.Invitations = append(call.Invitations, a.Request)
 	}
@@ -326,7 +326,7 @@ func (l *accountList) parse(row table.Row) account {
 	profile.Label = row.Cell(l.table.Key)
 	profile.Plan = cmp.Or(cell("plan"), profile.Plan)
 	if quota := cell("quota"); quota != "" {
-		size, err := input.Size(quota)
+		size, err := input.ParseSize(quota)
 		if err != nil {
 			a.Problem = fmt.Sprintf("quota %.40q: %v", quota, err)
 		}

@@ -96,11 +96,11 @@ func isAbsent(path string) bool {
 // forecastHold warns if the journal is older than its backups. At its next start, the gate would then block backups and all
 // access under grants.
 func (r *role) forecastHold(s *settings.Settings) []error {
-	why := admin.ForecastHold(r.adminEnv(s))
+	why := admin.PredictStartupBlock(r.adminEnv(s))
 	if why == "" || !r.acceptLoss.at.IsZero() {
 		return nil
 	}
-	return []error{settings.Warning(settings.HeldAtStartPrefix + why)}
+	return []error{settings.Warning(settings.RollbackWarningPrefix + why)}
 }
 
 func (r *role) adminEnv(s *settings.Settings) admin.Env {

@@ -24,11 +24,11 @@ Erasing a customer deletes the orphans that can be traced to them. For an untrac
 written by another program, inspect the content, and return or delete it yourself.`,
 		Example:     "  dcann gate file orphans --config gate.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 	passport := c.Flags().String("passport", "", "list only this passport's orphans")
 	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
-		var in admin.Call
+		var in admin.Request
 		if c.Flags().Changed("passport") {
 			if in.Passport, err = program.ParseID(*passport); err != nil {
 				return err
@@ -52,7 +52,7 @@ written by another program, inspect the content, and return or delete it yoursel
 // warnOfOrphans prints a warning with the number of orphaned files, if there are any.
 func (o *operator) warnOfOrphans(ctx context.Context) {
 	var all []gate.Orphan
-	if err := o.longCall(ctx, admin.PathOrphans, admin.Call{}, &all); err != nil {
+	if err := o.longCall(ctx, admin.PathOrphans, admin.Request{}, &all); err != nil {
 		o.Say("WARNING: the gate could not search for orphaned files: %v", err)
 	}
 

@@ -26,19 +26,19 @@ The command watches the bucket for 30 seconds, and refuses if the original is st
 on one of the gates that share --store. It is safe to rerun.`,
 		Example:     "  dcann gate promote --config gate.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	prompt := &cli.Prompt{Session: a}
 
 	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		lines := []string{"this gate will delete the files that its own store no longer needs, even if the original still needs them"}
-		if err := prompt.Require(ctx, lines, "Does it replace the original for good?"); err != nil {
+		if err := prompt.RequireConfirmation(ctx, lines, "Does it replace the original for good?"); err != nil {
 			return err
 		}
 
-		if err := o.longCall(ctx, admin.PathPromote, admin.Call{}, nil); err != nil {
+		if err := o.longCall(ctx, admin.PathPromote, admin.Request{}, nil); err != nil {
 			return err
 		}
-		return o.ReportDone(admin.Call{}, "this gate is the original, and its jobs may delete files")
+		return o.ReportDone(admin.Request{}, "this gate is the original, and its jobs may delete files")
 	})
 }

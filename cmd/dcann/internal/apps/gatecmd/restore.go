@@ -74,7 +74,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
   dcann gate restore --config gate.yaml --identity backup-key.txt --accept-journal-copy 2026-07-01T14:30:00Z
   dcann gate restore --config gate.yaml --rehearse ./scratch vault-2026-07-01.backup
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	s := Kind.ShareFlags(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
@@ -84,7 +84,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
 	o.AddTo(c)
 	c.Flags().StringArrayVar(&o.replay, "replay", nil,
 		"another gate's journal, or a copy from dcann backup list; can be repeated")
-	c.Flags().String(gatebackups.AcceptFlag, "",
+	c.Flags().String(gatebackups.AcceptJournalCopyFlag, "",
 		"keep grants working if the journal copies reach this `time`; later revocations are lost")
 	c.Flags().BoolVar(&o.noChanges, "no-changes", false, "restore the named backup without looking for copies of journals")
 	c.Flags().BoolVar(&o.migrate, "migrate", false,
@@ -131,7 +131,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 			if err := o.testAlternative(ctx, dir, &found); err != nil {
 				o.Backup = "" // the first backup is intact, so do not advise an older one
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
-					o.plan.Alternative, err, gatebackups.SettingsAdvice)
+					o.plan.Alternative, err, gatebackups.TestRestoreSettingsAdvice)
 			}
 			return found, nil
 		})
@@ -203,10 +203,10 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	if err := cmp.Or(o.Begin(s.Session), s.Configure(), o.role.stores.check()); err != nil {
 		return err
 	}
-	if err := o.Locate(s.Backups, args); err != nil {
+	if err := o.LocateBackup(s.Backups, args); err != nil {
 		return err
 	}
-	o.accepted, err = backupflags.TimeFlag(c, gatebackups.AcceptFlag)
+	o.accepted, err = backupflags.ParseTimeFlag(c, gatebackups.AcceptJournalCopyFlag)
 	if err != nil {
 		return err
 	}
@@ -281,7 +281,7 @@ func (o *restoreOptions) warn(a *program.Session, done gate.Restored) {
 	}
 
 	if o.role.stores.upstream != "" && lackedJournal(done) {
-		a.Say("WARNING: %s", gatebackups.InvitationsEndWarning)
+		a.Say("WARNING: %s", gatebackups.CancelledInvitationsWarning)
 	}
 	if err := o.role.checkJournalDir(o.settings); err != nil {
 		a.Say("WARNING: %v", err)
@@ -357,7 +357,7 @@ func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
 	for _, j := range done.Journals() {
 		switch j.State {
 		case gate.JournalCopy:
-			copies := o.plan.AllCopies()
+			copies := o.plan.AllJournalCopies()
 			i := slices.IndexFunc(copies, func(c gatebackups.JournalCopy) bool { return c.ID == j.ID })
 			if i >= 0 {
 				unaccepted = append(unaccepted, copies[i])
@@ -373,7 +373,7 @@ func (o *restoreOptions) explainPause(a *program.Session, done gate.Restored) {
 
 	remedy := "each gate's journal as --replay"
 	if oldest := gatebackups.OldestCopyTime(unaccepted); !missing && !oldest.IsZero() {
-		remedy = "--" + gatebackups.AcceptFlag + " " + oldest.Format(time.RFC3339)
+		remedy = "--" + gatebackups.AcceptJournalCopyFlag + " " + oldest.Format(time.RFC3339)
 	} else if o.File != "" {
 		remedy += ", or with the directory or bucket of the backups in place of the file"
 	}

@@ -19,7 +19,7 @@ type role struct {
 	stores      storeSettings
 	revocations string
 	acceptLoss  lossFlag
-	follow      settings.Follow
+	follow      settings.FollowedCountries
 
 	MinFree uint64 `default:"256MiB" setting:"size" help:"reject uploads when free space under --data falls below this"`
 }
@@ -53,7 +53,7 @@ func (*lossFlag) Type() string     { return "loss" }
 func (f *lossFlag) String() string { return f.text }
 
 func (f *lossFlag) Set(text string) (err error) {
-	*f = lossFlag{text: input.Token(text)}
+	*f = lossFlag{text: input.CleanToken(text)}
 	at, parts, named := strings.Cut(f.text, "/")
 	if f.at, err = time.Parse(time.RFC3339, at); err != nil && f.text != "" || f.at.After(time.Now()) {
 		return errors.New("expected a time in the past and what is lost, such as 2026-07-01T12:00:00Z/journal+files")
@@ -63,7 +63,7 @@ func (f *lossFlag) Set(text string) (err error) {
 	}
 
 	for i, typed := range f.parts {
-		if f.parts[i], err = input.OneOf(typed, gate.PartStore, gate.PartFiles, gate.PartJournal); err != nil {
+		if f.parts[i], err = input.ParseChoice(typed, gate.PartStore, gate.PartFiles, gate.PartJournal); err != nil {
 			return err
 		}
 	}

@@ -97,7 +97,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 		return nil
 	}
 	if used, err := gate.HasFolders(ctx, rows); err != nil {
-		return orgrole.RemoteError("--store", err)
+		return orgrole.ClassifyRemoteStoreError("--store", err)
 	} else if used {
 		return nil
 	}
@@ -136,7 +136,7 @@ func (s *storeSettings) openFiles(ctx context.Context, data string, open *stores
 		options.TempDir = data // the system's temporary directory may be in memory
 		blobs, err := bucket.Open(ctx, s.bucket, options)
 		if err != nil {
-			return orgrole.RemoteError("--bucket", err)
+			return orgrole.ClassifyRemoteStoreError("--bucket", err)
 		}
 		open.blobs = blobs
 	default:

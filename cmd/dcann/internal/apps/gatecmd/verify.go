@@ -12,7 +12,7 @@ import (
 
 // verify checks a backup by restoring it into stores that discard everything.
 func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
-	got, err := gate.Restore(ctx, backup, storage.Discard{}, noBlobs{}, gate.RestoreOptions{})
+	got, err := gate.Restore(ctx, backup, storage.NopStore{}, noBlobs{}, gate.RestoreOptions{})
 	if err == nil {
 		_, err = io.Copy(io.Discard, backup)
 	}

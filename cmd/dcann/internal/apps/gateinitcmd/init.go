@@ -66,11 +66,11 @@ overwrites a file.`,
       --upstream https://storage.internal/ --upstream-auth-file credential
   dcann gate init --dir vault`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	dir := orginit.Dir{Session: a}
 	c.Flags().StringVar(&dir.Name, "dir", "", "directory for the settings, the keys and the data")
-	program.EditedFile.Declare(c.Flags(), "dir")
+	program.EditedFile.DeclareFlag(c.Flags(), "dir")
 	cli.RequireFlags(c, "dir")
 	a.Zone.Add(c.Flags())
 
@@ -133,7 +133,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byt
 
 	provider := &registry.Record{Roles: []registry.Role{registry.RoleProvider},
 		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: s.url}}}
-	if s.Provider, err = dir.Register(ctx, provider, s.name, s.url, rotation); err != nil {
+	if s.Provider, err = dir.RegisterOrg(ctx, provider, s.name, s.url, rotation); err != nil {
 		return nil, err
 	}
 	if text, err = orginit.Render(settingsTemplate, s); err != nil {
@@ -196,12 +196,12 @@ func reportSteps(ctx context.Context, dir orginit.Dir, text []byte) error {
 		return err
 	}
 	setting := func(name string) string { return s.Flags.Lookup(name).Value.String() }
-	id, err := input.ID(setting("provider"))
+	id, err := input.ParseID(setting("provider"))
 	if err != nil {
 		return errtag.Usagef("%s: the setting 'provider': %v", file, err)
 	}
 
-	r, err := dir.Record(ctx, id, registry.RoleProvider)
+	r, err := dir.FetchOrgRecord(ctx, id, registry.RoleProvider)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 )
 
 func NewCompareCommand(s *program.Session) *cobra.Command {
-	return cli.Group("compare", "compare your answers with those of your peers",
+	return cli.NewGroupCommand("compare", "compare your answers with those of your peers",
 		`A coalition asks a few questions with fixed answer ranges. Your answer stays in your vault, where
 the coalition can read it until you withdraw it. After each period, the coalition publishes counts
 with added noise. DID is the coalition's identifier.`,
@@ -43,7 +43,7 @@ func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
 		Long:        "Shows each question's name and text, and the lower bounds of its ranges.",
 		Example:     "  dcann compare questions did:dcann:xz:b…",
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}, runCompareQuestions)
 }
 
@@ -57,7 +57,7 @@ func runCompareQuestions(ctx context.Context, opts *argsOptions, p *holder.Passp
 		_ = program.PrintLine(w, "%s asks, for a table each %s: %s", c.Party.Record.Name, q.Every, q.Texts["en"]["title"])
 		rows := [][]string{{"NAME", "QUESTION", "RANGES FROM"}}
 		for _, name := range q.Names() {
-			rows = append(rows, []string{name, q.Texts["en"][name], strings.Trim(fmt.Sprint(q.EdgesOf(name)), "[]")})
+			rows = append(rows, []string{name, q.Texts["en"][name], strings.Trim(fmt.Sprint(q.RangeBoundsOf(name)), "[]")})
 		}
 		program.PrintTable(w, rows)
 	})
@@ -80,8 +80,8 @@ func roundedDown(typed string) (int64, error) {
 
 // typedRanges parses arguments of the form NAME=NUMBER or NAME=FROM..TO. For each name, it returns the indexes of the first and
 // last matching answer range.
-func typedRanges(q *compare.Questions, names, args []string) (compare.Group, error) {
-	all := compare.Group{}
+func typedRanges(q *compare.Questions, names, args []string) (compare.GroupFilter, error) {
+	all := compare.GroupFilter{}
 	for _, arg := range args {
 		name, typed, ok := strings.Cut(arg, "=")
 		name = strings.ToLower(input.Trim(name))
@@ -97,13 +97,13 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 		var span [2]int
 		for i, text := range []string{from, to} {
 			n, err := roundedDown(text)
-			span[i] = q.EdgesOf(name).Range(n)
+			span[i] = q.RangeBoundsOf(name).RangeIndex(n)
 			switch {
 			case err != nil:
 				return nil, errtag.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
 			case span[i] < 0:
 				return nil, errtag.Usagef("%.40q is too low: the lowest answer that this question allows is %d",
-					arg, q.EdgesOf(name)[0])
+					arg, q.RangeBoundsOf(name)[0])
 			case span[i] < span[0]:
 				return nil, errtag.Usagef("%.40q: expected the lower number first", arg)
 			}
@@ -114,7 +114,7 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 }
 
 type compareAnswerOptions struct {
-	Access
+	WalletOptions
 	provider   string
 	invitation string
 	coalition  string
@@ -131,7 +131,7 @@ shows the coalition's request, and prompts you to grant it. The coalition sees y
 passport. Everyone else sees only counts with added noise.`,
 		Example:     "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
 		Args:        cli.MinimumArgs("DID", "NAME=NUMBER"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			opts.numbers = args[1:]
@@ -168,9 +168,9 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	}
 
 	for _, name := range q.Names() {
-		opts.session.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).FormatRanges(answer[name], answer[name]))
+		opts.session.Say("%s: %s", q.Texts["en"][name], q.RangeBoundsOf(name).FormatRanges(answer[name], answer[name]))
 	}
-	g, err := p.Coalitions.SubmitAnswer(ctx, c, answer, registry.ID(program.CleanID(opts.provider)), opts.invitation)
+	g, err := p.Coalitions.SubmitAnswer(ctx, c, answer, registry.ID(program.NormaliseID(opts.provider)), opts.invitation)
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
 		Long:        "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
 		Example:     "  dcann compare withdraw did:dcann:xz:b…",
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}, runCompareWithdraw)
 }
 

@@ -17,9 +17,9 @@ import (
 
 // comparisonView is the result of dcann compare show.
 type comparisonView struct {
-	Period string        `json:"period"`
-	Edges  compare.Edges `json:"edges"`
-	Group  compare.Group `json:"group"`
+	Period string              `json:"period"`
+	Edges  compare.RangeBounds `json:"edges"`
+	Group  compare.GroupFilter `json:"group"`
 	compare.Distribution
 	Answer compare.Answer `json:"answer,omitzero"`
 	Rank   *compare.Rank  `json:"rank,omitzero"`
@@ -36,7 +36,7 @@ TO, and NAME=NUMBER to one range.
 Groups of fewer than 200 get no chart or rank, because the noise would dominate.`,
 		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
 		Args:        cli.MinimumArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}, runCompareShow)
 }
 
@@ -51,7 +51,7 @@ func runCompareShow(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 		return err
 	}
 
-	table, err := c.Table(ctx)
+	table, err := c.FetchTable(ctx)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ your wallet drops the grant without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke "Corner Shop"`,
 		Args:        cli.MinimumArgs("GRANT"),
-		Annotations: map[string]string{cli.Effect: cli.Emergency},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Emergency},
 	}, runGrantRevoke)
 }
 
@@ -91,7 +91,7 @@ func sayRemaining(s *program.Session, held []*holder.Grant) (names []grant.Name)
 }
 
 type grantRenewOptions struct {
-	Access
+	WalletOptions
 	days   lifeFlag
 	grants []string
 }
@@ -106,7 +106,7 @@ redirects the company to the new grant, so it does not have to ask you again. An
 be renewed: start again at the company's site.`,
 		Example:     `  dcann grant renew bciqk3v5xa2m --days 30`,
 		Args:        cli.MinimumArgs("GRANT"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runGrantRenew)
@@ -140,13 +140,13 @@ because it may have missed revocations. Confirm the ones that you still want, an
 If another device has replaced a lost grant, that grant is dropped and its successor applies.`,
 		Example:     `  dcann grant confirm bciqk3v5xa2m`,
 		Args:        cli.MinimumArgs("GRANT"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 	}, runGrantConfirm)
 }
 
 func runGrantConfirm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	return eachGrant(ctx, opts.session, p.Grants.Find, opts.args, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
-		if err := p.Consent.Resume(ctx, g); err != nil {
+		if err := p.Consent.ReinstateGrant(ctx, g); err != nil {
 			return nil, err
 		}
 		return []*holder.Grant{g}, nil

@@ -21,7 +21,7 @@ import (
 func short(g *holder.Grant) string { return string(g.Name[:holder.ShortGrantIDLen]) }
 
 type grantListOptions struct {
-	Access
+	WalletOptions
 	all   bool
 	check bool
 }
@@ -45,7 +45,7 @@ such as epoch-changed after a sale, appear only with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runGrantList)
 		},
@@ -99,7 +99,7 @@ func newGrantShowCommand(s *program.Session) *cobra.Command {
 		Short:       "describe a grant in plain language",
 		Example:     `  dcann grant show bciqk3v5xa2m`,
 		Args:        cli.ExactArgs("GRANT"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}, runGrantShow)
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 func NewLinkCommand(s *program.Session) *cobra.Command {
-	return cli.Group("link", "link your passport to your existing identities",
+	return cli.NewGroupCommand("link", "link your passport to your existing identities",
 		`An identity link is a statement by an attestor, such as your bank or phone company, that your
 passport belongs to its customer. It is valid for up to 90 days, and is stored in your vault, in the
 identity-links strand. A company sees only the claims that it requests and that you approve with
@@ -26,18 +26,18 @@ dcann grant approve. To find attestors, run dcann org list --role attestor.`,
 		newLinkGetCommand(s), newLinkAddCommand(s), newLinkListCommand(s), newLinkRemoveCommand(s))
 }
 
-func addLinkFolderFlags(c *cobra.Command, at *holder.LinksVault) {
+func addLinkFolderFlags(c *cobra.Command, at *holder.IdentityLinkVault) {
 	c.Flags().StringVar((*string)(&at.Provider), "provider", "", "vault provider for your first link (default: your strands' provider)")
 	c.Flags().StringVar(&at.Invitation, "invitation", "", invitationHelp)
 }
 
-func showLink(s *program.Session, l *holder.Link) error {
+func showLink(s *program.Session, l *holder.IdentityLink) error {
 	return s.ReportDone(l, "%s confirms until %s: %s", l.By, l.Expires.Format(time.DateOnly), attest.FormatClaims(l.Attested))
 }
 
 type linkGetOptions struct {
-	Access
-	at       holder.LinksVault
+	WalletOptions
+	at       holder.IdentityLinkVault
 	kind     string
 	wait     time.Duration
 	attestor string
@@ -52,7 +52,7 @@ func newLinkGetCommand(s *program.Session) *cobra.Command {
 The link is then verified and stored in your vault. The attestor learns your passport identifier.`,
 		Example:     `  dcann link get --kind mobile did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("ATTESTOR"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.attestor = args[0]
 			return withPassport(c.Context(), opts, runLinkGet)
@@ -62,7 +62,7 @@ The link is then verified and stored in your vault. The attestor learns your pas
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
 	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long to wait for the login")
-	cli.Choices(c, "kind", cli.LinkKinds...)
+	cli.RestrictFlagValues(c, "kind", cli.LinkKinds...)
 	addLinkFolderFlags(c, &opts.at)
 	return c
 }
@@ -73,7 +73,7 @@ func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) e
 		return err
 	}
 
-	l, err := p.Links.Obtain(ctx, id, grant.LinkKind(opts.kind), opts.at, opts.wait, func(name, url string) {
+	l, err := p.Links.ObtainFromAttestor(ctx, id, grant.LinkKind(opts.kind), opts.at, opts.wait, func(name, url string) {
 		opts.session.Say("to log in at %s, open this address in a browser on this machine:", name)
 		if opts.session.Output == "json" {
 			opts.session.Say("%s", url)
@@ -91,8 +91,8 @@ func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) e
 var attestationText = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w~-]+`)
 
 type linkAddOptions struct {
-	Access
-	at   holder.LinksVault
+	WalletOptions
+	at   holder.IdentityLinkVault
 	file string
 }
 
@@ -105,7 +105,7 @@ func newLinkAddCommand(s *program.Session) *cobra.Command {
 FILE can be - for standard input.`,
 		Example:     `  dcann link add passport.sd-jwt`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return withPassport(c.Context(), opts, runLinkAdd)
@@ -125,7 +125,7 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
-	attestation, err := grant.ParseAttestation(attestationText.FindString(input.Token(string(text))))
+	attestation, err := grant.ParseAttestation(attestationText.FindString(input.CleanToken(string(text))))
 	if err != nil {
 		return errtag.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
 	}
@@ -145,7 +145,7 @@ func newLinkListCommand(s *program.Session) *cobra.Command {
 such as link-expired or attestor-inactive.`,
 		Example:     `  dcann link list`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}, runLinkList)
 }
 
@@ -162,7 +162,7 @@ func runLinkList(ctx context.Context, opts *argsOptions, p *holder.Passport) err
 		p.Links.WarnIfExpiring(l)
 	}
 
-	return render.ShowTable(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.Link) []string {
+	return render.ShowTable(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.IdentityLink) []string {
 		return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
 			attest.FormatClaims(l.Attested)}
 	})
@@ -176,7 +176,7 @@ func newLinkRemoveCommand(s *program.Session) *cobra.Command {
 of that kind. Grants that disclose the link stay active: end them with dcann grant revoke.`,
 		Example:     `  dcann link remove mobile`,
 		Args:        cli.ExactArgs("LINK"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}, runLinkRemove)
 }
 

@@ -21,7 +21,7 @@ import (
 
 // namedOffer looks up the offer ID@DOMAIN or ID@DID at the wallet host, and verifies it.
 func namedOffer(ctx context.Context, s *program.Session, typed string) (offers.ListedOffer, error) {
-	name := strings.ToLower(input.Token(typed))
+	name := strings.ToLower(input.CleanToken(typed))
 	if !strings.Contains(name, "@") {
 		return offers.ListedOffer{}, errtag.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
 	}
@@ -62,7 +62,7 @@ func NewOfferShowCommand(s *program.Session) *cobra.Command {
 you view.`,
 		Example:     "  dcann offer show city-bike@shop.example",
 		Args:        cli.ExactArgs("OFFER"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return runOfferShow(c.Context(), opts)
@@ -93,7 +93,7 @@ func runOfferShow(ctx context.Context, opts *offerShowOptions) error {
 }
 
 type offerAcceptOptions struct {
-	Access
+	WalletOptions
 	strands []string
 	days    lifeFlag
 	since   cli.MonthFlag
@@ -113,7 +113,7 @@ OFFER is ID@DOMAIN, from dcann offer find. If you have already accepted the offe
 prints the link again.`,
 		Example:     "  dcann offer accept city-bike@shop.example",
 		Args:        cli.ExactArgs("OFFER"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return withPassport(c.Context(), opts, runOfferAccept)

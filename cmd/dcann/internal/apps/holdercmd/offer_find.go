@@ -36,7 +36,7 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	if err := s.SetFromEnv(flag); err != nil {
 		return nil, err
 	}
-	u, err := url.Parse(input.Link(flag.Value.String()))
+	u, err := url.Parse(input.CleanURL(flag.Value.String()))
 	isWeb := err == nil && (u.Scheme == "https" || u.Scheme == "http")
 	if !isWeb || u.Host == "" || u.User != nil {
 		return nil, errtag.Usagef("--wallet-url: expected https://host/")
@@ -46,19 +46,19 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.Clock) ([]
 	if err != nil {
 		return nil, err
 	}
-	transport = s.Network().Retrying(stall.Transport{Next: clockReader{localhostTransport{transport}, host}, Limit: s.Timeout})
+	transport = s.Network().WithRetries(stall.Transport{Next: clockReader{localhostTransport{transport}, host}, Limit: s.Timeout})
 	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)+s.Retry) // the list may be long
 	defer cancel()
 	body, err := offers.Get(ctx, transport, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
 	if err != nil {
 		return nil, err
 	}
-	return offers.ParseList(body, skew.Read(s.Now(), host).Server)
+	return offers.ParseList(body, skew.CompareClocks(s.Now(), host).Server)
 }
 
 // checkOffer verifies a listed offer, correcting for the skew between the local clock and the wallet host's.
 func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.Clock) error {
-	clocks := skew.Read(s.Now(), host)
+	clocks := skew.CompareClocks(s.Now(), host)
 	return clocks.AnnotateError(o.Check(clocks.CorrectedTime()), "wallet host")
 }
 
@@ -105,12 +105,12 @@ type foundOffer struct {
 func offerName(o offers.ListedOffer) string { return o.ID + "@" + o.Party.Record.Domain }
 
 func foundOfferOf(r offers.RankedOffer) foundOffer {
-	return foundOffer{offerName(r.ListedOffer), r.Party.Record.Name, r.Company, r.Title, render.OfferConsideration(r.Offer), r.Expires.UTC(),
+	return foundOffer{offerName(r.ListedOffer), r.Party.Record.Name, r.Company, r.Title, render.DescribeOfferReward(r.Offer), r.Expires.UTC(),
 		r.Wishes, r.Tags, r.Words(), r.Text()}
 }
 
 type offerFindOptions struct {
-	Access
+	WalletOptions
 	all   bool
 	limit int
 }
@@ -126,7 +126,7 @@ func NewOfferFindCommand(s *program.Session) *cobra.Command {
 Offers that pay are listed first, by their total over the grant's duration, followed by discounts.`,
 		Example:     "  dcann offer find --wallet-url https://wallet.example/",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runOfferFind)
 		},

@@ -13,7 +13,7 @@ import (
 )
 
 type passportCloseOptions struct {
-	Access
+	WalletOptions
 	out     string
 	abandon bool
 }
@@ -32,7 +32,7 @@ interrupted, rerun it. After 72 hours, you can remove the passport from its regi
 dcann passport erase.`,
 		Example:     `  dcann passport close --out last-copy.zip`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if opts.out == "-" || opts.out == "" {
 				return errtag.Usagef("--out: expected the name of a file")
@@ -44,7 +44,7 @@ dcann passport erase.`,
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "ZIP file for your files, grants and receipts")
-	program.EditedFile.Declare(c.Flags(), "out")
+	program.EditedFile.DeclareFlag(c.Flags(), "out")
 	c.Flags().BoolVar(&opts.abandon, "abandon", false, "close even if files are damaged or vaults are unreachable; you lose that data")
 	cli.RequireFlags(c, "out")
 	return c
@@ -52,8 +52,8 @@ dcann passport erase.`,
 
 func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *holder.Device) error {
 	closed := struct {
-		ID   registry.ID         `json:"id"`
-		Copy *holder.CopySummary `json:"copy,omitzero"` // nil unless this run wrote an export
+		ID   registry.ID           `json:"id"`
+		Copy *holder.ExportSummary `json:"copy,omitzero"` // nil unless this run wrote an export
 	}{ID: dev.Owner.Passport}
 	p, err := dev.Open(ctx)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 type strandMoveOptions struct {
-	Access
+	WalletOptions
 	to           string
 	move         holder.MoveOptions
 	cancel, list bool
@@ -55,7 +55,7 @@ old grants.`,
 			}
 			return cli.MinimumArgs("STRAND")(c, args)
 		},
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.strands = args
 			run, err := opts.choose(c)

@@ -9,9 +9,9 @@ import (
 )
 
 // "dcann compare answer" accepts a number in English or continental notation, or a range A..B.
-func TestCompareAnswerParsesTypedInput(t *testing.T) {
+func TestTypedAnswerIsParsedAsNumberOrRange(t *testing.T) {
 	// Bucket 0 begins at -10, bucket 1 at 0, bucket 2 at 851, and bucket 3 at 2000.
-	q := &compare.Questions{Edges: compare.Edges{-10, 0, 851, 2000}}
+	q := &compare.Questions{Edges: compare.RangeBounds{-10, 0, 851, 2000}}
 
 	// Each input maps to its first and last bucket, or to a substring of the expected error.
 	for typed, want := range map[string]string{

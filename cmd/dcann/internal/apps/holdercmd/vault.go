@@ -22,7 +22,7 @@ import (
 )
 
 func NewVaultCommand(s *program.Session) *cobra.Command {
-	return cli.Group("vault", "store and manage your files at a provider",
+	return cli.NewGroupCommand("vault", "store and manage your files at a provider",
 		`A vault stores each of your strands as a folder of files. Files are addressed as STRAND/NAME, such
 as purchases/2026/march.json. The provider can read your files. Start with dcann wallet init.`,
 		newVaultAddCommand(s), newVaultJoinCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s),
@@ -32,7 +32,7 @@ as purchases/2026/march.json. The provider can read your files. Start with dcann
 const invitationHelp = "invitation code, if the provider requires one"
 
 type vaultAddOptions struct {
-	Access
+	WalletOptions
 	flags      strands.Flags
 	invitation string
 	strand     string
@@ -49,7 +49,7 @@ is interrupted, rerun it.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
   dcann vault add health --class Health`,
 		Args:        cli.ExactArgs("STRAND"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.strand = args[0]
 			return withPassport(c.Context(), opts, runVaultAdd)
@@ -59,7 +59,7 @@ is interrupted, rerun it.`,
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: your other strands' provider)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
-	opts.flags.AddDescription(c)
+	opts.flags.AddMetadataFlags(c)
 	cli.RequireFlags(c, "class")
 	return c
 }
@@ -67,7 +67,7 @@ is interrupted, rerun it.`,
 func runVaultAdd(ctx context.Context, opts *vaultAddOptions, p *holder.Passport) error {
 	want := registry.Strand{ID: opts.strand, Provider: registry.ID(opts.flags.Provider),
 		Visibility: registry.Visibility(opts.flags.Visibility),
-		Class:      cli.ExpandTerms(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
+		Class:      cli.ExpandVocabularyTerms(dpv.PersonalDataPrefix, opts.flags.Class), Tags: opts.flags.Tags}
 	added, err := p.Vaults.Add(ctx, want, opts.invitation)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ strand of your passport, and the command lists what is in them. No company gets 
 names its provider, and works for only one passport. If the command is interrupted, rerun it.`,
 		Example:     "  dcann vault join k3v…@did:dcann:fr:b…",
 		Args:        cli.ExactArgs("CODE"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 	}, runVaultJoin)
 }
 
@@ -121,7 +121,7 @@ func splitVaultPath(arg string) (strand, name string) {
 }
 
 type vaultLsOptions struct {
-	Access
+	WalletOptions
 	deleted bool
 	path    string
 }
@@ -139,7 +139,7 @@ strand or a folder, lists its files with their size and modification time.
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,
 		Args:        cli.OptionalArg("STRAND"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = strings.Join(args, "")
 			return withPassport(c.Context(), opts, runVaultLs)
@@ -168,7 +168,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
-	if err := p.Vaults.WarnOfLosses(ctx, s); err != nil {
+	if err := p.Vaults.WarnOfLostFiles(ctx, s); err != nil {
 		return err
 	}
 	items, err := s.List(ctx, path, folder)
@@ -176,7 +176,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 		return err
 	}
 
-	moves, _ := p.Moves.RecordedUnfinished(ctx, strand)
+	moves, _ := p.Moves.ListRecordedUnfinished(ctx, strand)
 	warnOfMoves(opts.session, moves)
 	return showItems(opts.session, items)
 }
@@ -222,7 +222,7 @@ command also prompts for a single file.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
 		Args:        cli.ExactArgs("STRAND[/NAME]"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}, runVaultRm)
 }
 
@@ -242,7 +242,7 @@ func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) erro
 }
 
 type vaultUndeleteOptions struct {
-	Access
+	WalletOptions
 	version string
 	at      string
 	path    string
@@ -264,7 +264,7 @@ strand has moved since then, a file without such a version gets its oldest one.`
   dcann vault undelete purchases
   dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
 		Args:        cli.ExactArgs("STRAND[/NAME]"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
 			return withPassport(c.Context(), opts, runVaultUndelete)

@@ -36,9 +36,9 @@ your vault recorded that you deleted or overwrote that file. Other old data is k
     NAME.TIME.zip, and the command fails.`,
 		Example:     `  dcann vault export copy.zip`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}, runVaultExport)
-	cli.WritesLastArgument(c, program.EditedFile)
+	cli.MarkLastArgAsOutput(c, program.EditedFile)
 	return c
 }
 
@@ -58,7 +58,7 @@ func runVaultExport(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 }
 
 // showProgress displays an export's progress for each strand.
-func showProgress(s *program.Session, of *holder.Exports) {
+func showProgress(s *program.Session, of *holder.Exporter) {
 	var line *program.Progress
 	of.Progress = func(strand string, copied, total int64) {
 		if line == nil {
@@ -72,13 +72,13 @@ func showProgress(s *program.Session, of *holder.Exports) {
 	}
 }
 
-func contentInWords(c *holder.CopySummary) string {
+func contentInWords(c *holder.ExportSummary) string {
 	return fmt.Sprintf("%s has %s of %s, and %s", c.File, text.Plural(c.Files, "file", "files"),
 		text.Plural(c.Strands, "strand", "strands"), text.Plural(c.Grants, "grant", "grants"))
 }
 
 // copyInWords describes the age and location of the holder's last export.
-func copyInWords(c *holder.CopySummary) string {
+func copyInWords(c *holder.ExportSummary) string {
 	if c == nil {
 		return "none from this device: dcann vault export makes one"
 	}

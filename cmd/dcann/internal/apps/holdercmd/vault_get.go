@@ -28,7 +28,7 @@ import (
 )
 
 type vaultGetOptions struct {
-	Access
+	WalletOptions
 	out     string
 	path    string
 	replace bool
@@ -55,7 +55,7 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
   dcann vault get purchases/scans/march.pdf --out march.pdf
   dcann vault get purchases/scans/ --out Scans`,
 		Args:        cli.ExactArgs("STRAND/NAME"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
 			return withPassport(c.Context(), opts, runVaultGet)
@@ -63,7 +63,7 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write to")
-	program.DownloadFile.Declare(c.Flags(), "out")
+	program.DownloadFile.DeclareFlag(c.Flags(), "out")
 	c.Flags().BoolVar(&opts.replace, "replace", false, "overwrite local files that differ, except keys and recovery sheets")
 	return c
 }
@@ -84,7 +84,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		return err
 	}
 	if folder {
-		if err := p.Vaults.WarnOfLosses(ctx, s); err != nil {
+		if err := p.Vaults.WarnOfLostFiles(ctx, s); err != nil {
 			return err
 		}
 		d := &downloads{batch: batch{session: opts.session}, vault: s, vaultFolder: place, replace: opts.replace}

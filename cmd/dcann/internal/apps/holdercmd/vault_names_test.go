@@ -16,7 +16,7 @@ type caseless struct{ files fs.FS }
 
 func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strings.ToLower(name)) }
 
-func TestDownloadReplacesOnlyExactFileNameMatch(t *testing.T) {
+func TestDownloadReplacesFileOnlyIfNameIsIdentical(t *testing.T) {
 	disk := caseless{fstest.MapFS{"scans/a.pdf": {}, "cafe\u0301": {}, "the\u0301": {}, "e\u0301te\u0301": {}}}
 	want := map[string]outfile.IfExists{
 		"scans/a.pdf": outfile.Replace,

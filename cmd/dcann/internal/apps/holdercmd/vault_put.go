@@ -25,7 +25,7 @@ import (
 )
 
 type vaultPutOptions struct {
-	Access
+	WalletOptions
 	to      string
 	files   []string
 	replace bool
@@ -57,7 +57,7 @@ requests, the command waits up to the same limit, which --retry can extend.`,
   dcann vault put purchases Receipts
   echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
 		Args:        cli.MinimumArgs("STRAND[/NAME]", "FILE"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.to = args[0]
 			opts.files = hostfs.ExpandWildcards(args[1:])

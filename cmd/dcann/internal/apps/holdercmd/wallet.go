@@ -16,7 +16,7 @@ import (
 )
 
 func NewWalletCommand(s *program.Session) *cobra.Command {
-	return cli.Group("wallet", "create, recover, export or serve a wallet",
+	return cli.NewGroupCommand("wallet", "create, recover, export or serve a wallet",
 		`Your wallet directory (--wallet) holds one passport and this device's keys. Commands for that
 passport do not need its identifier, --key or --registry.`,
 		newWalletInitCommand(s), newWalletShowCommand(s), newWalletRecoverCommand(s),
@@ -24,12 +24,12 @@ passport do not need its identifier, --key or --registry.`,
 }
 
 type walletInitOptions struct {
-	Access
+	WalletOptions
 	file string
 }
 
 func newWalletInitCommand(s *program.Session) *cobra.Command {
-	opts := &walletInitOptions{Access: Access{session: s, prompt: signing.NewPrompt(s)}}
+	opts := &walletInitOptions{WalletOptions: WalletOptions{session: s, prompt: signing.NewPrompt(s)}}
 	c := &cobra.Command{
 		Use:   "init [--sheet FILE]",
 		Short: "create keys, a passport and its recovery sheet",
@@ -42,14 +42,14 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 		Example: `  dcann wallet init --registry https://registry.example
   id=$(dcann wallet init --sheet sheet.txt)`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runWalletInit(c.Context(), opts)
 		},
 	}
 	c.Flags().StringVar(&opts.file, "sheet", "", "write the sheet to this new `file`, and print only the identifier")
-	program.NewOrStdout.Declare(c.Flags(), "sheet")
-	cli.WritesPlainSecrets(c, cli.EncryptKeysAdvice)
+	program.NewOrStdout.DeclareFlag(c.Flags(), "sheet")
+	cli.MarkWritesUnencryptedSecrets(c, cli.EncryptKeysAdvice)
 	s.Zone.Add(c.Flags())
 	return c
 }
@@ -86,5 +86,5 @@ func showSheet(session *program.Session, s sheet.Sheet, file string) error {
 	}
 	session.Say("your passport was created. Print its recovery sheet, %s, and then delete that file: "+
 		"whoever has it can take over the passport", file)
-	return session.ShowName(v, "passport", string(v.ID))
+	return session.ShowIdentifier(v, "passport", string(v.ID))
 }

@@ -40,8 +40,8 @@ func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 }
 
 // openNewSheet prepares the --new-sheet file. If the file exists, it loads the sheet from it: the file is never overwritten.
-func openNewSheet(s *program.Session, file string) (*holder.NewSheet, error) {
-	next := &holder.NewSheet{File: file}
+func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet, error) {
+	next := &holder.PendingRecoverySheet{File: file}
 	next.Save = func(paper sheet.Sheet) error {
 		text, err := paper.Text("dcann wallet recover",
 			fmt.Sprintf("Created on %s, to replace an earlier sheet. Keep that one too.", s.Now().Format(time.DateOnly)),
@@ -73,8 +73,8 @@ func openNewSheet(s *program.Session, file string) (*holder.NewSheet, error) {
 }
 
 // warnIfUnconfirmed tells the holder, after a failure, not to rely on the new sheet. next may be nil.
-func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.NewSheet, err error) {
-	if err == nil || next == nil || !next.Unconfirmed() {
+func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.PendingRecoverySheet, err error) {
+	if err == nil || next == nil || !next.IsUnconfirmed() {
 		return
 	}
 
@@ -106,5 +106,5 @@ func replaceLostSheet(ctx context.Context, opts *walletRecoverOptions, dev *hold
 		ID       registry.ID              `json:"id"`
 		NewSheet *holder.SheetReplacement `json:"newSheet"`
 	}{dev.Owner.Passport, done}
-	return opts.session.ShowName(result, "passport", string(result.ID))
+	return opts.session.ShowIdentifier(result, "passport", string(result.ID))
 }

@@ -24,7 +24,7 @@ import (
 )
 
 type walletRecoverOptions struct {
-	Access
+	WalletOptions
 	claim   holder.RecoverOptions
 	undo    string
 	keyFile string
@@ -71,7 +71,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
   dcann wallet recover --new-sheet new.txt sheet.txt           somebody has seen the sheet
   dcann wallet recover --new-sheet new.txt --lost-sheet        the sheet is lost`,
 		Args:        cli.OptionalArg("SHEET"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.arg = strings.Join(args, "")
 			if err := opts.checkSheetFlags(c.Flags().Changed("new-sheet")); err != nil {
@@ -83,9 +83,9 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 	f := c.Flags()
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo, or none (default: prompt)")
 	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the keys of your other devices, because none was lost or stolen")
-	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+", instead of a sheet")
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelp+", instead of a sheet")
 	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
-	program.ResumableFile.Declare(f, "new-sheet")
+	program.ResumableFile.DeclareFlag(f, "new-sheet")
 	f.BoolVar(&opts.lostSheet, "lost-sheet", false, "with --new-sheet: sign with this device, because the old sheet is lost")
 	f.BoolVar(&opts.abandon, "abandon", false, "with --new-sheet: give up a newer sheet that a restore of the registry has lost")
 	opts.AddFlags(s, c)
@@ -264,5 +264,5 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		}
 	}
 
-	return s.ShowName(done, "passport", string(done.ID))
+	return s.ShowIdentifier(done, "passport", string(done.ID))
 }

@@ -68,13 +68,13 @@ func (d Dir) Country(ctx context.Context, id registry.ID) (registry.Country, err
 	if id != "" {
 		return id.Country(), nil
 	}
-	at, err := d.Session.Network().Describe(ctx)
+	at, err := d.Session.Network().FetchRegistryInfo(ctx)
 	return at.Country, err
 }
 
-// Register registers r as an organisation with the given name, the domain of serverURL and the signing key in SigningKeyFile. Repeating
+// RegisterOrg registers r as an organisation with the given name, the domain of serverURL and the signing key in SigningKeyFile. Repeating
 // the call returns the same identifier.
-func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, rotationKey string) (registry.ID, error) {
+func (d Dir) RegisterOrg(ctx context.Context, r *registry.Record, name, serverURL, rotationKey string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
 	if err != nil {
 		return "", err
@@ -94,12 +94,12 @@ func (d Dir) Register(ctx context.Context, r *registry.Record, name, serverURL, 
 	}
 
 	prompt := signing.NewPrompt(d.Session)
-	result, err := signing.Create(ctx, &prompt, r, []string{rotationKey}, "", "", nil)
+	result, err := signing.CreateRecord(ctx, &prompt, r, []string{rotationKey}, "", "", nil)
 	return result.ID, err
 }
 
-// Record returns the current record of the organisation id. It fails if the organisation lacks role.
-func (d Dir) Record(ctx context.Context, id registry.ID, role registry.Role) (wire.Record, error) {
+// FetchOrgRecord returns the current record of the organisation id. It fails if the organisation lacks role.
+func (d Dir) FetchOrgRecord(ctx context.Context, id registry.ID, role registry.Role) (wire.Record, error) {
 	c, err := d.Session.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return wire.Record{}, err
@@ -145,7 +145,7 @@ func (d Dir) TrustSettings(files map[string][]byte) (_ map[string]any, err error
 	if errors.Is(err, program.ErrNoZone) {
 		settings["trust"] = "trust.txt"
 		settings["registry"] = a.Registry
-		files["trust.txt"], _, err = cli.TrustText(a)
+		files["trust.txt"], _, err = cli.ReadTrustFile(a)
 		return settings, err
 	}
 

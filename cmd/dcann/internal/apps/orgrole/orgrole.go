@@ -18,10 +18,10 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Role is like settings.Role, for a server that an organisation runs. New and NewKeyVerified convert it to a settings.Role.
+// Role is like settings.Role, for a server that an organisation runs. New and NewRequiringVerifiedKey convert it to a settings.Role.
 type Role interface {
 	settings.Reader
-	Open(context.Context, *Env) (*orgserver.Parts, error)
+	Open(context.Context, *Env) (*orgserver.AppHooks, error)
 }
 
 // Env is the argument of Role.Open: the server's settings and the orgserver.Server that hosts it.
@@ -33,11 +33,11 @@ type Env struct {
 // New returns a settings.Role that opens the given role immediately.
 func New(own Role) settings.Role { return &role{Role: own} }
 
-// NewKeyVerified returns a settings.Role that opens the given role only once the organisation's verified record lists the
+// NewRequiringVerifiedKey returns a settings.Role that opens the given role only once the organisation's verified record lists the
 // server's signing key. Errors from own.Load become usage errors.
-func NewKeyVerified(own Role) settings.Role { return &role{Role: own, proved: true} }
+func NewRequiringVerifiedKey(own Role) settings.Role { return &role{Role: own, proved: true} }
 
-// Unwrap returns the Role that was passed to New or NewKeyVerified.
+// Unwrap returns the Role that was passed to New or NewRequiringVerifiedKey.
 func Unwrap(r settings.Reader) Role { return r.(*role).Role }
 
 type role struct {
@@ -69,7 +69,7 @@ func (r *role) Load(s *settings.Settings) error {
 }
 
 func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, error) {
-	open := func(ctx context.Context, s *orgserver.Server) (*orgserver.Parts, error) {
+	open := func(ctx context.Context, s *orgserver.Server) (*orgserver.AppHooks, error) {
 		parts, err := r.Role.Open(ctx, &Env{env.Settings, s})
 		if err == nil && !env.Organisation().Country().UserAssigned() {
 			env.Marker.Write(env.Log)
@@ -84,8 +84,8 @@ func (r *role) Open(ctx context.Context, env *settings.Env) (*server.Parts, erro
 	trusted := &org.Registries
 	s := &orgserver.Server{HTTP: env.HTTP, Signer: org.Signer,
 		RoleName: org.Setting, Contact: org.Contact, AdminSocket: env.SocketPath(), MonitorAddress: org.Monitor,
-		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback},
-		Registries: &orgserver.Registries{File: trusted.File, Zone: trusted.Zone, ZoneRefresh: trusted.ZoneRefresh,
+		Clients: &limit.ClientIdentifier{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback},
+		Registries: &orgserver.TrustedRegistries{File: trusted.File, Zone: trusted.Zone, ZoneRefresh: trusted.ZoneRefresh,
 			Options: resolver.Options{Refresh: trusted.Refresh, Transport: trusted.Transport}}}
 	return s.Open(ctx, open)
 }
@@ -103,14 +103,14 @@ func OpenRows(ctx context.Context, store, path string) (storage.Rows, error) {
 
 	rows, err := postgres.Open(ctx, store)
 	if err != nil {
-		return nil, RemoteError("--store", err)
+		return nil, ClassifyRemoteStoreError("--store", err)
 	}
 	return rows, nil
 }
 
-// RemoteError classifies a failure to open a store on another server. A malformed setting is a usage error. Anything else is
+// ClassifyRemoteStoreError classifies a failure to open a store on another server. A malformed setting is a usage error. Anything else is
 // Unavailable, so that a service manager retries: the other server may still be starting.
-func RemoteError(flag string, err error) error {
+func ClassifyRemoteStoreError(flag string, err error) error {
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
 		return errtag.Usagef("%s: %v", flag, err)
 	}

@@ -101,7 +101,7 @@ func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 	}
 
 	for identity, backup := range map[string]io.Reader{first.String(): &binary, second.String(): &armored} {
-		in := Identities{savedOnWindows(identity)}.Input(&program.Session{Stdin: backup}, settings.BackupSettings{})
+		in := IdentityFiles{savedOnWindows(identity)}.Input(&program.Session{Stdin: backup}, settings.BackupSettings{})
 		r, err := in.Open(t.Context(), "-")
 		if err != nil {
 			t.Fatal(err)
@@ -113,7 +113,7 @@ func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 	}
 }
 
-func TestEmptyRehearseFlagStillSelectsTestRestore(t *testing.T) {
+func TestRehearseFlagTakesEffectEvenIfEmpty(t *testing.T) {
 	var restore Restore
 	c := new(cobra.Command)
 	restore.AddTo(c)

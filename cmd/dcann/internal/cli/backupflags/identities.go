@@ -16,17 +16,17 @@ import (
 // maxKeyFile is the maximum size in bytes of an age recipients or identity file.
 const maxKeyFile = 1 << 20
 
-// Identities holds the paths given with --identity.
-type Identities []string
+// IdentityFiles holds the paths given with --identity.
+type IdentityFiles []string
 
 // AddTo registers --identity on c.
-func (files *Identities) AddTo(c *cobra.Command) {
+func (files *IdentityFiles) AddTo(c *cobra.Command) {
 	c.Flags().StringArrayVar((*[]string)(files), "identity", nil,
 		"age identity `file` to decrypt the backup, or - for standard input; can be repeated")
 }
 
 // Input returns a backups.Input that decrypts backups with these identity files.
-func (files Identities) Input(s *program.Session, where settings.BackupSettings) *backups.Input {
+func (files IdentityFiles) Input(s *program.Session, where settings.BackupSettings) *backups.Input {
 	read := func(path string) ([]age.Identity, error) {
 		if settings.IsAgeSecret(path) {
 			return nil, errtag.Usagef("--identity is a secret key: expected the name of a file that has the key")
@@ -53,7 +53,7 @@ func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 		return nil, err
 	}
 
-	text, err := input.Text(saved, "the file")
+	text, err := input.DecodeText(saved, "the file")
 	if backups.IsAgeEncrypted(saved) || backups.IsAgeEncrypted(text) {
 		text, err = s.Keyring().Decrypt(path, saved)
 	}

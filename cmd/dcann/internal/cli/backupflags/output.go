@@ -24,8 +24,8 @@ import (
 
 // Env returns the backups.Env for a backup or restore command: its clock, messages, bucket options and timeouts.
 func Env(s *program.Session, where settings.BackupSettings) backups.Env {
-	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: where.ServerOptions()}
-	if s.RetryIsGiven() {
+	env := backups.Env{Now: s.Now, Say: s.Say, Bucket: where.S3Options()}
+	if s.IsRetryFlagSet() {
 		env.Retry = &s.Retry
 	}
 	if s.OnCommandLine("timeout") {
@@ -64,16 +64,16 @@ from the newest backup.`
 // AddTo registers the flags and their help on c. The command must call Configure before it uses o.
 func (o *Output) AddTo(c *cobra.Command) {
 	c.Long += outputHelp
-	o.MinFree = backups.DefaultMinFree
+	o.MinFree = backups.DefaultMinFreeBytes
 
 	f := c.Flags()
 	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
-	program.BackupFile.Declare(f, "to")
-	cli.WritesPlainSecrets(c, "give --recipient, or set backup-recipients")
+	program.BackupFile.DeclareFlag(f, "to")
+	cli.MarkWritesUnencryptedSecrets(c, "give --recipient, or set backup-recipients")
 	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
 	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
 	f.IntVar(&o.Keep, "keep", 0, "number of good backups to keep; 0 keeps all")
-	f.Var(settings.Size[uint64]{Bytes: &o.MinFree}, "min-free", "fail rather than leave less than this much free space in the directory")
+	f.Var(settings.ByteSizeFlag[uint64]{Bytes: &o.MinFree}, "min-free", "fail rather than leave less than this much free space in the directory")
 	f.DurationVar(&o.Every, "every", 0, "keep running, and back up at this `interval`, such as 24h")
 	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt to this age public `key` (age1…), or none; can be repeated")
 	f.StringArrayVar(&o.recipientsFiles, "recipients-file", nil, "encrypt to the age public keys in this `file`; can be repeated")
@@ -84,7 +84,7 @@ func (o *Output) Configure(s *program.Session, where settings.BackupSettings) er
 	o.Env = Env(s, where)
 	o.Stdout = s.Stdout
 	o.Recipients = func() ([]age.Recipient, error) { return o.readRecipients(where) }
-	o.AllowUnencrypted = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.IsNoRecipient)
+	o.AllowUnencrypted = slices.ContainsFunc(slices.Concat(where.Recipients, o.recipients), settings.DisablesEncryption)
 
 	c := s.Command
 	if !c.Flags().Changed("to") && !c.Flags().Changed("dir") {

@@ -26,7 +26,7 @@ type Restore struct {
 	AllowSingleBackupPlan bool // allow --plan when SOURCE is a single backup
 
 	session    *program.Session
-	identities Identities
+	identities IdentityFiles
 }
 
 const restoreHelp = `
@@ -59,14 +59,14 @@ func (r *Restore) AddTo(c *cobra.Command) {
 	f.String("until", "", "restore only data up to this `time`, such as 2026-07-01T14:30:00Z")
 	f.BoolVar(&r.PlanOnly, "plan", false, "only print the names of the files that would be restored")
 	f.StringVar(&r.TestRestore.Dir, "rehearse", "", "run a test restore in this scratch `directory`, which must be new or empty")
-	program.EditedFile.Declare(f, "rehearse")
+	program.EditedFile.DeclareFlag(f, "rehearse")
 	f.BoolVar(&r.TestRestore.Unattended, "unattended", false,
 		"with --rehearse: delete the copy, and fail if the recovery point is too old")
 	f.DurationVar(&r.TestRestore.MaxAge, "max-age", 0,
 		"with --unattended: maximum age of the recovery point (default 1h; 30h for a gate's or a connector's full backup)")
 	f.StringVar(&r.TestRestore.MetricsFile, "metrics-file", "",
 		"with --unattended: write the result to this `file`, for Prometheus's node exporter")
-	program.MetricsFile.Declare(f, "metrics-file")
+	program.MetricsFile.DeclareFlag(f, "metrics-file")
 }
 
 // Begin binds r to a session, and rejects conflicting flags.
@@ -91,13 +91,13 @@ func (r *Restore) Begin(s *program.Session) error {
 	return nil
 }
 
-// Locate determines the backup source from args, or else from the backup-dir setting. An empty argument is an error, so that an
+// LocateBackup determines the backup source from args, or else from the backup-dir setting. An empty argument is an error, so that an
 // unset shell variable restores nothing.
-func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
+func (r *Restore) LocateBackup(where settings.BackupSettings, args []string) error {
 	r.Input = r.identities.Input(r.session, where)
 	r.Env = r.WithDefaultRetry(backups.LongRetry)
 	r.BackupDir = where.Dir
-	r.Timeline = strings.ToLower(input.Token(r.Timeline))
+	r.Timeline = strings.ToLower(input.CleanToken(r.Timeline))
 
 	switch {
 	case len(args) == 0 && where.Dir == "":
@@ -106,7 +106,7 @@ func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
 		r.Destination = where.Dir
 	case args[0] == "":
 		return errtag.Usagef("SOURCE is empty: expected a directory, a bucket or a backup")
-	case backups.IsDestination(args[0]):
+	case backups.IsDirOrBucket(args[0]):
 		r.Destination = args[0]
 	case r.PlanOnly && !r.AllowSingleBackupPlan:
 		return errtag.Usagef("--plan chooses among files, but SOURCE is no directory or bucket: dcann backup show describes one backup")
@@ -115,7 +115,7 @@ func (r *Restore) Locate(where settings.BackupSettings, args []string) error {
 	}
 
 	var err error
-	r.Until, err = TimeFlag(r.session.Command, "until")
+	r.Until, err = ParseTimeFlag(r.session.Command, "until")
 	return err
 }
 
@@ -127,15 +127,15 @@ func (r *Restore) Finish(ctx context.Context, server string, outcome error) erro
 	return r.TestRestore.WriteMetrics(ctx, server, r.SuggestOlderBackup(outcome))
 }
 
-// TimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because a
+// ParseTimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because a
 // wrong guess could lose hours of data.
-func TimeFlag(c program.Command, name string) (time.Time, error) {
+func ParseTimeFlag(c program.Command, name string) (time.Time, error) {
 	flag := c.Flags().Lookup(name)
 	if !flag.Changed {
 		return time.Time{}, nil
 	}
 
-	text := strings.ToUpper(input.Token(flag.Value.String()))
+	text := strings.ToUpper(input.CleanToken(flag.Value.String()))
 	text = strings.NewReplacer("UTC", "Z", "T", "").Replace(text)
 	for _, clock := range []string{"15:04:05Z07:00", "15:04:05Z0700", "15:04Z07:00", "15:04Z0700"} {
 		if t, err := time.Parse(time.DateOnly+clock, text); err == nil && !t.IsZero() {

@@ -23,7 +23,7 @@ func GlobalFlags(c *cobra.Command) *pflag.FlagSet {
 	line, _, _ = strings.Cut(line, "\n")
 	read := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
 	c.InheritedFlags().VisitAll(func(f *pflag.Flag) {
-		refused := f.Name == "passphrase-file" && c.Annotations[cli.PlainSecrets] != ""
+		refused := f.Name == "passphrase-file" && c.Annotations[cli.UnencryptedSecretsAnnotation] != ""
 		if slices.Contains(strings.Fields(line), f.Name) && !refused {
 			read.AddFlag(f)
 		}

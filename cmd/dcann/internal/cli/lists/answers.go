@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Answer is the result for one item. With -o json, it is printed like a wire.ResolveLine, with the line number added.
-type Answer struct {
+// ItemResult is the result for one item. With -o json, it is printed like a wire.ResolveLine, with the line number added.
+type ItemResult struct {
 	Line    int           `json:"line"`
 	ID      string        `json:"id"`
 	Status  int           `json:"status"`
@@ -25,14 +25,14 @@ type Answer struct {
 	Shown *wire.Record `json:"-"` // nil if there is no record
 }
 
-// FailedAnswer returns the Answer for the identifier text, whose lookup failed with err.
-func FailedAnswer(text string, err error) Answer {
+// FailedResult returns the Answer for the identifier text, whose lookup failed with err.
+func FailedResult(text string, err error) ItemResult {
 	p := wire.ProblemOf(err)
-	return Answer{ID: text, Status: p.Status, Problem: &p}
+	return ItemResult{ID: text, Status: p.Status, Problem: &p}
 }
 
 // Failure returns the reason why the item has no result, or nil if it has one.
-func (a Answer) Failure() *registry.Error {
+func (a ItemResult) Failure() *registry.Error {
 	switch {
 	case a.Shown != nil, a.Op != "":
 		return nil
@@ -43,13 +43,13 @@ func (a Answer) Failure() *registry.Error {
 }
 
 // Resolver calls report with the result of each item, in order. Every item must have a valid identifier.
-type Resolver func(ctx context.Context, items []Item, report func(Answer) error) error
+type Resolver func(ctx context.Context, items []Item, report func(ItemResult) error) error
 
 // ResolveAll is like calling resolve, but also accepts items with an invalid identifier, which it reports as failed without
 // resolving them.
-func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report func(Item, Answer) error) error {
+func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report func(Item, ItemResult) error) error {
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
-	next := func(found Answer) error {
+	next := func(found ItemResult) error {
 		it := items[0]
 		found.Line = it.Line
 		items = items[1:]
@@ -57,7 +57,7 @@ func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report fun
 	}
 	refuse := func() (err error) {
 		for err == nil && len(items) > 0 && items[0].Err != nil {
-			err = next(FailedAnswer(items[0].Text, items[0].Err))
+			err = next(FailedResult(items[0].Text, items[0].Err))
 		}
 		return err
 	}
@@ -65,7 +65,7 @@ func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report fun
 	if err := refuse(); err != nil {
 		return err
 	}
-	return resolve(ctx, valid, func(found Answer) error {
+	return resolve(ctx, valid, func(found ItemResult) error {
 		if err := next(found); err != nil {
 			return err
 		}
@@ -75,14 +75,14 @@ func (resolve Resolver) ResolveAll(ctx context.Context, items []Item, report fun
 
 // MapInOrder calls the function one for each item, with at most atOnce calls running concurrently. It reports the results in
 // input order, and stops at the first error.
-func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (Answer, error),
-	report func(Answer) error) error {
+func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.Context, Item) (ItemResult, error),
+	report func(ItemResult) error) error {
 	var work sync.WaitGroup
 	defer work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	answers := make([]Answer, len(items))
+	answers := make([]ItemResult, len(items))
 	errs := make([]error, len(items))
 	done := make([]chan struct{}, len(items))
 	begun := 0
@@ -103,7 +103,7 @@ func MapInOrder(ctx context.Context, items []Item, atOnce int, one func(context.
 		if err := report(answers[i]); err != nil {
 			return err
 		}
-		answers[i] = Answer{}
+		answers[i] = ItemResult{}
 	}
 	return nil
 }

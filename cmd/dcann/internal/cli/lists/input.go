@@ -31,30 +31,30 @@ type Flags struct {
 	column, Out string
 }
 
-// AddColumn adds --column.
-func (l *Flags) AddColumn(f *pflag.FlagSet) {
+// AddColumnFlag adds --column.
+func (l *Flags) AddColumnFlag(f *pflag.FlagSet) {
 	f.StringVar(&l.column, "column", "", "`name`, number or letter of the identifier column (default: detected)")
 }
 
 // Add adds --column and --out.
 func (l *Flags) Add(f *pflag.FlagSet) {
-	l.AddColumn(f)
+	l.AddColumnFlag(f)
 	f.StringVar(&l.Out, "out", "", "output `file` for a list's results; rerun within 6 hours to resume an interrupted run")
-	program.ResultsFile.Declare(f, "out")
+	program.ResultsFile.DeclareFlag(f, "out")
 }
 
-// CheckColumn rejects --column and --strand-column if no argument is a list.
-func (l *Flags) CheckColumn(s *program.Session, args []string) error {
-	if slices.ContainsFunc(args, IsList) {
+// CheckColumnFlags rejects --column and --strand-column if no argument is a list.
+func (l *Flags) CheckColumnFlags(s *program.Session, args []string) error {
+	if slices.ContainsFunc(args, IsListArg) {
 		return nil
 	}
 	return s.RejectFlags("without a list file", "column", "strand-column")
 }
 
-// IsList reports whether arg names a list rather than an identifier. A missing file is still a list if it has a text or
+// IsListArg reports whether arg names a list rather than an identifier. A missing file is still a list if it has a text or
 // spreadsheet extension.
-func IsList(arg string) bool {
-	if strings.HasPrefix(strings.ToLower(input.Token(arg)), "did:") {
+func IsListArg(arg string) bool {
+	if strings.HasPrefix(strings.ToLower(input.CleanToken(arg)), "did:") {
 		return false
 	}
 	_, err := os.Stat(arg)
@@ -79,7 +79,7 @@ func newItem(row table.Row, column int) Item {
 	if text == "" {
 		return Item{Row: row, column: column, Err: registry.Errorf(registry.Invalid, "there is no identifier: the cell is empty")}
 	}
-	id, err := input.ID(row.Cell(column))
+	id, err := input.ParseID(row.Cell(column))
 	if err == nil {
 		text = string(id)
 	}
@@ -107,12 +107,12 @@ type Reader struct {
 func Open(s *program.Session, args []string, flags Flags) (*Reader, error) {
 	l := &Reader{session: s, column: flags.column, Args: args, ended: true}
 	for _, arg := range args {
-		if _, err := os.Stat(arg); err != nil && arg != "-" && IsList(arg) {
+		if _, err := os.Stat(arg); err != nil && arg != "-" && IsListArg(arg) {
 			return nil, errtag.Usagef("%s: %w", arg, errors.Unwrap(err))
 		}
 	}
 
-	if IsList(args[0]) {
+	if IsListArg(args[0]) {
 		if err := l.begin(); err != nil {
 			l.Close()
 			return nil, errtag.Usagef("%s: %v", l.Name, err)
@@ -209,7 +209,7 @@ func (l *Reader) Next() (Item, error) {
 			l.line = l.offset + l.Table.LinesRead()
 		case len(l.Args) == 0:
 			return Item{}, io.EOF
-		case IsList(l.Args[0]):
+		case IsListArg(l.Args[0]):
 			err = l.begin()
 		default:
 			l.line++
@@ -251,7 +251,7 @@ func (l *Reader) lines() int {
 	if l.size == 0 || l.read == 0 || len(l.Args) > 0 {
 		return 0
 	}
-	return l.offset + int(float64(l.Table.LinesAhead())*float64(l.size)/float64(l.read))
+	return l.offset + int(float64(l.Table.LinesFetched())*float64(l.size)/float64(l.read))
 }
 
 func (l *Reader) Close() {

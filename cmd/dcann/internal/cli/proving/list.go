@@ -33,20 +33,20 @@ const provingAtOnce = 16
 // ListResolver returns a lists.Resolver that verifies each record. With keepGoing, an outage that outlasts --retry fails only
 // that country's rows. Otherwise it aborts the list.
 func (p *Prover) ListResolver(keepGoing bool) lists.Resolver {
-	return p.ListResolverWith(ListOptions{KeepGoing: keepGoing})
+	return p.ListResolverWithOptions(ListOptions{KeepGoing: keepGoing})
 }
 
-// ListOptions are the options of ListResolverWith.
+// ListOptions are the options of ListResolverWithOptions.
 type ListOptions struct {
 	KeepGoing bool
 	After     *resolver.Cursor // passed as resolver.Query.After; may be nil
 	Published bool             // the relevant changes are already published, so don't wait for the next checkpoint
 }
 
-// ListResolverWith is like ListResolver, with more options.
-func (p *Prover) ListResolverWith(o ListOptions) lists.Resolver {
+// ListResolverWithOptions is like ListResolver, with more options.
+func (p *Prover) ListResolverWithOptions(o ListOptions) lists.Resolver {
 	keepGoing := o.KeepGoing
-	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
+	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.ItemResult, error) {
 		current := o.Published
 		q := resolver.Query{Hint: p.Hint, Batch: batch, After: o.After}
 		if !o.Published {
@@ -59,16 +59,16 @@ func (p *Prover) ListResolverWith(o ListOptions) lists.Resolver {
 		r, err = p.outcome(r, err, current)
 		switch {
 		case ctx.Err() != nil, !keepGoing && program.ExitCode(err) == program.ExitUnavailable:
-			return lists.Answer{}, cmp.Or(ctx.Err(), err)
+			return lists.ItemResult{}, cmp.Or(ctx.Err(), err)
 		case err != nil:
-			return lists.FailedAnswer(it.Text, err), nil
+			return lists.FailedResult(it.Text, err), nil
 		}
 		shown := recordOf(r)
 		shown.Proof = &r.Proof
-		return lists.Answer{ID: it.Text, Status: http.StatusOK, Record: r, Shown: &shown}, nil
+		return lists.ItemResult{ID: it.Text, Status: http.StatusOK, Record: r, Shown: &shown}, nil
 	}
 
-	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+	return func(ctx context.Context, items []lists.Item, report func(lists.ItemResult) error) error {
 		dids := make([]string, len(items))
 		for i, it := range items {
 			dids[i] = string(it.ID)
@@ -76,7 +76,7 @@ func (p *Prover) ListResolverWith(o ListOptions) lists.Resolver {
 		batch := p.Resolver.NewBatch(dids)
 		defer batch.Close()
 		return lists.MapInOrder(ctx, items, provingAtOnce,
-			func(ctx context.Context, it lists.Item) (lists.Answer, error) { return one(ctx, batch, it) }, report)
+			func(ctx context.Context, it lists.Item) (lists.ItemResult, error) { return one(ctx, batch, it) }, report)
 	}
 }
 
@@ -85,7 +85,7 @@ func (p *Prover) findRow(ctx context.Context, id registry.ID, q resolver.Query, 
 	began := time.Now()
 
 	// Any row may depend on an unreachable country, because its record has moved there or its provider is there.
-	dead := p.outages.Exhausted()
+	dead := p.outages.AbandonedServers()
 	if keepGoing && len(dead) > 0 {
 		q.Silence = deadCountryTimeout
 	}

@@ -23,8 +23,8 @@ func (p *Prover) watchTrust(path string, nodes trustfile.NodesFunc) bool {
 	return p.reloaded != nil
 }
 
-// NextRound prepares p for another pass over a list. It warns once if the trust file has become unusable.
-func (p *Prover) NextRound() {
+// PrepareNextPass prepares p for another pass over a list. It warns once if the trust file has become unusable.
+func (p *Prover) PrepareNextPass() {
 	p.CheckpointWaits.Clear()
 	if p.reloaded == nil {
 		return

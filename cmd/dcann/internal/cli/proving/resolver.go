@@ -65,11 +65,11 @@ type Prover struct {
 }
 
 // resolverTrust returns the trust configuration for the resolver: the root zone if there is one, and otherwise the trust file. It
-// returns cli.ErrNoTrust if there is neither.
+// returns cli.ErrNoTrustFile if there is neither.
 func (p *Prover) resolverTrust(ctx context.Context, first []registry.ID) (resolver.Trust, error) {
 	s := p.session
 	file, err := FindTrust(s, "")
-	if err != nil && !errors.Is(err, cli.ErrNoTrust) {
+	if err != nil && !errors.Is(err, cli.ErrNoTrustFile) {
 		return nil, err
 	}
 
@@ -108,7 +108,7 @@ func (p *Prover) nodesFor(file *proof.Trust) []string {
 // request also waits for the next checkpoint.
 func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
-	stored := s.StoredZone()
+	stored := s.CachedZoneFollower()
 	if stored == nil {
 		return s.FollowZone(ctx)
 	}
@@ -126,7 +126,7 @@ func (p *Prover) followZone(ctx context.Context, first []registry.ID) (*federati
 }
 
 // New returns a Prover. first lists the records that the command is about to resolve, if known, so that connections can be opened
-// early. New returns cli.ErrNoTrust if there is neither a root zone nor a trust file. The caller must close Prover.Resolver.
+// early. New returns cli.ErrNoTrustFile if there is neither a root zone nor a trust file. The caller must close Prover.Resolver.
 func New(ctx context.Context, s *program.Session, first ...registry.ID) (*Prover, error) {
 	return newProver(ctx, &Prover{session: s}, false, first)
 }
@@ -224,9 +224,9 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 	return p.session.Show(r, func(w io.Writer) {
 		record := recordOf(r)
 		record.Proof = nil // proofLines prints it in more detail
-		render.WriteLookup(w, record)
+		render.WritePublicRecord(w, record)
 		for i, text := range proofLines(r) {
-			_ = program.PrintLine(w, "  %-10s %s", program.LabelFirst(i, "proved"), text)
+			_ = program.PrintLine(w, "  %-10s %s", program.LabelIfFirstLine(i, "proved"), text)
 		}
 	})
 }

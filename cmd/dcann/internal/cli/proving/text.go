@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// OwnProof returns the proof of the record alone. r.Proof also covers the providers in other countries, so its time
+// ProofWithoutProviders returns the proof of the record alone. r.Proof also covers the providers in other countries, so its time
 // can be older than the record.
-func OwnProof(r *resolver.Result) resolver.Proof {
+func ProofWithoutProviders(r *resolver.Result) resolver.Proof {
 	if own, ok := r.Proofs[r.ID]; ok {
 		return own
 	}
@@ -24,7 +24,7 @@ func proofLines(r *resolver.Result) []string {
 	if r.Status == registry.Erased {
 		proved = "the erasure"
 	}
-	lines := describeProof(proved, OwnProof(r))
+	lines := describeProof(proved, ProofWithoutProviders(r))
 
 	var providers []registry.ID
 	strands := map[registry.ID][]string{}

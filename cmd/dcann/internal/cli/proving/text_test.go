@@ -11,7 +11,7 @@ import (
 
 // The proofs of a passport and of its foreign provider are each printed with their own time. The provider's proof can be older
 // than the passport, so printing only that time would date the passport before it existed.
-func TestProofLinesShowEachProofsOwnTime(t *testing.T) {
+func TestEachProofIsPrintedWithItsOwnTime(t *testing.T) {
 	t.Parallel()
 
 	// AsOf is in Unix milliseconds. The combined proof has the older of the two times.

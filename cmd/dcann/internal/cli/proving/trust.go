@@ -16,13 +16,13 @@ import (
 )
 
 // FindTrust reads the first available trust file: --trust, the wallet's trust file, or the one saved in the wallet with the proof
-// of id. id may be empty. FindTrust returns cli.ErrNoTrust if there is none.
+// of id. id may be empty. FindTrust returns cli.ErrNoTrustFile if there is none.
 func FindTrust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return ReadTrust(s.TrustFile)
 	}
 	if s.Wallet == "" {
-		return wallet.Trusted{}, cli.ErrNoTrust
+		return wallet.Trusted{}, cli.ErrNoTrustFile
 	}
 
 	t, err := ReadTrust(s.Wallet.TrustFile())
@@ -31,7 +31,7 @@ func FindTrust(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 		t, err = ReadTrust(pinned)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = cli.ErrNoTrust
+		err = cli.ErrNoTrustFile
 	}
 	return t, err
 }
@@ -57,7 +57,7 @@ func TrustForBundle(ctx context.Context, s *program.Session, b *proof.Bundle) (w
 		}
 	}
 	t, err := FindTrust(s, "")
-	if errors.Is(err, cli.ErrNoTrust) {
+	if errors.Is(err, cli.ErrNoTrustFile) {
 		err = wallet.ErrNoTrust
 	}
 	return t, err
@@ -73,7 +73,7 @@ func PrefetchTrust(s *program.Session) {
 // zoneTrust returns the signers that the root zone requires for b. The returned trust file text also covers the countries that
 // the passport has left, so that b can be verified later without the zone.
 func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
-	z, signers, err := ZoneSigners(ctx, s, b.Country())
+	z, signers, err := CheckpointSignersFromZone(ctx, s, b.Country())
 	if err != nil {
 		return wallet.Trusted{}, err
 	}
@@ -97,9 +97,9 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 	return t, nil
 }
 
-// ZoneSigners returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone has suspended the
+// CheckpointSignersFromZone returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone has suspended the
 // country, and returns program.ErrNoZone if no zone is configured.
-func ZoneSigners(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
+func CheckpointSignersFromZone(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
 	f, err := s.FollowZone(ctx)
 	if err != nil {
 		return nil, nil, err

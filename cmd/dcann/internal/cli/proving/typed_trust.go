@@ -50,9 +50,9 @@ func CheckRegistryIfUp(ctx context.Context, s *program.Session, c *client.Client
 	return err
 }
 
-// Record fetches a record from c. If --trust is on the command line, it returns the record verified against the log instead. The
+// FetchRecord fetches a record from c. If --trust is on the command line, it returns the record verified against the log instead. The
 // position and the time of an organisation's status still come from c, unverified, because no proof covers them.
-func Record(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
+func FetchRecord(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
 	if !s.OnCommandLine("trust") {
 		return c.Record(ctx, id)
 	}

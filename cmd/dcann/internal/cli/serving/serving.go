@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// Command turns c into the command that runs a server of kind k, and adds its systemd-unit subcommand.
-func Command(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Command {
+// MakeServerCommand turns c into the command that runs a server of kind k, and adds its systemd-unit subcommand.
+func MakeServerCommand(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Command {
 	s := k.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
@@ -33,8 +33,8 @@ func noArguments(c *cobra.Command, args []string) error {
 	return nil
 }
 
-// AdminCommand turns c into a command that calls a running server's admin socket.
-func AdminCommand(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.AdminClient, []string) error) *cobra.Command {
+// MakeAdminCommand turns c into a command that calls a running server's admin socket.
+func MakeAdminCommand(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.AdminClient, []string) error) *cobra.Command {
 	s := k.ShareFlags(a, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		operator, err := s.AdminClient()

@@ -38,7 +38,7 @@ the user dcann, that is the default instead.`,
 		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
 			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 	config := c.Flags().String("config", "", "configuration file for dcann "+words)
 	user := c.Flags().String("user", name, "user that the "+server+" runs as")

@@ -49,7 +49,7 @@ func (c *Change) Apply(ctx context.Context, next DraftFunc) error {
 	if err != nil {
 		return err
 	}
-	return ShowChanged(c.Session, result)
+	return PrintChangeResult(c.Session, result)
 }
 
 // Update is like Apply, but submits an update operation. edit modifies a copy of the current record, which must be of the given
@@ -83,13 +83,13 @@ func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, cli
 	}
 
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
-		history, refusal := Wallet(c.Session).History(ctx, at.Client, id)
+		history, refusal := NewWallet(c.Session).History(ctx, at.Client, id)
 		at.MoveLost = errors.Is(refusal, errtag.TransferLost)
 		if refusal != nil && !at.MoveLost {
 			return wallet.Letter{}, refusal
 		}
 
-		at.Inventory = Inventory(ctx, c.Session, at.Client, history)
+		at.Inventory = ListKnownStrands(ctx, c.Session, at.Client, history)
 		d, err := next(ctx, at, history)
 		if err != nil {
 			return wallet.Letter{}, err
@@ -108,7 +108,7 @@ func (c *Change) Submit(ctx context.Context, next DraftFunc) (wallet.Letter, cli
 		return l, c.Preview(ctx, at, d)
 	}
 	beginTrust(c.Session)
-	return Write(ctx, c.Session, Submission{Key: key, RecordID: id, Sign: sign})
+	return SignAndSubmit(ctx, c.Session, Submission{Key: key, RecordID: id, Sign: sign})
 }
 
 // Preview shows a draft's effects and asks for approval. It skips a draft that the key may not sign, because the registry will
@@ -148,11 +148,11 @@ func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 	}
 	defer node.Close()
 
-	history, err := Wallet(s).History(ctx, node, id)
+	history, err := NewWallet(s).History(ctx, node, id)
 	if err != nil {
 		return err
 	}
-	at := Context{Client: node, IssuedAt: s.NowUnix(), Inventory: Inventory(ctx, s, node, history)}
+	at := Context{Client: node, IssuedAt: s.NowUnix(), Inventory: ListKnownStrands(ctx, s, node, history)}
 	if at.Key, err = jws.GenerateKey(jws.Ed25519); err != nil { // a placeholder key: "dcann sign" replaces its signature
 		return err
 	}
@@ -177,7 +177,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 			s.Say("to be signed: %s", effect.Text)
 		}
 	}
-	if err := walletdir.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
+	if err := walletdir.WriteUnsignedChange(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
 		return err
 	}
 	return s.ReportDone(map[string]string{"file": c.Unsigned},

@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// Create signs and submits the create operation of record, adding decoys if it is a passport. If country is empty, it uses the
+// CreateRecord signs and submits the create operation of record, adding decoys if it is a passport. If country is empty, it uses the
 // registry's country, which is also an organisation's default jurisdiction. If an organisation has already registered with the
 // same record, Create returns the result of that registration instead of creating a second one.
-func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
+func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotate []string, keyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session
 	keys, strongest, err := s.Keyring().RotationKeys(rotate)
@@ -67,12 +67,12 @@ func Create(ctx context.Context, p *Prompt, record *registry.Record, rotate []st
 	}
 
 	beginTrust(s)
-	_, result, err := Write(ctx, s, Submission{Key: *strongest, Sign: sign})
+	_, result, err := SignAndSubmit(ctx, s, Submission{Key: *strongest, Sign: sign})
 	return result, err
 }
 
-// StrandYesHelp is the help of --yes for a command that adds a strand.
-const StrandYesHelp = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
+// AddStrandYesFlagHelp is the help of --yes for a command that adds a strand.
+const AddStrandYesFlagHelp = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
 // CheckProvider rejects an id that is not a registered provider, because nobody could accept a strand with a mistyped provider.
 // With --yes it only warns, because the provider may register later. It skips the check if the registry cannot redirect to the

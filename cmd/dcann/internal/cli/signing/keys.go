@@ -41,9 +41,9 @@ func addKeys(s *program.Session, r *registry.Record, past []registry.Accepted, a
 	return nil
 }
 
-const RotationHelp = "rotation keys, strongest first: key files, or Multikeys (z6Mk…) of keys stored elsewhere"
+const RotationFlagHelp = "rotation keys, strongest first: key files, or Multikeys (z6Mk…) of keys stored elsewhere"
 
-const KeyHelp = "rotation key file to sign with"
+const KeyFlagHelp = "rotation key file to sign with"
 
 // KeyEdit is a change to a record's keys. Its fields are applied in the order of their declaration.
 type KeyEdit struct {

@@ -30,7 +30,7 @@ type Submission struct {
 	Submit func(*client.Client, context.Context, []byte) (client.Result, error)
 
 	// RerunKey identifies the command, so that a rerun can be distinguished from a different command. It defaults to
-	// cli.Fingerprint.
+	// cli.HashCommandLine.
 	RerunKey string
 
 	// ChangedElsewhere, if set, replaces the warning that the passport also has changes from another wallet.
@@ -43,8 +43,8 @@ type Context struct {
 	Key      jws.PrivateKey
 	IssuedAt int64 // the time that the object must carry, in Unix seconds
 
-	Inventory *walletdir.Inventory // the changed record's strands; set only by Change
-	MoveLost  bool                 // the passport has moved abroad, but this registry lost the transfer; set only by Change
+	Inventory *walletdir.StrandInventory // the changed record's strands; set only by Change
+	MoveLost  bool                       // the passport has moved abroad, but this registry lost the transfer; set only by Change
 
 	awaitZone func() error // nil if the object will not be submitted
 }
@@ -61,10 +61,10 @@ func (at Context) Sign(d *wallet.Draft) (wallet.Letter, error) {
 	return l, program.ConfigError(err)
 }
 
-// Write signs and submits an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
+// SignAndSubmit signs and submits an object through its outbox (wallet.Wallet.Send). If the outcome is unknown, the error is a
 // cli.UnknownOutcomeError. The outbox stays open until CloseOutbox, so that a command that fails to print its result can be
 // rerun.
-func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Letter, client.Result, error) {
+func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wallet.Letter, client.Result, error) {
 	if s.TrustFile != "" { // reject a bad trust file before anything is sent
 		if _, err := proving.ReadTrust(s.TrustFile); err != nil {
 			return wallet.Letter{}, client.Result{}, err
@@ -82,7 +82,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 	}
 
 	if sub.RerunKey == "" {
-		sub.RerunKey = cli.Fingerprint(s)
+		sub.RerunKey = cli.HashCommandLine(s)
 	}
 	if s.Outbox, err = openOutbox(ctx, s, sub); err != nil {
 		return wallet.Letter{}, client.Result{}, err
@@ -104,7 +104,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 		return l, err
 	}
 
-	w := Wallet(s)
+	w := NewWallet(s)
 	w.Say = func(format string, args ...any) { sub.say(s, format, args) }
 	l, result, err := w.Send(ctx, c, wallet.Submission{Sign: sign, Submit: sub.Submit, Outbox: s.Outbox})
 	if u, ok := errors.AsType[wallet.Unanswered](err); ok {
@@ -112,7 +112,7 @@ func Write(ctx context.Context, s *program.Session, sub Submission) (wallet.Lett
 	}
 
 	if err == nil {
-		_ = walletdir.NoteSent(s.Wallet, s.Registry, l) // best effort: only "dcann passport list" reads this
+		_ = walletdir.RecordSentOperation(s.Wallet, s.Registry, l) // best effort: only "dcann passport list" reads this
 	}
 	return l, result, err
 }
@@ -152,8 +152,8 @@ func beginTrust(s *program.Session) {
 	}
 }
 
-// Wallet returns a wallet.Wallet configured from the shared flags.
-func Wallet(s *program.Session) *wallet.Wallet {
+// NewWallet returns a wallet.Wallet configured from the shared flags.
+func NewWallet(s *program.Session) *wallet.Wallet {
 	return &wallet.Wallet{
 		Dir: s.Wallet, ProofWait: s.ProofWait, Say: s.Say, Now: s.Now,
 		Trust: func(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
@@ -181,8 +181,8 @@ func onUnsavedStrand(s *program.Session, d registry.Disclosure, cause error) err
 	return nil
 }
 
-// ShowChanged prints the result of an operation on an existing record.
-func ShowChanged(s *program.Session, result client.Result) error {
+// PrintChangeResult prints the result of an operation on an existing record.
+func PrintChangeResult(s *program.Session, result client.Result) error {
 	s.Say("changed: operation %d of %s", result.Seq, result.ID)
-	return s.ShowName(result, "operation", string(result.Op))
+	return s.ShowIdentifier(result, "operation", string(result.Op))
 }

@@ -21,7 +21,7 @@ const ReusedIDWarning = "WARNING: the id %s has named another key before. A prog
 type Change struct {
 	Remove  []string // key IDs; removing a key that is not retired treats it as stolen
 	Retire  []string // key IDs
-	Stolen  []Theft
+	Stolen  []StolenKey
 	Replace []Key // new keys; ID names the old key, and may be empty if only one other key is in use
 	Add     []Key // an empty ID is replaced by one that the organisation has never used
 }
@@ -31,8 +31,8 @@ type Key struct {
 	Key jws.Multikey
 }
 
-// Theft declares a key stolen, which invalidates the signatures that it made after Since.
-type Theft struct {
+// StolenKey declares a key stolen, which invalidates the signatures that it made after Since.
+type StolenKey struct {
 	ID    string
 	Since int64 // Unix seconds; 0 for all signatures
 }
@@ -56,8 +56,8 @@ func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
 	return ids
 }
 
-// Remedies returns advice for each key whose signatures c invalidates. r is the record before Apply.
-func (c Change) Remedies(r *registry.Record) (remedies []string) {
+// AdviceForInvalidatedKeys returns advice for each key whose signatures c invalidates. r is the record before Apply.
+func (c Change) AdviceForInvalidatedKeys(r *registry.Record) (remedies []string) {
 	var voided []string
 	for _, id := range c.Remove {
 		if k, ok := r.Key(id); ok && k.Retired == nil {
@@ -204,7 +204,7 @@ func (e *editor) replace(next Key) error {
 }
 
 // declareStolen retires a key as of the time of its theft. If the key was removed earlier, it is listed again for that purpose.
-func (e *editor) declareStolen(t Theft) error {
+func (e *editor) declareStolen(t StolenKey) error {
 	if t.Since >= e.iat {
 		return invalid("--stolen %s: expected ID=TIME with a time in the past", t.ID)
 	}

@@ -64,10 +64,10 @@ func TestKeyringRetainsAllKeysAfter100Replacements(t *testing.T) {
 		"no longer in use":   {Replace: []Key{{Key: first}}},
 		"keys in use":        {Replace: []Key{{"sign-99", h.newKey()}}},
 		"nothing to replace": {Replace: []Key{{Key: ring[100].Key}}},
-		"first --remove":     {Stolen: []Theft{{ID: "sign-100"}}},
-		"time in the past":   {Stolen: []Theft{{"sign-101", 4102444800}}}, // in the year 2100
-		"already out of use": {Stolen: []Theft{{"sign-1", ring[50].From.Unix()}}},
-		`no key "sign-1000"`: {Stolen: []Theft{{ID: "sign-1000"}}},
+		"first --remove":     {Stolen: []StolenKey{{ID: "sign-100"}}},
+		"time in the past":   {Stolen: []StolenKey{{"sign-101", 4102444800}}}, // in the year 2100
+		"already out of use": {Stolen: []StolenKey{{"sign-1", ring[50].From.Unix()}}},
+		`no key "sign-1000"`: {Stolen: []StolenKey{{ID: "sign-1000"}}},
 		"both name":          {Remove: []string{"sign-101"}, Retire: []string{"sign-101"}},
 	} {
 		if err := h.update(flags); err == nil || !strings.Contains(err.Error(), wantError) {
@@ -77,7 +77,7 @@ func TestKeyringRetainsAllKeysAfter100Replacements(t *testing.T) {
 
 	// Long-retired keys can still be declared stolen: altogether, or from a given time.
 	since := ring[1].From.Add(time.Second)
-	err = h.update(Change{Stolen: []Theft{{ID: "sign-1"}, {"sign-2", since.Unix()}}})
+	err = h.update(Change{Stolen: []StolenKey{{ID: "sign-1"}, {"sign-2", since.Unix()}}})
 	if err != nil {
 		t.Fatal(err)
 	}

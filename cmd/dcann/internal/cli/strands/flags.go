@@ -22,21 +22,21 @@ func (s *Flags) Add(c *cobra.Command) {
 	f.StringVar(&s.id, "id", "", "name of the strand in the passport, such as purchases")
 	f.StringVar(&s.Provider, "provider", "", "identifier of the vault provider")
 	f.StringVar(&s.path, "path", "", "path in the vault, such as s/8f3c")
-	s.AddDescription(c)
+	s.AddMetadataFlags(c)
 }
 
-// AddDescription registers only --visibility, --class and --tag.
-func (s *Flags) AddDescription(c *cobra.Command) {
+// AddMetadataFlags registers only --visibility, --class and --tag.
+func (s *Flags) AddMetadataFlags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&s.Visibility, "visibility", string(registry.Granted),
 		"public (needs --class), or granted: private, shown only under a grant")
 	f.StringSliceVar(&s.Class, "class", nil, "data classes: terms from "+dpv.PersonalDataPrefix+" (the prefix is optional)")
 	f.StringSliceVar(&s.Tags, "tag", nil, "your own keywords, such as frequent-flyer")
-	cli.Choices(c, "visibility", string(registry.Public), string(registry.Granted))
+	cli.RestrictFlagValues(c, "visibility", string(registry.Public), string(registry.Granted))
 }
 
-// Given reports whether --id, --provider or --path is set.
-func (s *Flags) Given() bool { return s.id != "" || s.Provider != "" || s.path != "" }
+// AnyGiven reports whether --id, --provider or --path is set.
+func (s *Flags) AnyGiven() bool { return s.id != "" || s.Provider != "" || s.path != "" }
 
 // Disclosure returns a freshly salted disclosure of the strand that the flags describe, or a usage error.
 func (s *Flags) Disclosure() (registry.Disclosure, error) {
@@ -45,7 +45,7 @@ func (s *Flags) Disclosure() (registry.Disclosure, error) {
 	}
 	strand := registry.Strand{
 		ID: s.id, Provider: registry.ID(s.Provider), Path: s.path,
-		Visibility: registry.Visibility(s.Visibility), Class: cli.ExpandTerms(dpv.PersonalDataPrefix, s.Class), Tags: s.Tags,
+		Visibility: registry.Visibility(s.Visibility), Class: cli.ExpandVocabularyTerms(dpv.PersonalDataPrefix, s.Class), Tags: s.Tags,
 	}
 	d, err := registry.NewDisclosure(strand)
 	if err != nil {

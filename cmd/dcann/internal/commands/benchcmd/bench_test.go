@@ -187,7 +187,7 @@ func TestLoadReportSeparatesSuccessesFromErrors(t *testing.T) {
 }
 
 // At a fixed rate, a slow response must add to the latency of the requests queued behind it (coordinated omission).
-func TestOverdueRequestLatencyStartsAtDueTime(t *testing.T) {
+func TestLatencyIsMeasuredFromScheduledTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := loadRun{rate: 1000}
@@ -234,7 +234,7 @@ func BenchmarkAppendCreate(b *testing.B) {
 
 // At a low rate, most connections' next request is due long after the run ends. The target has no address, so each request fails
 // immediately.
-func TestLowRateLoadStopsAtDurationWithoutExtraRequests(t *testing.T) {
+func TestSlowLoadEndsOnTimeWithoutExtraRequests(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		queue := &writeQueue{requests: make([][]byte, 100)}
@@ -249,7 +249,7 @@ func TestLowRateLoadStopsAtDurationWithoutExtraRequests(t *testing.T) {
 
 // Six operations at two per second take three seconds. Idle connections must not prolong the run by waiting for their turn or for
 // the full duration.
-func TestLowRateLoadStopsWhenOperationsRunOut(t *testing.T) {
+func TestSlowLoadEndsWhenOperationsRunOut(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
@@ -264,7 +264,7 @@ func TestLowRateLoadStopsWhenOperationsRunOut(t *testing.T) {
 	}
 }
 
-func TestSignRequestsRejectsPresignBelowOne(t *testing.T) {
+func TestPresignCountMustBePositive(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, -1} {
 		_, err := signRequests(t.Context(), new(population), host{}, n, 0)

@@ -64,7 +64,7 @@ With --accept K, the provider accepts the strands of the first K passports. Toge
 --accreditation-key, that makes the responses look like those in production.`,
 		Example:     `  dcann bench fill -n 1000000 --ids ids.txt --accreditation-key d/accreditation.pem --accept 10000`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			batchInRange := f.batch >= 1 && f.batch <= wire.MaxBatch
 			countsInRange := f.n >= 1 && conns >= 1 && accept <= f.n
@@ -93,7 +93,7 @@ With --accept K, the provider accepts the strands of the first K passports. Toge
 	c.Flags().IntVar(&f.batch, "batch", 500, "operations per request")
 	c.Flags().IntVar(&conns, "conns", 4, "number of connections")
 	c.Flags().StringVar(&ids, "ids", "", "file to write the identifiers to")
-	program.EditedFile.Declare(c.Flags(), "ids")
+	program.EditedFile.DeclareFlag(c.Flags(), "ids")
 	c.Flags().IntVar(&accept, "accept", 0, "number of strands that the provider accepts, starting with the first passport")
 	p.add(c)
 	cli.RequireFlags(c, "count", "ids")

@@ -35,7 +35,7 @@ func TestLongestTimeWithoutAWrite(t *testing.T) {
 }
 
 // A write that one node rejects is resent unchanged to the next node, and is counted once. A failed read is not retried.
-func TestBenchGapRetriesRejectedWriteOnNextNode(t *testing.T) {
+func TestRejectedWriteIsRetriedOnNextNode(t *testing.T) {
 	t.Parallel()
 
 	// On a busy machine a short run may do too little, so it is repeated with a longer duration.

@@ -44,12 +44,12 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
   dcann config check --show /etc/dcann/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a configuration `file` to check, passed as to its server")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: detected from the settings)")
 	c.Flags().BoolVar(&show, "show", false, "print the settings that the next start would use, without secrets")
-	cli.Choices(c, "server", names...)
+	cli.RestrictFlagValues(c, "server", names...)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		files := append(args, flagged...)
 		if own := a.Env[program.EnvName("config")]; len(files) == 0 && own != "" {
@@ -66,7 +66,7 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
 		}
 		return checkFiles(a, kinds, files, show)
 	}
-	return cli.Group("config", "validate the configuration files of servers", "", c)
+	return cli.NewGroupCommand("config", "validate the configuration files of servers", "", c)
 }
 
 func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show bool) error {

@@ -17,12 +17,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Auditor describes the server that dcann audit runs.
-var Auditor = settings.Kind{Name: "auditor", CommandName: "audit", DefaultAddress: "127.0.0.1:7420", FewConnections: true, IdentifyingSettings: []string{"key", "url"},
+// AuditorKind describes the server that dcann audit runs.
+var AuditorKind = settings.Kind{Name: "auditor", CommandName: "audit", DefaultAddress: "127.0.0.1:7420", FewConnections: true, IdentifyingSettings: []string{"key", "url"},
 	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.Role { return new(auditorRole) }}
 
 func NewAuditCommand(s *program.Session) *cobra.Command {
-	return serving.Command(Auditor, s, &cobra.Command{
+	return serving.MakeServerCommand(AuditorKind, s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",
 		Short: "audit a registry by replaying its log",
 		Long: `Audits the log at URL continuously, resuming where it last stopped. The log must be in the trust
@@ -47,7 +47,7 @@ key. It audits every country, and continues with the others if one misbehaves.`,
 		Example: `  dcann audit --trust trust.txt --data ./a --once http://127.0.0.1:7400
   dcann audit --trust trust.txt --data ./a --key auditor.pem --name example.org/auditor https://registry.example`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.Effect: cli.Serves},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
 	})
 }
 

@@ -19,14 +19,14 @@ type cosigning struct {
 
 	// These are set by Load. zone is unused with a trust file, and cosigner is nil without a key.
 	cosigner *witness.Cosigner
-	file     *pemfile.Watched[*proof.Trust] // nil with a root zone
+	file     *pemfile.WatchedFile[*proof.Trust] // nil with a root zone
 	zone     federation.Config
 }
 
 func (p *cosigning) Add(s *settings.Settings) {
 	f := s.Flags
-	s.AddNetwork()
-	settings.AddPassphrase(f)
+	s.AddNetworkFlags()
+	settings.AddPassphraseFlag(f)
 	p.zoneFlags.Add(f)
 	f.StringVar(&p.key, "key", "", "Ed25519 cosigning key; use it for nothing else (dcann key new)")
 	f.StringVar(&p.name, "name", "", "key name: your host name and an optional path, such as example.org/witness")
@@ -47,11 +47,11 @@ func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err
 	}
-	s.SetIdentity(p.cosigner.Key(), p.key)
+	s.SetMarkerFile(p.cosigner.Key(), p.key)
 	return nil
 }
 
-// logDirs is a glob that matches the per-log directories created by witness.MakeDir.
+// logDirs is a glob that matches the per-log directories created by witness.MakeLogDir.
 var logDirs = strings.Repeat("[0-9a-f]", 8) + "*"
 
 // loadZone loads the root zone settings. It returns program.ErrNoZone if there are none.

@@ -12,7 +12,7 @@ import (
 
 // readTrust reads and parses the --trust file, or else the wallet's trust file.
 func readTrust(a *program.Session, parse func([]byte) (*proof.Trust, error)) (*proof.Trust, error) {
-	text, path, err := cli.TrustText(a)
+	text, path, err := cli.ReadTrustFile(a)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func NewCommand(s *program.Session) *cobra.Command {
-	return cli.Group("key", "generate and inspect keys",
+	return cli.NewGroupCommand("key", "generate and inspect keys",
 		`A key is an Ed25519 or ECDSA P-256 key file. Its public key is written as a Multikey (z6Mk… or
 zDn…), which is what a passport lists. dcann writes PKCS#8 PEM with mode 0600, and also reads SEC1,
 DER, JWK and OpenSSH keys. To list a key in a record, the public key is enough.
@@ -40,7 +40,7 @@ func viewOf(k keyring.KeyFile) keyView {
 
 func showKey(s *program.Session, k keyring.KeyFile) error {
 	v := viewOf(k)
-	return s.ShowName(v, "public key", string(v.Key))
+	return s.ShowIdentifier(v, "public key", string(v.Key))
 }
 
 func newShowCommand(s *program.Session) *cobra.Command {
@@ -49,7 +49,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Short:       "print the public key of a key file or a wallet key",
 		Example:     `  dcann key show alice.pem`,
 		Args:        cli.ExactArgs("KEY"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE:        func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },
 	}
 }
@@ -72,7 +72,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 		Short:       "list the keys in your wallet directory",
 		Example:     `  dcann key list`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }

@@ -36,17 +36,17 @@ never overwrites an existing file.`,
   dcann key new --alg ES256 --name phone
   dcann key new --seal --out safe.pem`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return runNew(opts) },
 	}
 
 	f := c.Flags()
 	f.StringVar(&opts.alg, "alg", string(jws.Ed25519), "Ed25519, or ES256 (ECDSA P-256)")
 	f.StringVar(&opts.out, "out", "", "file to write the private key to")
-	program.NewFile.Declare(f, "out")
+	program.NewFile.DeclareFlag(f, "out")
 	f.StringVar(&opts.name, "name", "", "store the key under this name in your wallet directory, instead of --out")
 	f.BoolVar(&opts.seal, "seal", false, "encrypt the key with a passphrase, like dcann key seal")
-	cli.Choices(c, "alg", string(jws.Ed25519), string(jws.ES256))
+	cli.RestrictFlagValues(c, "alg", string(jws.Ed25519), string(jws.ES256))
 	return c
 }
 

@@ -37,7 +37,7 @@ future. Like dcann restore, it fails if two timelines overlap.`,
 		Example: `  dcann backup list --config /etc/dcann/node.yaml
   dcann backup list /var/backups/dcann`,
 		Args:        cli.OptionalArg("DIR"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
 	addAnyConfig(c)

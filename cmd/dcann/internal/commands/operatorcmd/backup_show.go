@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// ShowBackup verifies a gate's or a connector's backup, and prints a description of it.
-type ShowBackup func(context.Context, *program.Session, io.Reader) error
+// ShowBackupFunc verifies a gate's or a connector's backup, and prints a description of it.
+type ShowBackupFunc func(context.Context, *program.Session, io.Reader) error
 
-func newBackupShowCommand(a *program.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
-	var identities backupflags.Identities
+func newBackupShowCommand(a *program.Session, ofGate, ofConnector ShowBackupFunc) *cobra.Command {
+	var identities backupflags.IdentityFiles
 	c := &cobra.Command{
 		Use:   "show FILE",
 		Short: "verify and describe a backup of a registry, a gate or a connector",
@@ -31,7 +31,7 @@ exit code is 1 if the backup is truncated or modified.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			settings, err := settingsToRead(a, c, args)
 			if err != nil {
@@ -56,10 +56,10 @@ exit code is 1 if the backup is truncated or modified.`,
 	return c
 }
 
-func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackup) error {
+func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackupFunc) error {
 	start, _ := in.Peek(32) // any error is returned by the next read
 	switch {
-	case strings.HasPrefix(string(start), archive.ChangesPrefix):
+	case strings.HasPrefix(string(start), archive.ChangeFilePrefix):
 		return showChanges(a, in)
 	case strings.HasPrefix(string(start), "dcann-gate-backup"):
 		return ofGate(ctx, a, in)

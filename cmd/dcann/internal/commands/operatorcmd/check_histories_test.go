@@ -82,7 +82,7 @@ func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
 }
 
 // Verifying a large registry's histories takes hours, and the operator of a damaged node needs the result immediately.
-func TestFullCheckReportsDamageWithoutVerifyingHistories(t *testing.T) {
+func TestFullCheckSkipsHistoriesIfStateIsDamaged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := scriptedNode{
 			wire.PathClock:      `{}`,

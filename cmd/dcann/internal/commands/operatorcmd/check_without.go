@@ -45,7 +45,7 @@ func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
 // to decide.
 func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
-	policy := o.app.RetryIf(func(err error) (bool, time.Duration) {
+	policy := o.app.RetryPolicy(func(err error) (bool, time.Duration) {
 		return errors.Is(err, errOldReports) || errors.Is(err, registry.Unavailable) && time.Since(began) < o.app.Retry, 0
 	})
 	policy.For = retry.Forever

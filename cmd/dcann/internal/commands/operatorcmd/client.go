@@ -88,7 +88,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 		return nil, errtag.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %[1]s --help%s",
 			c.CommandPath(), fromOutside)
 	}
-	config, backups, err := nodeconfig.SettingsOf(a, o.file)
+	config, backups, err := nodeconfig.LoadConfigAndBackupSettings(a, o.file)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 func NewClusterCommand(a *program.Session) *cobra.Command {
-	return cli.Group("cluster", "create and manage a registry's cluster",
+	return cli.NewGroupCommand("cluster", "create and manage a registry's cluster",
 		`A cluster of three or five voters keeps working while a minority of them is down. Read replicas
 serve reads and never vote. Start with dcann cluster init.
 

@@ -20,7 +20,7 @@ import (
 
 // NewCountryCommand returns dcann country. nodeKind is used to validate the nodes' configuration files.
 func NewCountryCommand(s *program.Session, nodeKind settings.Kind) *cobra.Command {
-	return cli.Group("country", "set up the first country of a network, with all its servers",
+	return cli.NewGroupCommand("country", "set up the first country of a network, with all its servers",
 		`Sets up a registry's servers with a new root zone, auditors, resolvers, a witness, a gate and a
 wallet host, for the packaged systemd units. See guides/first-day.md in the manual for all steps. To
 join an existing zone, use dcann cluster init.`,
@@ -67,13 +67,13 @@ zone. The command works offline.`,
       --node n1 --node n2 --node n3 \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return i.run(s) },
 	}
 
 	f := c.Flags()
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty")
-	program.EditedFile.Declare(f, "dir")
+	program.EditedFile.DeclareFlag(f, "dir")
 	f.StringVar(&i.code, "country", "", "two-letter lower-case code")
 	f.StringVar(&i.domain, "domain", "", "parent domain of the servers' names; permanent")
 	f.StringVar(&i.operator, "operator", "", "name of the registry's operator")
@@ -132,7 +132,7 @@ func (i *countryInit) run(s *program.Session) error {
 
 // readFlags validates and normalises the flags, and returns the country.
 func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
-	code, err := input.Country(i.code)
+	code, err := input.ParseCountry(i.code)
 	if err != nil {
 		return "", errtag.Usagef("--country: %w", err)
 	}
@@ -140,7 +140,7 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 		s.Say("WARNING: %s", doubt)
 	}
 
-	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
+	i.domain = strings.TrimSuffix(strings.ToLower(input.CleanToken(i.domain)), ".")
 	if logsigner.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
 		return "", errtag.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
 	}
@@ -151,7 +151,7 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 		s.Say("one failed server would stop this country's registry: for production, give --node three times")
 	}
 	if s.Command.Flags().Changed("manual-founding") && !i.manualFounding && !code.UserAssigned() {
-		return "", provision.ErrAutomaticFounding
+		return "", provision.ErrAutomaticBootstrap
 	}
 	return code, nil
 }

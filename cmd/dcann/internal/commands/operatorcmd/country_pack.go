@@ -26,7 +26,7 @@ owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings
 		Example: `  dcann country pack --dir D
   ssh root@n1.fr.example tar -x -C / < D/n1.tar`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 	dir := c.Flags().String("dir", "", "directory created by dcann country init")
 	c.RunE = func(*cobra.Command, []string) error { return packCountry(s, nodeKind, *dir) }
@@ -44,7 +44,7 @@ func packCountry(s *program.Session, nodeKind settings.Kind, dir string) error {
 		return program.ConfigError(err)
 	}
 
-	archives, err := country.Pack(func(configFile string) error {
+	archives, err := country.BuildArchives(func(configFile string) error {
 		if c := settings.Check(s, []settings.Kind{nodeKind}, configFile); len(c.Problems) > 0 {
 			return errtag.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
 		}

@@ -74,7 +74,7 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
       --tls-cert cert.pem --tls-key key.pem --zone https://zone.example --zone-root 1.root.json
   dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	i.flags(c.Flags())
@@ -88,14 +88,14 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
 		}
 
 		if i.adds() {
-			plan, err := provision.ParsePlan(i.add, i.addReplicas)
+			plan, err := provision.ParseNodes(i.add, i.addReplicas)
 			if err != nil {
 				return err
 			}
 			return i.addNodes(a, plan)
 		}
 
-		plan, err := provision.ParsePlan(i.nodes, i.replicas)
+		plan, err := provision.ParseNodes(i.nodes, i.replicas)
 		if err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ const checkpointKeyHelp = "key `file` that all voters use to sign the log; may r
 
 func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty, except when adding a node")
-	program.EditedFile.Declare(f, "dir")
+	program.EditedFile.DeclareFlag(f, "dir")
 	f.StringVar(&i.country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xa")
 	f.StringArrayVar(&i.nodes, "node", nil, "a founding member, NAME=ADDRESS,HTTP; can be repeated")
 	f.StringArrayVar(&i.replicas, "replica", nil, "a read replica, NAME=ADDRESS,HTTP; can be repeated")

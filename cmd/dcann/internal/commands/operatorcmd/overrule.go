@@ -33,7 +33,7 @@ a test restore, give the word "backups" as WITNESS, on each voter that says so. 
 leader.`,
 		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:        cli.ExactArgs("WITNESS"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 
 	return atNode(a, c, func(ctx context.Context, op *admin, args []string) error {

@@ -17,7 +17,7 @@ import (
 )
 
 func NewPolicyCommand(a *program.Session) *cobra.Command {
-	return cli.Group("policy", "create and sign a registry's policy",
+	return cli.NewGroupCommand("policy", "create and sign a registry's policy",
 		`A policy sets a registry's country, its accreditation keys, and the limits that all nodes enforce.
 It is signed with an accreditation key, and passed to the first node at its first start: dcann serve
 --policy FILE.`,
@@ -134,14 +134,14 @@ nodes: whoever has it decides which organisations are trusted.`,
   dcann policy new --country fr --key accreditation.pem --out fr.jwt
   dcann serve --data /var/lib/dcann --policy fr.jwt`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()
 	f.StringVar(&country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xz")
 	f.StringVar(&keyFile, "key", "", "accreditation key file to sign with")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
-	program.NewOrStdout.Declare(f, "out")
+	program.NewOrStdout.DeclareFlag(f, "out")
 	parts.add(f)
 
 	c.RunE = func(*cobra.Command, []string) error {
@@ -183,7 +183,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
   dcann policy next --key new.pem --accreditation new.pem --withdraw accreditation.pem --out fr-3.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()
@@ -191,7 +191,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 	successor := f.Bool("successor", false,
 		"take over a registry that the root zone has assigned to you: --key replaces the current accreditation keys")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
-	program.NewOrStdout.Declare(f, "out")
+	program.NewOrStdout.DeclareFlag(f, "out")
 	parts.add(f)
 	named.add(f)
 	f.Lookup("accreditation").Usage = "the complete new list of accreditation keys: key files or Multikeys"
@@ -201,7 +201,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 		if err != nil {
 			return err
 		}
-		who, err := a.Network().Describe(c.Context())
+		who, err := a.Network().FetchRegistryInfo(c.Context())
 		if err != nil {
 			return err
 		}

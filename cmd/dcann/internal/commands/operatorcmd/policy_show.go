@@ -24,7 +24,7 @@ which the file alone cannot show. Only the registry can decide whether it may fo
 policy.`,
 		Example:     `  dcann policy show fr.jwt`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			text, err := program.ReadStatement(args[0])
 			if err != nil {
@@ -87,13 +87,13 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 		if p.Restricts(k) {
 			note = " (restricted)"
 		}
-		line(program.LabelFirst(i, "accreditation"), "%s%s", k, note)
+		line(program.LabelIfFirstLine(i, "accreditation"), "%s%s", k, note)
 	}
 	for i, k := range p.Service {
-		line(program.LabelFirst(i, "service"), "%s", k)
+		line(program.LabelIfFirstLine(i, "service"), "%s", k)
 	}
 	for i, k := range p.Checkpoint {
-		line(program.LabelFirst(i, "checkpoint"), "%s", k)
+		line(program.LabelIfFirstLine(i, "checkpoint"), "%s", k)
 	}
 	line("signed by", "%s", signer)
 }

@@ -31,7 +31,7 @@ resolvers would then reject the whole country. The error says what to request fr
   dcann policy submit --config D/n1/node.yaml xa-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock xa-2.jwt`,
 		Args:        cli.ExactArgs("POLICY"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			text, err := program.ReadStatement(args[0])
 			if err != nil {

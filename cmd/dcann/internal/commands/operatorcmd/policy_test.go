@@ -2,7 +2,7 @@ package operatorcmd
 
 import "testing"
 
-func TestCheckpointFlagAcceptsTrustFileLogLine(t *testing.T) {
+func TestCheckpointFlagAcceptsLineFromTrustFile(t *testing.T) {
 	t.Parallel()
 	const key = "xa.example/xa+01234567+AQ"
 	for line, want := range map[string]string{

@@ -60,7 +60,7 @@ do. Also copy their witnesses, zone and zone-root settings.`,
   dcann serve --config D/n2/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 
 	c.Flags().StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")
@@ -74,7 +74,7 @@ do. Also copy their witnesses, zone and zone-root settings.`,
 }
 
 func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error {
-	config, settings, err := nodeconfig.SettingsOf(a, o.config)
+	config, settings, err := nodeconfig.LoadConfigAndBackupSettings(a, o.config)
 	if err != nil {
 		return err
 	}

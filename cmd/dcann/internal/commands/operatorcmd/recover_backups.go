@@ -17,7 +17,7 @@ import (
 // compareWithBackups returns an error if the backups may contain writes that a recovery from survivor would lose.
 func compareWithBackups(ctx context.Context, a *program.Session, where settings.BackupSettings, config node.Config,
 	survivor node.Survivor) error {
-	if node.WasBehindBackups(config, restore.CurrentTimelineID(survivor.Timelines)) {
+	if node.HasBackupHold(config, restore.CurrentTimelineID(survivor.Timelines)) {
 		return errors.New("nothing was changed, because this node has seen backups with writes that it lacks. " +
 			"Run dcann cluster reset and dcann restore. To lose those writes, or if they are from a test restore, add --ignore-backups")
 	}
@@ -76,7 +76,7 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 // the survivor's timeline.
 func timelineAhead(timelines []backups.Timeline, survivor node.Survivor) (_ backups.Timeline, found bool) {
 	own := restore.CurrentTimelineID(survivor.Timelines)
-	lineage := restore.Lineage(survivor.Timelines)
+	lineage := restore.TimelineIDs(survivor.Timelines)
 
 	for _, t := range slices.Backward(timelines) {
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)

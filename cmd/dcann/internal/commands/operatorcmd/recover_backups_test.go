@@ -19,7 +19,7 @@ import (
 func TestRecoverRefusesIfBackupsHaveLaterWrites(t *testing.T) {
 	survivor := node.Survivor{Country: "xa", Index: 50, Term: 7,
 		Timelines: state.Timelines{{Name: [16]byte{1}}, {Name: [16]byte{2}}}}
-	lineage := restore.Lineage(survivor.Timelines)
+	lineage := restore.TimelineIDs(survivor.Timelines)
 	names := strings.NewReplacer("PARENT", lineage[0], "OWN", lineage[1], "OTHER", "0123456789ab",
 		"EARLIER", "20260101T000000Z", "LATER", "20260103T000000Z")
 

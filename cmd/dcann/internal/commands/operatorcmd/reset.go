@@ -41,7 +41,7 @@ old-data-TIME.`,
   dcann serve --config D/n1/node.yaml &
   dcann cluster reset --config D/n1/node.yaml --purge`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&from.file, "config", "", "the node's configuration file (as for dcann serve --config)")
@@ -49,7 +49,7 @@ old-data-TIME.`,
 	c.Flags().BoolVar(&force, "force", false, "with --purge: do not require a running member, as for a full disk or a retired node")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		config, err := nodeconfig.ConfigOf(a, from.file)
+		config, err := nodeconfig.LoadConfig(a, from.file)
 		if err != nil {
 			return err
 		}
@@ -89,7 +89,7 @@ func runReset(a *program.Session, config node.Config) error {
 func checkRefilled(a *program.Session, c *cobra.Command, from *nodeFlags) error {
 	op, err := from.client(a, c)
 	if err == nil {
-		err = retry.Run(c.Context(), a.RetryIf(retry.On(registry.Unavailable)), func() error {
+		err = retry.Run(c.Context(), a.RetryPolicy(retry.On(registry.Unavailable)), func() error {
 			o, err := op.overview(c.Context())
 			hasData := slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == o.Node && n.Applied > 0 })
 			if err == nil && (!hasData || o.Leader == "" || o.Removed) {

@@ -69,7 +69,7 @@ To add a node to a running cluster, you need no backup: joining copies all data.
   dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
   dcann restore --rehearse scratch --identity backup-key.txt --trust trust.txt copies
   dcann restore --config backups.yaml --identity key.txt --trust trust.txt --rehearse scratch --unattended`,
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	o.AddTo(c)
@@ -120,7 +120,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	case onlyReads && (o.config == "" || settings.HasOnlyBackupSettings(o.config)):
 		backupSettings, err = settings.ReadBackupSettings(a, o.config)
 	case f.Changed("config"):
-		config, backupSettings, err = nodeconfig.SettingsOf(a, o.config)
+		config, backupSettings, err = nodeconfig.LoadConfigAndBackupSettings(a, o.config)
 	default:
 		err = errtag.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
 	}
@@ -128,7 +128,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		return config, err
 	}
 
-	if err := o.Locate(backupSettings, args); err != nil {
+	if err := o.LocateBackup(backupSettings, args); err != nil {
 		return config, err
 	}
 	if o.ignoreDir && len(args) == 0 {

@@ -40,7 +40,7 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 				"so its users would reject all proofs of the restored registry. Add the setting that the registry had. "+
 				"If its witnesses are gone for good, pass a copy of that file with the line 'quorum none'", a.TrustFile)
 		}
-		trust.Keys = append(trust.Keys, restore.LogKeys(keys))
+		trust.Keys = append(trust.Keys, restore.KeySourceFromLogKeys(keys))
 	}
 
 	keyFile := config.CheckpointKey
@@ -57,7 +57,7 @@ func asksWitnesses(config node.Config) bool { return config.Witnesses != "" || c
 // readLogKeys returns the keys of all logs in the trust file at value, including ended logs. value may also be a comma-separated
 // list of such keys.
 func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
-	keys = strings.Split(input.Token(value), ",")
+	keys = strings.Split(input.CleanToken(value), ",")
 	if _, err := note.NewVerifier(keys[0]); err == nil {
 		return keys, false, nil
 	}
@@ -90,7 +90,7 @@ func ownKey(path string, read func(string) (keyring.KeyFile, error)) restore.Key
 
 func policyKeys(path string) restore.KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
-		text, err := input.Statement(path)
+		text, err := input.ReadStatement(path)
 		if path == "" || errors.Is(err, fs.ErrNotExist) { // a node that has data does not need its policy file
 			return nil, nil
 		}
@@ -102,16 +102,16 @@ func policyKeys(path string) restore.KeySource {
 		if err != nil {
 			return nil, fmt.Errorf("policy %s: %w", path, err)
 		}
-		return restore.PolicyKeys(first)(ctx, restored)
+		return restore.KeySourceFromPolicy(first)(ctx, restored)
 	}
 }
 
 func zoneKeys(config node.Config) restore.KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
-		keys, err := node.ZoneLogKeys(ctx, config, restored.Policy().Country)
+		keys, err := node.FetchLogKeysFromZone(ctx, config, restored.Policy().Country)
 		if err != nil {
 			return nil, fmt.Errorf("the root zone: %w", err)
 		}
-		return restore.LogKeys(keys)(ctx, restored)
+		return restore.KeySourceFromLogKeys(keys)(ctx, restored)
 	}
 }

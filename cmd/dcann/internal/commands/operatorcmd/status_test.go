@@ -69,7 +69,7 @@ func TestStatusVersionCombinesReleaseAndBuild(t *testing.T) {
 }
 
 // Only the leader, n1, signs checkpoints. A node that cannot sign therefore stops proofs only if it is the leader.
-func TestStatusReportsStoppedProofsIfLeaderCannotSign(t *testing.T) {
+func TestStatusWarnsIfLeaderCannotSign(t *testing.T) {
 	t.Parallel()
 	unhealthy := map[string][]wire.HealthFault{"n1": {{Ability: wire.AbilitySign}}, "n2": {{Ability: wire.AbilityStore}}}
 	for leader, stopped := range map[string]bool{"n1": true, "n2": false, "n3": false} {
@@ -83,7 +83,7 @@ func TestStatusReportsStoppedProofsIfLeaderCannotSign(t *testing.T) {
 
 // Each case modifies a healthy cluster of two voters and a replica. It lists the expected exit code of "cluster status --check",
 // and the number of voters that votersOf returns, where 0 means an error.
-func TestStatusCheckExitCodeAndVoterList(t *testing.T) {
+func TestExitCodeAndVotersOfStatusCheck(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change       func(*wire.Overview)

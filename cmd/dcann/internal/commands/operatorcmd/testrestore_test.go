@@ -12,7 +12,7 @@ import (
 
 // Anybody who can write to the backup files can append a recent unsigned entry, so --max-age must ignore entries after the last
 // checkpoint.
-func TestRecoveryPointOfTestRestoreIsLastCheckpoint(t *testing.T) {
+func TestRecoveryPointIsLastCheckpoint(t *testing.T) {
 	t.Parallel()
 	signed := time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)
 	done := restore.Result{RecoveryPoint: wire.Time(registry.MillisOf(signed)), LastWrite: wire.Time(registry.MillisOf(signed.Add(time.Hour)))}

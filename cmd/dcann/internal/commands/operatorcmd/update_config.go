@@ -67,7 +67,7 @@ file's mode and owner are preserved. If any file would become invalid, no file i
   dcann cluster update-config --config D/n1/node.yaml D/*/node.yaml
   dcann cluster update-config --node n1=10.0.0.1:7500,n2=10.0.0.2:7500,n4=10.0.0.4:7500 D/*/node.yaml`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 		RunE:        func(c *cobra.Command, paths []string) error { return u.run(a, c, paths) },
 	}
 
@@ -143,7 +143,7 @@ func (u *updateConfig) findVoters(a *program.Session, c *cobra.Command) (voters 
 	electing := func(err error) (bool, time.Duration) {
 		return errors.Is(err, registry.Unavailable) && !cluster.Removed, 0
 	}
-	err = retry.Run(c.Context(), a.RetryIf(electing), func() (err error) {
+	err = retry.Run(c.Context(), a.RetryPolicy(electing), func() (err error) {
 		if cluster, err = op.overview(c.Context()); err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func (x *examiner) open(s *program.Session) error {
 	}
 
 	x.session = s
-	x.domains = accreditation.NewDomainChecker(accreditation.DomainOptions{NewGuardedTransport: s.Network().NewGuardedTransport, AllowPrivate: x.private,
+	x.domains = accreditation.NewDomainChecker(accreditation.DomainOptions{NewGuardedTransport: s.Network().NewPublicOnlyTransport, AllowPrivate: x.private,
 		Roots: own.RootCAs, Timeout: s.Timeout, Version: s.Version})
 	x.client, err = s.Network().ClientWithConsistency(wire.Linearizable)
 	return err
@@ -67,7 +67,7 @@ func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) e
 	for _, e := range entries {
 		e.Alike = index.Find(e)
 	}
-	x.domains.CheckInPlace(ctx, entries...)
+	x.domains.CheckAndStoreResults(ctx, entries...)
 	return ctx.Err()
 }
 
@@ -110,7 +110,7 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
   dcann org queue -o csv > queue.csv
   dcann org accredit --unsigned decisions.json queue.csv`,
 		Args:        cli.MinimumArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			return runAccredit(c.Context(), opts, hostfs.ExpandWildcards(args))
 		},
@@ -118,9 +118,9 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
 	f := c.Flags()
 	opts.add(f)
 	opts.examiner.add(f)
-	opts.list.AddColumn(f)
+	opts.list.AddColumnFlag(f)
 	f.StringVar(&opts.unsigned, "unsigned", "", "write to this new `file` for dcann sign, without signing or sending")
-	program.NewFile.Declare(f, "unsigned")
+	program.NewFile.DeclareFlag(f, "unsigned")
 	return c
 }
 
@@ -185,7 +185,7 @@ func readUpdateFile(path string) (update *registry.Operation, found bool, _ erro
 		return nil, false, nil
 	}
 
-	update, err = program.ParseSigned(path, text)
+	update, err = program.ParseSignedOperation(path, text)
 	if err != nil {
 		return nil, true, err
 	}
@@ -198,7 +198,7 @@ func readUpdateFile(path string) (update *registry.Operation, found bool, _ erro
 // fetchOne fetches the application for a signed update or, if update is nil, for the identifier in arg.
 func fetchOne(ctx context.Context, c *client.Client, arg string, update *registry.Operation) (*accreditation.Application, error) {
 	if update != nil {
-		return accreditation.FetchHandedInUpdate(ctx, c, update)
+		return accreditation.FetchApplicationWithUpdate(ctx, c, update)
 	}
 	id, err := program.ParseID(arg)
 	if err != nil {
@@ -247,7 +247,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
 	unreviewed := o.prompt.Session.Yes && o.unsigned == ""
-	if unreviewed && asked.IsFirstApplication() && !asked.HandedIn() { // there is no change to point out
+	if unreviewed && asked.IsFirstApplication() && !asked.IsUnpublishedUpdate() { // there is no change to point out
 		o.confirmed = asked.Summary()
 	} else {
 		for _, line := range asked.Describe(o.epoch) {
@@ -260,8 +260,8 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	}
 	switch err := e.Check.Err(); {
 	case err == nil:
-	case asked.HandedIn() && asked.KeepsDomain(): // the operator has accepted this domain before, so it is only a warning
-	case asked.HandedIn():
+	case asked.IsUnpublishedUpdate() && asked.IsDomainUnchanged(): // the operator has accepted this domain before, so it is only a warning
+	case asked.IsUnpublishedUpdate():
 		return d, fmt.Errorf("%w. Nothing is signed. The domain must confirm the organisation before you can approve its update", err)
 	default:
 		return d, fmt.Errorf("%w. Nothing is signed. If you have confirmed the domain in another way, "+

@@ -38,11 +38,11 @@ organisation.`,
   dcann org create --rotation shop.pem --name Shop --role company --domain shop.example \
       --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()
-	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
+	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationFlagHelp)
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	opts.add(f)
 	c.RunE = func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) }
@@ -61,7 +61,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	}
 
 	prompt := signing.NewPrompt(s)
-	result, err := signing.Create(ctx, &prompt, record, opts.rotation, opts.keyFile, "", nil)
+	result, err := signing.CreateRecord(ctx, &prompt, record, opts.rotation, opts.keyFile, "", nil)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	}
 	sayHowToConfirm(s, result.ID, record.Domain)
 	sayWhereToApply(ctx, s, result.ID)
-	return s.ShowName(result, "organisation", string(result.ID))
+	return s.ShowIdentifier(result, "organisation", string(result.ID))
 }
 
 // sayHowToConfirm prints instructions for proving ownership of domain.
@@ -86,7 +86,7 @@ func sayHowToConfirm(s *program.Session, id registry.ID, domain string) {
 // sayWhereToApply prints the registry's contact for applications. The organisation is already registered, so a failed request is
 // not an error.
 func sayWhereToApply(ctx context.Context, s *program.Session, id registry.ID) {
-	about, err := s.Network().Describe(ctx)
+	about, err := s.Network().FetchRegistryInfo(ctx)
 	switch {
 	case err != nil:
 		s.Say("the registry's home page says where to apply for accreditation")

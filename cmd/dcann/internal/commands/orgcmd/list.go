@@ -26,14 +26,14 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Long:        "Shows an organisation's record. With --trust on the command line, it is verified against the log.",
 		Example:     `  dcann org show did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runShow(c.Context(), s, args[0]) },
 	}
 }
 
 func runShow(ctx context.Context, s *program.Session, arg string) error {
 	return render.ShowRecord(ctx, s, arg, func(c *client.Client, ctx context.Context, id registry.ID) (wire.Record, error) {
-		return proving.Record(ctx, s, c, id)
+		return proving.FetchRecord(ctx, s, c, id)
 	})
 }
 
@@ -62,7 +62,7 @@ get the next. For pending applications, use dcann org queue.`,
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
 	f := c.Flags()
@@ -74,8 +74,8 @@ get the next. For pending applications, use dcann org queue.`,
 	f.StringVar(&opts.query.After, "after", "", "cursor from the previous page")
 	f.IntVar(&opts.query.Limit, "limit", 0, fmt.Sprintf("entries per page, at most %d (default %d)", wire.MaxPage, wire.DefaultPage))
 	f.BoolVar(&opts.all, "all", false, "list all pages")
-	cli.Choices(c, "role", roles...)
-	cli.Choices(c, "status", "pending", "active", "suspended", "revoked")
+	cli.RestrictFlagValues(c, "role", roles...)
+	cli.RestrictFlagValues(c, "status", "pending", "active", "suspended", "revoked")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		opts.hasLimit = f.Changed("limit")

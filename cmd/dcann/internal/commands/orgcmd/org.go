@@ -17,14 +17,14 @@ import (
 )
 
 func NewOrgCommand(s *program.Session) *cobra.Command {
-	deactivate := recordcmd.NewEndCommand(s, &cobra.Command{
+	deactivate := recordcmd.NewDeactivateOrEraseCommand(s, &cobra.Command{
 		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",
 		Long: `Deactivates an organisation, so that it no longer resolves. A stronger rotation key can undo this
 for 72 hours, with dcann passport recover. After that, the deactivation is permanent.`,
 		Example:     `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}, false, wallet.Deactivate)
-	group := cli.Group("org", "register, look up and accredit companies and providers",
+	group := cli.NewGroupCommand("org", "register, look up and accredit companies and providers",
 		`An organisation registers itself with dcann org create. It is pending until the registry operator
 verifies its identity and accredits it, with dcann org accredit or dcann org desk.`,
 		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),
@@ -76,7 +76,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 	if f.Changed("role") {
 		r.Roles = nil
 		for _, typed := range o.roles {
-			role, err := input.OneOf(canonicalRole(typed), roles...)
+			role, err := input.ParseChoice(canonicalRole(typed), roles...)
 			if err != nil {
 				return errtag.Usagef("--role %q: %v", typed, err)
 			}

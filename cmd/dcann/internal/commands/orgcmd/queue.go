@@ -38,7 +38,7 @@ A domain that does not respond within --wait is listed as unchecked.`,
 		Example: `  dcann org queue
   dcann org queue --wait 5m -o csv > queue.csv`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
@@ -56,11 +56,11 @@ func runQueue(ctx context.Context, s *program.Session, o *queueOptions) error {
 	if err != nil {
 		return err
 	}
-	queue := accreditation.NewLookAlikeIndex(all).Queue(all)
+	queue := accreditation.NewLookAlikeIndex(all).PendingEntries(all)
 
 	checking, cancel := context.WithTimeout(ctx, o.wait)
 	defer cancel()
-	o.domains.CheckInPlace(checking, queue...)
+	o.domains.CheckAndStoreResults(checking, queue...)
 
 	err = showEntries(s, queue, "SINCE\tTYPE\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
 		func(e *accreditation.Entry) []string {
@@ -96,7 +96,7 @@ nothing, so you can run it from a timer. The exit code is 1 if a domain responds
 identifier, or else 3 if one is unreachable. To suspend an organisation, use dcann org status.`,
 		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runRecheck(c.Context(), s, x) },
 	}
 	x.add(c.Flags())
@@ -114,7 +114,7 @@ func runRecheck(ctx context.Context, s *program.Session, x *examiner) error {
 		return err
 	}
 	active = slices.DeleteFunc(active, func(e *accreditation.Entry) bool { return e.Accreditation.Status != registry.OrgActive })
-	x.domains.CheckInPlace(ctx, active...)
+	x.domains.CheckAndStoreResults(ctx, active...)
 	if err := ctx.Err(); err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ node in a large country.`,
 		Example: `  dcann org signed-by accreditation.pem
   dcann org signed-by z6Mk… -o json`,
 		Args:        cli.ExactArgs("KEY"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runSignedBy(c.Context(), s, args[0]) },
 	}
 }

@@ -93,7 +93,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 			return errtag.Usagef("dcann org status needs --accreditation-key and --status, since it changes a status. "+
 				"To see the status, run: dcann org show %s", args[0])
 		},
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.organisation = args[0]
 			return runStatus(c.Context(), opts)
@@ -102,7 +102,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.status, "status", "", "active, suspended, revoked or declined")
 	cli.RequireFlags(c, "accreditation-key", "status")
-	cli.Choices(c, "status", decisions...)
+	cli.RestrictFlagValues(c, "status", decisions...)
 	return c
 }
 
@@ -142,12 +142,12 @@ func (o *statusOptions) read() (key keyring.Signer, _ error) {
 func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registry.ID,
 	sign func(context.Context, signing.Context) (wallet.Letter, error)) error {
 	s := o.session
-	_, result, err := signing.Write(ctx, s, signing.Submission{Key: key, RecordID: id, Sign: sign})
+	_, result, err := signing.SignAndSubmit(ctx, s, signing.Submission{Key: key, RecordID: id, Sign: sign})
 	if err != nil {
 		return err
 	}
 	s.Say("organisation %s is now %s%s", id, o.status, text.PrefixIfSet(", with ", o.confirmed))
-	return s.ShowName(result, "status statement", string(result.Op))
+	return s.ShowIdentifier(result, "status statement", string(result.Op))
 }
 
 // signAtHead prints the organisation's current details, and signs the status in o for that version of its record.

@@ -39,7 +39,7 @@ statement is sent to the passport's registry, with proof of the provider's recor
 		Example: `  dcann strand accept --key vault.pem --id purchases --path s/8f3c did:dcann:xz:b…
   dcann strand accept --key vault.pem --strand WyJ… --path s/8f3c did:dcann:xz:b…
   dcann strand accept --key vault.pem --path-column folder customers.csv -o csv --out accepted.csv`,
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}, true)
 }
 
@@ -53,7 +53,7 @@ For several passports or a list, the command asks first.
 ` + acceptListHelp,
 		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…
   dcann strand withdraw --key vault.pem --id purchases closed-accounts.txt`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}, false)
 }
 
@@ -97,7 +97,7 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 	}
 
 	c.Args = cli.MinimumArgs("DID")
-	c.Annotations[cli.PrintsCSV] = "yes"
+	c.Annotations[cli.CSVOutputAnnotation] = "yes"
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
 		opts.hasPath = f.Changed("path") || opts.path != ""
@@ -118,7 +118,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 			"give the path that you assigned with --path or, for a list, --path-column. To accept any path, add --any-path")
 	}
 
-	if err := opts.list.CheckColumn(s, opts.args); err != nil {
+	if err := opts.list.CheckColumnFlags(s, opts.args); err != nil {
 		return err
 	}
 	if !lists.IsSingleRecord(s, opts.args, opts.list) {
@@ -149,7 +149,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		}
 		return opts.sign(ctx, at, passport, strand)
 	}
-	sent, result, err := signing.Write(ctx, s,
+	sent, result, err := signing.SignAndSubmit(ctx, s,
 		signing.Submission{Key: key, RecordID: passport, Sign: sign, Submit: new(acceptanceSender).submit})
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 		details = fmt.Sprintf(": it is called %s, and has the path %s", strand.Strand.ID, strand.Strand.Path)
 	}
 	s.Say("the provider has %s strand %s of passport %s%s", opts.word(), sent.Strand, passport, details)
-	return s.ShowName(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
+	return s.ShowIdentifier(acceptResult{result, strand.Strand.Path}, "statement", string(result.Op))
 }
 
 // acceptResult is the output of "dcann strand accept" or "dcann strand withdraw" for a single passport.

@@ -58,7 +58,7 @@ type accepting struct {
 }
 
 // namesOne reports whether the arguments are a single passport.
-func (o *acceptOptions) namesOne() bool { return len(o.args) == 1 && !lists.IsList(o.args[0]) }
+func (o *acceptOptions) namesOne() bool { return len(o.args) == 1 && !lists.IsListArg(o.args[0]) }
 
 // checkListFlags rejects flag combinations that cannot be used with a list.
 func (o *acceptOptions) checkListFlags() error {
@@ -128,17 +128,17 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 func (s *accepting) job() lists.Job {
 	word := s.opts.word()
 	return lists.Job{
-		Answer: func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+		Answer: func(ctx context.Context, items []lists.Item, report func(lists.ItemResult) error) error {
 			return lists.MapInOrder(ctx, items, acceptingAtOnce, s.answer, report)
 		},
 		ResumeKey:   fmt.Sprintf("%q %q %d %q %d", s.opts.ID, s.provider, s.column, s.opts.path, s.pathColumn),
 		SuccessVerb: word,
 		Columns:     []string{"dcann_strand", "dcann_statement"},
 		LastColumns: []string{"dcann_path"},
-		Cells: func(found lists.Answer) []string {
+		Cells: func(found lists.ItemResult) []string {
 			return []string{word, string(found.Strand), string(found.Op), "", found.Path}
 		},
-		Lines: func(found lists.Answer) []string {
+		Lines: func(found lists.ItemResult) []string {
 			return []string{fmt.Sprintf("%s  %s %s  %s", found.ID, word, found.Strand, cmp.Or(found.Path, "(path unknown)"))}
 		},
 	}

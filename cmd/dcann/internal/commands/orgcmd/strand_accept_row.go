@@ -23,7 +23,7 @@ import (
 var errNoProvider = errtag.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
 // answer sends the statement for one row. A rejection is returned as the row's result; a returned error aborts the whole list.
-func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {
+func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult, error) {
 	done, err := s.sendWithRetry(ctx, it, true)
 	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
 		// The strand may have changed since the last seal, or a duplicate row may have been submitted first. Retry without the
@@ -38,13 +38,13 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, er
 	case strandLimit(err) != nil:
 		err = strandLimit(err)
 	case errors.Is(err, registry.Quota):
-		return lists.Answer{}, registry.Errorf(registry.Unavailable, "%v", err)
+		return lists.ItemResult{}, registry.Errorf(registry.Unavailable, "%v", err)
 	case unknown, ctx.Err() != nil, errors.Is(err, errNoProvider), program.ExitCode(err) == program.ExitUnavailable:
-		return lists.Answer{}, err
+		return lists.ItemResult{}, err
 	case program.ExitCode(err) == program.ExitUsage: // the strand's provider does not list the key
 		err = registry.Errorf(registry.Forbidden, "%v", err)
 	}
-	return lists.FailedAnswer(it.Text, err), nil
+	return lists.FailedResult(it.Text, err), nil
 }
 
 // strandLimit returns the quota error in err if it reports the per-strand limit. Only that error includes the passport's head.
@@ -57,7 +57,7 @@ func strandLimit(err error) error {
 }
 
 // sendWithRetry calls send, retrying while the node rate-limits this client.
-func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (lists.Answer, error) {
+func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (lists.ItemResult, error) {
 	began := time.Now()
 	policy := retry.Policy{For: retry.Forever, First: time.Second, If: func(err error) (bool, time.Duration) {
 		limited, ok := errors.AsType[*registry.Error](err)
@@ -66,18 +66,18 @@ func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published 
 		}
 		return time.Since(began) <= maxRateLimitWait, min(limited.RetryAfter, maxRateLimitWait) // the last pause may overrun maxRateLimitWait
 	}}
-	return retry.Do(ctx, policy, func() (lists.Answer, error) { return s.send(ctx, it, published) })
+	return retry.Do(ctx, policy, func() (lists.ItemResult, error) { return s.send(ctx, it, published) })
 }
 
 // send signs and sends the statement for one row. If published is true, the strand may be read as of the last seal.
-func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (lists.Answer, error) {
+func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (lists.ItemResult, error) {
 	strand, err := s.strandOf(ctx, it, published)
 	if err != nil {
-		return lists.Answer{}, err
+		return lists.ItemResult{}, err
 	}
 	if s.checksPaths() {
 		if err := checkPath(strand.Disclosure, cmp.Or(s.opts.path, it.Cell(s.pathColumn))); err != nil {
-			return lists.Answer{}, err
+			return lists.ItemResult{}, err
 		}
 	}
 
@@ -85,10 +85,10 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 		Accepted: &s.opts.accepted}
 	kid, err := s.keyID(ctx, content.Iss)
 	if err != nil {
-		return lists.Answer{}, err
+		return lists.ItemResult{}, err
 	}
 
-	done := lists.Answer{ID: it.Text, Status: http.StatusOK, Strand: strand.Digest, Path: strand.Strand.Path}
+	done := lists.ItemResult{ID: it.Text, Status: http.StatusOK, Strand: strand.Digest, Path: strand.Strand.Path}
 	if s.inForce(ctx, strand.last, content) {
 		s.unchanged.Add(1)
 		done.Op = strand.last.Name

@@ -56,10 +56,10 @@ A gate does this automatically.`,
   dcann org update --unsigned change.json --name "Vault Two" --domain two.example did:dcann:xz:b…
   dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
   dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	f := c.Flags()
-	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationHelp)
+	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationFlagHelp)
 	f.StringSliceVar(&opts.replace, "replace", nil,
 		"retire a signing key and add its successor: [OLD-ID=]FILE or [OLD-ID=]MULTIKEY (default: the only key in use)")
 	f.StringSliceVar(&opts.retire, "retire", nil, "IDs of keys to retire; their existing signatures stay valid")
@@ -68,7 +68,7 @@ A gate does this automatically.`,
 	f.StringSliceVar(&opts.remove, "remove", nil, "IDs of keys to remove; a key that is not retired counts as stolen")
 	opts.add(f)
 	f.Lookup("endpoint").Usage += "; replaces all endpoints"
-	recordcmd.BindChange(c, &opts.Change, recordcmd.ChangeSyntax{AllowUnsigned: true}, func(ctx context.Context) error {
+	recordcmd.MakeChangeCommand(c, &opts.Change, recordcmd.ChangeSyntax{AllowUnsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
 	return c
@@ -118,7 +118,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
 			s.Say(signkeys.ReusedIDWarning, keyID)
 		}
-		remedies = keyChange.Remedies(r)
+		remedies = keyChange.AdviceForInvalidatedKeys(r)
 		if notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt); err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
 	change.Retire = o.retire
 	for _, arg := range o.stolen {
 		id, text, dated := strings.Cut(arg, "=")
-		theft := signkeys.Theft{ID: id}
+		theft := signkeys.StolenKey{ID: id}
 		if dated {
 			since, err := time.Parse(time.RFC3339, strings.TrimSpace(text))
 			theft.Since = since.Unix()

@@ -39,9 +39,9 @@ func parseUse(s string) (registry.Purpose, error) {
 	for _, part := range parts[1:] {
 		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
 		name = strings.ToLower(input.Trim(name))
-		value = input.Days(value)
+		value = input.NormaliseDays(value)
 		if name == "frequency" {
-			value = input.Frequency(value)
+			value = input.NormaliseFrequency(value)
 		}
 
 		bound, ok := unset[name]
@@ -60,11 +60,11 @@ func parseUse(s string) (registry.Purpose, error) {
 // termsOfUse returns the IRIs of TERM+TERM….
 func termsOfUse(v input.Vocabulary, base, typed string) (names []string, _ error) {
 	for word := range strings.SplitSeq(typed, "+") {
-		name, err := v.Term(word)
+		name, err := v.ParseTerm(word)
 		if err != nil {
 			return nil, errtag.Usagef("--use: %q: %v", word, err)
 		}
 		names = append(names, name)
 	}
-	return cli.ExpandTerms(base, names), nil
+	return cli.ExpandVocabularyTerms(base, names), nil
 }

@@ -36,16 +36,16 @@ dcann strand add.`,
   dcann passport create --rotation z6Mk…,daily.pem --key daily.pem
   id=$(dcann passport create --rotation alice.pem)`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Commits},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
 		RunE:        func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) },
 	}
 	f := c.Flags()
-	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
+	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationFlagHelp)
 	opts.keys.addFlags(f)
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
 	f.StringVar(&opts.country, "country", "", "country to create the passport in (default: the registry's)")
 	opts.strand.Add(c)
-	c.Annotations[cli.YesFlagHelp] = signing.StrandYesHelp
+	c.Annotations[cli.YesHelpAnnotation] = signing.AddStrandYesFlagHelp
 	cli.RequireFlags(c, "rotation")
 	return c
 }
@@ -57,7 +57,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		return err
 	}
 	var disclosures []registry.Disclosure
-	if opts.strand.Given() {
+	if opts.strand.AnyGiven() {
 		d, err := opts.strand.Disclosure()
 		if err != nil {
 			return err
@@ -65,10 +65,10 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		disclosures = append(disclosures, d)
 	}
 
-	result, err := signing.Create(ctx, &opts.prompt, record, opts.rotation, opts.keyFile, opts.country, disclosures)
+	result, err := signing.CreateRecord(ctx, &opts.prompt, record, opts.rotation, opts.keyFile, opts.country, disclosures)
 	if err != nil {
 		return err
 	}
 	s.Say("the passport was created; whoever holds its keys owns it")
-	return s.ShowName(result, "passport", string(result.ID))
+	return s.ShowIdentifier(result, "passport", string(result.ID))
 }

@@ -45,7 +45,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	}
 
 	at := s.Now()
-	agreed, lastChance, handedIn := f.AgreedTime()
+	agreed, lastChance, handedIn := f.UpdateSendWindow()
 	if !handedIn {
 		at = opts.sendingAt(at)
 	} else if opts.sendIn > 0 {

@@ -47,13 +47,13 @@ A retired key can no longer sign, but its existing signatures stay valid. Removi
 everything that it signed.`,
 		Example: `  dcann passport update --key alice.pem --grant-key phone.pem did:dcann:xz:b…
   dcann passport update --key alice.pem --retire grant-1 --grant-key grant-2=new.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	opts.keys.addFlags(c.Flags())
 	c.Flags().StringSliceVar(&opts.remove, "remove", nil, "IDs of listed keys to remove")
 	c.Flags().StringSliceVar(&opts.retire, "retire", nil, "IDs of listed keys to retire")
 	form := recordcmd.ChangeSyntax{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true}
-	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runUpdate(ctx, opts) })
+	return recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runUpdate(ctx, opts) })
 }
 
 func runUpdate(ctx context.Context, opts *updateOptions) error {
@@ -92,12 +92,12 @@ which invalidates the grants that it signed, or have added --keep-keys.`,
 		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…
   dcann passport rotate --key safe.pem --rotation safe.pem,new.pem --remove grant-1,auth-1 \
       --grant-key grant-2=new-grant.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	opts.choice.AddFlags(c.Flags())
 	opts.keys.addFlags(c.Flags())
 	form := recordcmd.ChangeSyntax{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true, KeyHelp: ", from the current rotation"}
-	recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRotate(ctx, opts) })
+	recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRotate(ctx, opts) })
 	cli.RequireFlags(c, "rotation")
 	return c
 }
@@ -123,9 +123,9 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 			rank = 0
 		}
 		if rank < len(before.Rotation) && slices.ContainsFunc(before.Rotation[rank+1:], isDropped) {
-			return opts.choice.Require(s, r, nil, before.Keys)
+			return opts.choice.RejectCompromisedKeys(s, r, nil, before.Keys)
 		}
-		recordcmd.SayRemainingKeys(s, before.Keys, r)
+		recordcmd.PrintRemainingKeys(s, before.Keys, r)
 		return nil
 	})
 }

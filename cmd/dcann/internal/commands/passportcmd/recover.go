@@ -51,14 +51,14 @@ invalidates what they signed. --keep-keys keeps all others, as after your own mi
 		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem --remove grant-1,auth-1 did:dcann:xz:b…
   dcann passport recover --key safe.pem --undo b… --keep-keys did:dcann:xz:b…    your own mistake`,
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")
 	opts.choice.AddFlags(f)
 	opts.keys.addFlags(f)
 	form := recordcmd.ChangeSyntax{DIDFromWallet: true, AllowUnsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
-	return recordcmd.BindChange(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
+	return recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
 }
 
 func runRecover(ctx context.Context, opts *recoverOptions) error {
@@ -84,14 +84,14 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 			return nil, errtag.Usage(err)
 		}
 		explainRecovery(s, at.Inventory, d)
-		return d, opts.choice.EditRecovery(s, history, d, opts.keys.additions()...)
+		return d, opts.choice.EditRecoveryDraft(s, history, d, opts.keys.additions()...)
 	})
 }
 
 // undoable returns the operations that the signer can undo now. With --unsigned, the signer may be any key.
 func undoable(change *signing.Change, at signing.Context) ([]registry.EffectiveOperation, error) {
 	history := at.Inventory.History
-	now := skew.Read(change.Session.Now(), at.Client).Server // the recovery window runs on the registry's clock
+	now := skew.CompareClocks(change.Session.Now(), at.Client).Server // the recovery window runs on the registry's clock
 	if change.Unsigned != "" {
 		return history.Lineage().Undoable(registry.MillisOf(now), history.Window()), nil
 	}
@@ -100,7 +100,7 @@ func undoable(change *signing.Change, at signing.Context) ([]registry.EffectiveO
 
 // onlyUndoable returns the only operation that can be undone. If there are several, its error lists them for the user to choose
 // from.
-func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) (registry.OpID, error) {
+func onlyUndoable(inv *walletdir.StrandInventory, able []registry.EffectiveOperation) (registry.OpID, error) {
 	switch len(able) {
 	case 0:
 		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: "+
@@ -121,12 +121,12 @@ func onlyUndoable(inv *walletdir.Inventory, able []registry.EffectiveOperation) 
 }
 
 // explainRecovery lists the operations that will be undone.
-func explainRecovery(session *program.Session, inv *walletdir.Inventory, d *wallet.Draft) {
+func explainRecovery(session *program.Session, inv *walletdir.StrandInventory, d *wallet.Draft) {
 	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.EffectiveOperation) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
 		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
-			signing.JoinEffects(inv.EffectsOfUndone(s.Seq)))
+			signing.JoinEffects(inv.EffectsOfUndoneOperation(s.Seq)))
 	}
 	if d.Record.Kind == registry.Passport {
 		session.Say("if you made all these changes and have only lost a key, " +

@@ -35,7 +35,7 @@ func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showO
 		}
 		return run(c.Context(), opts)
 	}
-	return recordcmd.OptionalDID(c)
+	return recordcmd.MakeDIDOptional(c)
 }
 
 // fetch returns the public record and the client that fetched it. The caller must close the client.
@@ -49,7 +49,7 @@ func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*clie
 		return nil, wire.Record{}, err
 	}
 
-	r, err := proving.Record(ctx, opts.session, c, id)
+	r, err := proving.FetchRecord(ctx, opts.session, c, id)
 	if err != nil {
 		c.Close()
 		return nil, r, err
@@ -68,7 +68,7 @@ strands; dcann resolve shows only the public view. For a deactivated or erased p
 what remains. With --trust on the command line, the record is verified against the log.`,
 		Example: `  dcann passport show did:dcann:xz:b…
   dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}, runShow)
 }
 

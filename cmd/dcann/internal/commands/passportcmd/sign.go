@@ -77,16 +77,16 @@ The operator's approval then gets the same time.`,
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
 		Args:        cli.ExactArgs("UNSIGNED"),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return runSign(c.Context(), opts)
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&opts.keyFile, "key", "", signing.KeyHelp+"; for decisions, an accreditation key")
+	f.StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelp+"; for decisions, an accreditation key")
 	f.StringVar(&opts.out, "out", "", "new `file` for the signed output (default: standard output)")
-	program.NewOrStdout.Declare(f, "out")
+	program.NewOrStdout.DeclareFlag(f, "out")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "delay until the file will be submitted")
 	f.StringVar(&opts.sendAt, "send-at", "", "`time` at which the file will be submitted, such as 2030-01-31T12:00:00Z")
 	cli.RequireFlags(c, "key")
@@ -102,14 +102,14 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		opts.out = ""
 	}
 
-	text, err := program.ReadText(opts.file, walletdir.MaxUnsignedBytes)
+	text, err := program.ReadText(opts.file, walletdir.MaxUnsignedChangeBytes)
 	if err != nil {
 		return err
 	}
 	if accreditation.IsDecisionFile(text) {
 		return signDecisions(ctx, opts, text)
 	}
-	u, err := walletdir.ParseUnsigned(opts.file, text)
+	u, err := walletdir.ParseUnsignedChange(opts.file, text)
 	if err != nil {
 		return program.ConfigError(err)
 	}
@@ -132,7 +132,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err := opts.prompt.Approve(ctx, effects); err != nil {
 		return err
 	}
-	if !effects.HasLoss() { // the file comes from a less trusted machine, so confirm additions too
+	if !effects.HasRemoval() { // the file comes from a less trusted machine, so confirm additions too
 		if err := opts.prompt.ConfirmIfInteractive(ctx); err != nil {
 			return err
 		}

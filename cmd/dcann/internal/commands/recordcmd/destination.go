@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// OpenDestination returns a client for the registry to which a passport moves. It connects to url if that is set, and otherwise
+// ConnectToDestinationRegistry returns a client for the registry to which a passport moves. It connects to url if that is set, and otherwise
 // follows the source registry's referral. It fails unless the destination accepts incoming passports.
-func OpenDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
+func ConnectToDestinationRegistry(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	destination, err := findDestination(ctx, s, source, to, url)
 	if err != nil {
@@ -30,7 +30,7 @@ func OpenDestination(ctx context.Context, s *program.Session, source *client.Cli
 func findDestination(ctx context.Context, s *program.Session, source *client.Client, to registry.Country,
 	url string) (*client.Client, error) {
 	// Check the root zone directly: the nodes may not yet know that it has suspended the country.
-	if _, _, err := proving.ZoneSigners(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
+	if _, _, err := proving.CheckpointSignersFromZone(ctx, s, to); err != nil && !errors.Is(err, program.ErrNoZone) {
 		return nil, err
 	}
 	if url != "" {

@@ -44,7 +44,7 @@ It verifies every signature locally, and the chain back to the first operation, 
 identifier. With --trust on the command line, the log must also prove that no operation is missing.`,
 		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", of, of),
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.args = args
 			return runHistory(c.Context(), opts)
@@ -79,7 +79,7 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	if err := proving.CheckHistory(ctx, s, history); err != nil {
 		return err
 	}
-	inv := signing.Inventory(ctx, s, reg, history)
+	inv := signing.ListKnownStrands(ctx, s, reg, history)
 	if err := signing.FetchPrivateStrands(ctx, s, reg, inv, opts.keyFile); err != nil {
 		return err
 	}

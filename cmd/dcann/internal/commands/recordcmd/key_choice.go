@@ -25,7 +25,7 @@ type KeyChoice struct {
 
 // AddFlags adds --rotation, --remove and --keep-keys.
 func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
-	f.StringSliceVar(&c.Rotation, "rotation", nil, "new "+signing.RotationHelp)
+	f.StringSliceVar(&c.Rotation, "rotation", nil, "new "+signing.RotationFlagHelp)
 	f.StringSliceVar(&c.Remove, "remove", nil, "IDs of listed keys to remove")
 	f.BoolVar(&c.Keep, "keep-keys", false, "keep all keys that --rotation and --remove do not drop, because nobody else has them")
 }
@@ -45,9 +45,9 @@ func (c *KeyChoice) Edit(s *program.Session, history *registry.Replay, r *regist
 	return program.ConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: add}))
 }
 
-// EditRecovery calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation, it
+// EditRecoveryDraft calls Edit on a draft that undoes operations. If the draft restores a key that signed an undone operation, it
 // fails until the user has chosen whether to keep that key and the listed keys.
-func (c *KeyChoice) EditRecovery(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.KeyAddition) error {
+func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft, add ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
 	if err := c.Edit(s, history, d.Record, add...); err != nil || signers == nil {
@@ -62,14 +62,14 @@ func (c *KeyChoice) EditRecovery(s *program.Session, history *registry.Replay, d
 	if c.Rotation != nil {
 		signers = nil
 	}
-	return c.Require(s, d.Record, signers, listed)
+	return c.RejectCompromisedKeys(s, d.Record, signers, listed)
 }
 
-// Require returns an error if r keeps possibly compromised keys and --keep-keys was not given. A key is possibly compromised if
+// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. A key is possibly compromised if
 // it is a rotation key in signers, or if it is in the parameter listed and can still sign in r.
-func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
+func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, signers []jws.Multikey, listed []registry.Key) error {
 	if c.Keep {
-		SayRemainingKeys(s, listed, r)
+		PrintRemainingKeys(s, listed, r)
 		return nil
 	}
 
@@ -95,8 +95,8 @@ func (c *KeyChoice) Require(s *program.Session, r *registry.Record, signers []jw
 		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
 }
 
-// SayRemainingKeys prints which of the listed keys can still sign in r.
-func SayRemainingKeys(s *program.Session, listed []registry.Key, r *registry.Record) {
+// PrintRemainingKeys prints which of the listed keys can still sign in r.
+func PrintRemainingKeys(s *program.Session, listed []registry.Key, r *registry.Record) {
 	ids, described := remainingKeys(listed, r)
 	if ids == nil {
 		return

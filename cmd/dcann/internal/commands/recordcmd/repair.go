@@ -39,7 +39,7 @@ the keys as with dcann passport recover.
 If the lost change replaced your only key, run the command with the old key, then with the new one.
 The exit code is 1 while resolvers would still reject the record, or a replaced first key is valid.`,
 		Example:     fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", of),
-		Annotations: map[string]string{cli.Effect: cli.Loses},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
 	}
 	s.Zone.Add(c.Flags())
 	choice.AddFlags(c.Flags())
@@ -48,7 +48,7 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move." +
 			"\nAfter dcann wallet recover, the repair adds no key, and keeps the sheet that you recovered with."
 	}
-	return BindChange(c, &change, ChangeSyntax{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
+	return MakeChangeCommand(c, &change, ChangeSyntax{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
 // maxRepairSteps is the most operations that a repair sends: an unacknowledged one from an earlier run, the record itself, and a
@@ -71,7 +71,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	defer c.Close()
 
 	s.ProofWait = 0 // this function fetches the proof after each step itself
-	w := signing.Wallet(s)
+	w := signing.NewWallet(s)
 	t, err := w.Prove(ctx, c, id)
 	switch {
 	case t.Loss != nil:
@@ -131,7 +131,7 @@ func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if t.Answer == nil {
 		return nil
 	}
-	return walletdir.CheckRevivedSheet(t.Answer.Record(id).History(), s.Wallet)
+	return walletdir.CheckRecoverySheetNotRevived(t.Answer.Record(id).History(), s.Wallet)
 }
 
 // signAgain sends the next operation of a repair.
@@ -149,7 +149,7 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 		}
 		switch {
 		case d.Act == registry.Recover:
-			err = choice.EditRecovery(s, t.Loss.Now, d)
+			err = choice.EditRecoveryDraft(s, t.Loss.Now, d)
 		case choice.dropsKeys():
 			err = errNothingToUndo
 		case d.Act == registry.Transfer:
@@ -160,7 +160,7 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 		}
 
 		at.IssuedAt = iat.Unix()
-		at.Inventory = signing.Inventory(ctx, s, at.Client, t.Loss.Now, publicStrands(t.Bundle)...)
+		at.Inventory = signing.ListKnownStrands(ctx, s, at.Client, t.Loss.Now, publicStrands(t.Bundle)...)
 
 		l, err := at.Sign(d)
 		if err != nil {
@@ -168,7 +168,7 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 		}
 		return l, change.Preview(ctx, at, d)
 	}
-	if _, _, err := signing.Write(ctx, s, signing.Submission{Key: key, RecordID: id, Sign: sign}); err != nil {
+	if _, _, err := signing.SignAndSubmit(ctx, s, signing.Submission{Key: key, RecordID: id, Sign: sign}); err != nil {
 		return err
 	}
 	signing.CloseOutbox(s, true)
@@ -177,13 +177,13 @@ func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id
 
 // checkDestination verifies that the destination country of a lost transfer can still accept the passport.
 func checkDestination(ctx context.Context, s *program.Session, source *client.Client, id registry.ID, to registry.Country) error {
-	destination, err := OpenDestination(ctx, s, source, to, "")
+	destination, err := ConnectToDestinationRegistry(ctx, s, source, to, "")
 	if err != nil {
 		return err
 	}
 	defer destination.Close()
 
-	err = signing.Wallet(s).CheckDestination(ctx, source, destination, id)
+	err = signing.NewWallet(s).CheckDestination(ctx, source, destination, id)
 	if errors.Is(err, registry.Conflict) {
 		return fmt.Errorf("%w. To give the move up, type: dcann passport check --accept %s. Then make any change with your "+
 			"strongest key, so that readers who saw the transfer accept the passport again", err, id)
@@ -201,7 +201,7 @@ func sayLoss(ctx context.Context, s *program.Session, c *client.Client, t wallet
 		return
 	}
 
-	inv := signing.Inventory(ctx, s, c, t.Loss.Before, publicStrands(t.Kept.Proof)...)
+	inv := signing.ListKnownStrands(ctx, s, c, t.Loss.Before, publicStrands(t.Kept.Proof)...)
 	for _, o := range t.Loss.Operations {
 		s.Say("lost in a restore of the registry: operation %d, made at %s: %s", o.Operation.Seq, wire.Time(o.Time),
 			signing.JoinEffects(inv.EffectsOf(o.Operation.Seq)))

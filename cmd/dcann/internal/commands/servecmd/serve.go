@@ -25,7 +25,7 @@ import (
 
 // NodeKind describes the server that dcann serve runs.
 var NodeKind = settings.Kind{Name: "node", CommandName: "serve", Watchdog: 30 * time.Second, Ballast: 64 << 20, WaitsForDisk: true,
-	NewStandalone: func() settings.Standalone { return new(nodeRole) }}
+	NewStandalone: func() settings.StandaloneServer { return new(nodeRole) }}
 
 func NewCommand(a *program.Session) *cobra.Command {
 	c := &cobra.Command{
@@ -53,12 +53,12 @@ dropped, and their number is logged.`,
   DCANN_DATA=/var/lib/dcann dcann serve --config /etc/dcann.yaml
   dcann serve --config cluster/n1/node.yaml`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Serves, cli.ReloadsOnSIGHUP: "true"},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves, cli.ReloadsOnSIGHUP: "true"},
 	}
 	s := NodeKind.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		s.Role.(*nodeRole).nodesInFile = !nodeconfig.IsGiven(a, s.Flags.Lookup("node"))
+		s.Role.(*nodeRole).nodesInFile = !nodeconfig.IsFlagSet(a, s.Flags.Lookup("node"))
 		return s.Serve(c.Context(), args)
 	}
 	return c
@@ -97,7 +97,7 @@ func (r *nodeRole) Check(s *settings.Settings) (err error) {
 // Load reads the checkpoint key on the node's behalf, because the node itself reads only unencrypted PKCS#8.
 func (r *nodeRole) Load(s *settings.Settings) (err error) {
 	c := &r.config
-	s.Session.Keyring().SetUnattended()
+	s.Session.Keyring().UseServerAgentTimeout()
 	if c.CheckpointKey == "" {
 		return nil
 	}
@@ -113,15 +113,15 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
 	all := append(c.CheckFiles(), s.Backups.PredictFailure(c.RegistryCountry(), c.Data))
-	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Replica && !c.ManualFounding && c.WaitsForFounding() {
+	if entries, _ := os.ReadDir(c.Data); len(entries) == 0 && !c.Replica && !c.ManualFounding && c.RequiresManualBootstrap() {
 		warning := "this node has no data, so it will wait for its cluster, for dcann restore, or for dcann cluster found"
 		if c.Admin == node.AdminOff {
 			warning += ", which needs the setting admin"
 		}
 		all = append(all, settings.Warning(warning))
 	}
-	if err := node.CheckNotBehindBackups(c, backups.ListLocalNames(backupflags.Env(s.Session, s.Backups), s.Backups.Dir)); err != nil {
-		all = append(all, settings.Warning(settings.HeldAtStartPrefix+err.Error()))
+	if err := node.CheckNoNewerBackups(c, backups.ListLocalFileNames(backupflags.Env(s.Session, s.Backups), s.Backups.Dir)); err != nil {
+		all = append(all, settings.Warning(settings.RollbackWarningPrefix+err.Error()))
 	}
 	return all
 }
@@ -133,12 +133,12 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 	c.MarkerDir, _, _ = strings.Cut(p.Env["STATE_DIRECTORY"], ":")
 	c.Release = s.Session.Release
 	if r.nodesInFile && len(c.Nodes) > 0 {
-		c.ListedNodes = nodeconfig.NodesReader(s.Flags.Lookup("config").Value.String())
+		c.ListedNodes = nodeconfig.NewNodeListReader(s.Flags.Lookup("config").Value.String())
 	}
 	if dir := s.Backups.Dir; dir != "" {
 		env := backupflags.Env(s.Session, s.Backups)
 		c.ListBackups = func(ctx context.Context, series string, since time.Time) ([]string, error) {
-			return backups.ListNodeNames(ctx, env, dir, series, since)
+			return backups.ListNodeFileNames(ctx, env, dir, series, since)
 		}
 		c.CheckFounding = func(ctx context.Context) error {
 			if err := backups.CheckNoRegistryBackups(ctx, env, dir); !errors.Is(err, fs.ErrNotExist) {

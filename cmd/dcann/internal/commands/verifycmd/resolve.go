@@ -33,18 +33,18 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	s.Zone.Add(f)
 }
 
-// prover creates the Prover by calling open, which wraps proving.New or proving.NewForList. It returns cli.ErrNoTrust if
+// prover creates the Prover by calling open, which wraps proving.New or proving.NewForList. It returns cli.ErrNoTrustFile if
 // responses are not to be verified.
 func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Prover, error)) (*proving.Prover, error) {
 	var hint registry.Country
 	if r.hint != "" {
 		var err error
-		if hint, err = input.Country(r.hint); err != nil {
+		if hint, err = input.ParseCountry(r.hint); err != nil {
 			return nil, errtag.Usagef("--hint %q: expected the two letters of a country", r.hint)
 		}
 	}
 	if r.unverified {
-		return nil, cmp.Or(s.RejectFlags("with --unverified", "trust", "zone", "zone-root", "hint"), cli.ErrNoTrust)
+		return nil, cmp.Or(s.RejectFlags("with --unverified", "trust", "zone", "zone-root", "hint"), cli.ErrNoTrustFile)
 	}
 
 	p, err := open()
@@ -104,7 +104,7 @@ more.`,
   dcann resolve - < identifiers.txt
   dcann resolve customers.csv -o csv --out resolved.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.PrintsCSV: "yes", cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		for _, arg := range args {
@@ -123,7 +123,7 @@ more.`,
 // withoutKeyID turns the kid of a JWS, <identifier>#<key ID>, into the identifier. It returns any other argument unchanged.
 func withoutKeyID(arg string) string {
 	did, _, _ := strings.Cut(arg, "#")
-	id, err := input.ID(did)
+	id, err := input.ParseID(did)
 	if err != nil || did == arg {
 		return arg
 	}
@@ -141,16 +141,16 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	case opts.document && !one:
 		return errtag.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
 			"it cannot be used with a list, --out or CSV output")
-	case opts.document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
+	case opts.document && !strings.HasPrefix(strings.ToLower(input.CleanToken(args[0])), "did:"):
 		return errtag.Usagef("--document %q: expected an identifier, did:…", args[0])
 	}
 
-	if err := opts.CheckColumn(s, args); err != nil {
+	if err := opts.CheckColumnFlags(s, args); err != nil {
 		return err
 	}
 
 	var first []registry.ID
-	if id, err := input.ID(args[0]); err == nil {
+	if id, err := input.ParseID(args[0]); err == nil {
 		first = append(first, id)
 	}
 
@@ -167,7 +167,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 			return p.Show(ctx, args[0], opts.document)
 		}
 		return resolveMany(ctx, s, args, opts.Flags, p.ListResolver(opts.keepGoing), true)
-	case !errors.Is(err, cli.ErrNoTrust):
+	case !errors.Is(err, cli.ErrNoTrustFile):
 		return err
 	}
 
@@ -198,7 +198,7 @@ func resolveUnverified(ctx context.Context, opts *resolveOptions, one bool) erro
 }
 
 func resolveDocument(ctx context.Context, s *program.Session, did string) error {
-	if id, err := input.ID(did); err == nil { // pass anything else, such as a DID URL, to the node unchanged
+	if id, err := input.ParseID(did); err == nil { // pass anything else, such as a DID URL, to the node unchanged
 		did = string(id)
 	}
 	c, err := s.Network().Client()

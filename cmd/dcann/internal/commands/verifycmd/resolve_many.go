@@ -24,8 +24,8 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	defer l.Close()
 
 	withoutStrands := 0
-	counting := func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
-		return resolve(ctx, items, func(found lists.Answer) error {
+	counting := func(ctx context.Context, items []lists.Item, report func(lists.ItemResult) error) error {
+		return resolve(ctx, items, func(found lists.ItemResult) error {
 			if found.Shown != nil && render.HasNoPublicStrand(*found.Shown) {
 				withoutStrands++
 			}
@@ -36,7 +36,7 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 	err = lists.Run(ctx, s, l, flags.Out, lists.Job{
 		Answer: counting, ResumeKey: fmt.Sprint(verified), SuccessVerb: "resolved", ReadOnly: true,
 		Columns: []string{"dcann_endpoints", "dcann_withheld", "dcann_grant_keys", "dcann_proved_as_of"},
-		Cells:   func(found lists.Answer) []string { return recordCells(found.Shown, verified) },
+		Cells:   func(found lists.ItemResult) []string { return recordCells(found.Shown, verified) },
 		Lines:   recordLines,
 	})
 	if withoutStrands > 0 && s.Output != "json" {
@@ -48,9 +48,9 @@ func resolveMany(ctx context.Context, s *program.Session, args []string, flags l
 
 // unverifiedResolver returns a lists.Resolver that queries a node in batches, and verifies nothing.
 func unverifiedResolver(c *client.Client) lists.Resolver {
-	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
+	return func(ctx context.Context, items []lists.Item, report func(lists.ItemResult) error) error {
 		return c.Resolve(ctx, idsOf(items), func(l wire.ResolveLine) error {
-			return report(lists.Answer{ID: l.ID, Status: l.Status, Record: l.Record, Problem: l.Problem, Shown: l.Record})
+			return report(lists.ItemResult{ID: l.ID, Status: l.Status, Record: l.Record, Problem: l.Problem, Shown: l.Record})
 		})
 	}
 }
@@ -64,7 +64,7 @@ func idsOf(items []lists.Item) []registry.ID {
 }
 
 // recordLines returns the text for a record in a list. It mentions proofs only if this command has verified them.
-func recordLines(found lists.Answer) []string {
+func recordLines(found lists.ItemResult) []string {
 	r := found.Shown
 	verified, _ := found.Record.(*resolver.Result)
 
@@ -72,7 +72,7 @@ func recordLines(found lists.Answer) []string {
 	var proofs map[registry.ID]resolver.Proof
 	if verified != nil {
 		proofs = verified.Proofs
-		p := proving.OwnProof(verified)
+		p := proving.ProofWithoutProviders(verified)
 		first += ", proved as of " + p.AsOf.String()
 		if p.Quorum != "none" {
 			first += " with quorum " + p.Quorum
@@ -82,7 +82,7 @@ func recordLines(found lists.Answer) []string {
 			first += ", zoneStale"
 		}
 	} else {
-		first += text.PrefixIfSet(", ", strings.Join(render.Caveats(r.Proof), "; "))
+		first += text.PrefixIfSet(", ", strings.Join(render.StalenessWarnings(r.Proof), "; "))
 	}
 
 	lines := []string{first}

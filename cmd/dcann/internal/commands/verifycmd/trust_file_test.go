@@ -23,7 +23,7 @@ func TestReplaceLogsKeepsOtherCountries(t *testing.T) {
 	}
 }
 
-func TestNodeCannotInjectLogLineIntoNewTrustFile(t *testing.T) {
+func TestNodeCannotInjectLineIntoTrustFile(t *testing.T) {
 	key := newLogKey("a.example/xa")
 	want := "log " + key + "\nquorum none\n"
 	if got, err := firstTrust([]string{key}, "log "+newLogKey("b.example/xb")+"\nquorum none\n"); got != want || err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func TestTrustFileWithWeakerQuorumThanRegistryIsRejected(t *testing.T) {
+func TestTrustFileIsRejectedIfQuorumIsTooWeak(t *testing.T) {
 	logKey := newLogKey("a.example/xa")
 	logLine := "log " + logKey + "\n"
 

@@ -58,10 +58,10 @@ missing.`,
   dcann verify --trust trust.txt alice.json alice.grant
   dcann verify --trust last-year.trust.txt --at seal last-year.json`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
-	cli.Choices(c, "at", "now", "seal")
+	cli.RestrictFlagValues(c, "at", "now", "seal")
 	c.RunE = func(_ *cobra.Command, files []string) error {
 		opts.files = hostfs.ExpandWildcards(files)
 		return runVerify(opts)
@@ -171,7 +171,7 @@ func (v *verifying) checkGrants() {
 		switch {
 		case err == nil:
 			v.valid = append(v.valid, view)
-		case strings.HasPrefix(input.Token(g.file), "eyJ"): // the argument is the grant itself
+		case strings.HasPrefix(input.CleanToken(g.file), "eyJ"): // the argument is the grant itself
 			v.failures = append(v.failures, err)
 		default:
 			v.failures = append(v.failures, fmt.Errorf("%s: %w", g.file, err))
@@ -249,7 +249,7 @@ func checkAgreement(a, b verified) error {
 // readArgument returns arg itself if it is a grant, and otherwise the contents of the file that it names. Errors include the file
 // name.
 func readArgument(s *program.Session, arg string) ([]byte, error) {
-	if token := input.Token(arg); strings.HasPrefix(token, "eyJ") && program.LastJWS(token) == token {
+	if token := input.CleanToken(arg); strings.HasPrefix(token, "eyJ") && program.LastJWS(token) == token {
 		return []byte(token), nil
 	}
 	return s.ReadBundleOrGrant(s.Command.Context(), arg)
@@ -263,7 +263,7 @@ func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 	if notBundle == nil {
 		return b, nil, nil
 	}
-	if len(text) > program.MaxGrantFile {
+	if len(text) > program.MaxGrantFileSize {
 		return nil, nil, notBundle
 	}
 

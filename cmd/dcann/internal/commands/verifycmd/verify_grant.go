@@ -35,7 +35,7 @@ func verifyGrant(g *grant.Grant, bundles []verified, now time.Time, atSeal bool)
 		AsOf: wire.Time(registry.MillisOf(passport.Time)), Quorum: passport.Quorum}
 	describeGrant(&v, g)
 	if atSeal {
-		v.AddNotProved("that it was signed before %s: its key may have been removed since, and whoever has that key can backdate a grant",
+		v.AddUnprovedClaim("that it was signed before %s: its key may have been removed since, and whoever has that key can backdate a grant",
 			render.FormatTime(passport.Time))
 	}
 	if key.Retired != nil {
@@ -89,27 +89,27 @@ func checkGrant(g *grant.Grant, passport *verified, now time.Time) (key registry
 
 // describeGrant says who has granted what to whom, and until when.
 func describeGrant(v *render.ProofSummary, g *grant.Grant) {
-	v.AddProved("the passport %s has signed it, with its key %s", g.Iss, g.KeyID)
+	v.AddProvedClaim("the passport %s has signed it, with its key %s", g.Iss, g.KeyID)
 	if g.Open() {
-		v.AddProved("it is for everybody")
+		v.AddProvedClaim("it is for everybody")
 	} else {
-		v.AddProved("it is for the company %s, in its epoch %d", g.Grantee.ID, g.Grantee.Epoch)
+		v.AddProvedClaim("it is for the company %s, in its epoch %d", g.Grantee.ID, g.Grantee.Epoch)
 	}
 
 	if len(g.Actions) > 0 {
-		v.AddProved("it allows %s", describePermission(g.Permission))
-		v.AddProved("the data are at the provider %s, under %s", g.Aud, strings.Join(g.Paths, " and "))
+		v.AddProvedClaim("it allows %s", describePermission(g.Permission))
+		v.AddProvedClaim("the data are at the provider %s, under %s", g.Aud, strings.Join(g.Paths, " and "))
 	}
 	for _, link := range g.Shown() {
-		v.AddProved("it shows an identity link of the kind %s", link.Kind)
+		v.AddProvedClaim("it shows an identity link of the kind %s", link.Kind)
 	}
-	v.AddProved("it lasts from %s until %s", date(g.Iat), date(g.Exp))
+	v.AddProvedClaim("it lasts from %s until %s", date(g.Iat), date(g.Exp))
 
-	v.AddNotProved("that it is still in force: only the vault's gate knows whether the holder has revoked or replaced it")
-	v.AddNotProved("that its paths are the holder's, and that its provider and company are accredited: " +
+	v.AddUnprovedClaim("that it is still in force: only the vault's gate knows whether the holder has revoked or replaced it")
+	v.AddUnprovedClaim("that its paths are the holder's, and that its provider and company are accredited: " +
 		"the gate checks these at each read")
 	if len(g.Links) > 0 {
-		v.AddNotProved("that attestors have signed its identity links")
+		v.AddUnprovedClaim("that attestors have signed its identity links")
 	}
 }
 

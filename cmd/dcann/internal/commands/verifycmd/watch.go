@@ -61,7 +61,7 @@ from this registry. If it is, discard everything and restart with --after start.
   dcann watch --after 1795000000000.1200 -o json
   dcann watch did:dcann:xz:b…`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.after, "after", wire.CursorStart, "resume after this cursor; start is the beginning of the log")
@@ -71,9 +71,9 @@ from this registry. If it is, discard everything and restart with --after start.
 	f.BoolVar(&opts.table, "table", false, "print JSON events that keep a table: every result, its changes, and whether it is fresh")
 	f.StringVar(&opts.state, "state", "",
 		"`file` that stores the last results (default: one per list, under watch/ in your wallet directory)")
-	program.EditedFile.Declare(f, "state")
+	program.EditedFile.DeclareFlag(f, "state")
 	f.DurationVar(&opts.every, "every", 0, "interval between rounds (default: pause as long as the last round took, and at least 5s)")
-	opts.AddColumn(f)
+	opts.AddColumnFlag(f)
 	opts.addTrust(s, f)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
@@ -86,7 +86,7 @@ from this registry. If it is, discard everything and restart with --after start.
 func runWatch(ctx context.Context, opts *watchOptions) error {
 	forAnswers := []string{"table", "state", "every", "column", "unverified", "hint", "zone", "zone-root"}
 	switch {
-	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
+	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsListArg) && !slices.ContainsFunc(forAnswers, opts.given):
 		if err := opts.session.RejectFlags("on the event stream, which is not verified (identifiers with --answers are)", "trust"); err != nil {
 			return err
 		}

@@ -86,15 +86,15 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	case err == nil:
 		defer p.Resolver.Close()
 		env.Feed = p.Resolver
-		env.NextRound = p.NextRound
+		env.NextRound = p.PrepareNextPass
 		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
-			return answersOf(ctx, r.Items, p.ListResolverWith(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
+			return answersOf(ctx, r.Items, p.ListResolverWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}
 		if p.Follower != nil && !opts.untilNow {
 			// Ignore refresh errors: the old zone stays in use, and the results show when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
 		}
-	case !errors.Is(err, cli.ErrNoTrust):
+	case !errors.Is(err, cli.ErrNoTrustFile):
 		return err
 	case !opts.unverified:
 		return fmt.Errorf("%w; or add --unverified to watch without verifying the answers", err)
@@ -118,7 +118,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	if !opts.untilNow {
 		return program.ConfigError(w.Run(ctx))
 	}
-	if err := w.Once(ctx); err != nil {
+	if err := w.RunOnce(ctx); err != nil {
 		return program.ConfigError(err)
 	}
 	return w.LastRoundError()
@@ -132,10 +132,10 @@ func (opts *watchOptions) watchState() watch.StateConfig {
 
 // namedLists returns the arguments that are lists.
 func (opts *watchOptions) namedLists() []string {
-	return slices.DeleteFunc(slices.Clone(opts.args), func(arg string) bool { return !lists.IsList(arg) })
+	return slices.DeleteFunc(slices.Clone(opts.args), func(arg string) bool { return !lists.IsListArg(arg) })
 }
 
-// answersOf implements watch.Env.Resolve. The Source of each answer is a lists.Answer.
+// answersOf implements watch.Env.Resolve. The Source of each answer is a lists.ItemResult.
 func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver) (answers []watch.LookupResult, _ error) {
 	items := make([]lists.Item, len(watched))
 	for i, it := range watched {
@@ -143,7 +143,7 @@ func answersOf(ctx context.Context, watched []watch.Item, resolve lists.Resolver
 		items[i].Line = it.Line
 	}
 
-	err := resolve.ResolveAll(ctx, items, func(_ lists.Item, found lists.Answer) error {
+	err := resolve.ResolveAll(ctx, items, func(_ lists.Item, found lists.ItemResult) error {
 		answer := watch.LookupResult{Record: found.Shown, Refusal: found.Failure(), Source: found}
 		if found.Shown != nil {
 			answer.Status = render.Status(*found.Shown)
@@ -162,8 +162,8 @@ func printChanges(s *program.Session, e watch.Event) error {
 		return lists.PrintJSONLine(s.Stdout, struct {
 			Time    wire.Time           `json:"time"`
 			Changes []recorddiff.Change `json:"changes"`
-			Answer  lists.Answer        `json:",embed"`
-		}{e.Time, e.Changes, e.Source.(lists.Answer)})
+			Answer  lists.ItemResult    `json:",embed"`
+		}{e.Time, e.Changes, e.Source.(lists.ItemResult)})
 	}
 
 	out := bufio.NewWriter(s.Stdout)
@@ -175,10 +175,10 @@ func printChanges(s *program.Session, e watch.Event) error {
 
 // printEvent prints a line of --table.
 func printEvent(s *program.Session, e watch.Event) error {
-	if found, isResult := e.Source.(lists.Answer); isResult {
+	if found, isResult := e.Source.(lists.ItemResult); isResult {
 		return lists.PrintJSONLine(s.Stdout, struct {
-			Event  watch.Event  `json:",embed"`
-			Answer lists.Answer `json:",embed"`
+			Event  watch.Event      `json:",embed"`
+			Answer lists.ItemResult `json:",embed"`
 		}{e, found})
 	}
 

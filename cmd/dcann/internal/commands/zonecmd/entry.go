@@ -50,7 +50,7 @@ The command fails if a restored node has not started its new log.`,
   dcann zone entry --cluster D --endpoint https://registry.example \
       --add-checkpoint-key next-key.pem > fr.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return options.run(c.Context(), s, read) },
 	}
 
@@ -61,7 +61,7 @@ The command fails if a restored node has not started its new log.`,
 
 // entryOptions are the flags of dcann zone entry.
 type entryOptions struct {
-	entry                    board.Entry
+	entry                    board.CountryRequest
 	keys                     keyFlags
 	dir, cosigner, successor string
 	witnessedBy              []string
@@ -107,7 +107,7 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 	entry := &o.entry
 	entry.Created = s.Now().UTC().Truncate(time.Second)
 
-	cluster, err := board.NewEntryBuilder(entryEnv(s), &entry.Country, o.dir, read)
+	cluster, err := board.NewCountryRequestBuilder(entryEnv(s), &entry.Country, o.dir, read)
 	if err != nil {
 		return errtag.Usagef("--cluster %s: %w", o.dir, err)
 	}
@@ -127,26 +127,26 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 		return err
 	}
 
-	cluster.ReportEndpoints(ctx, entry.Country)
+	cluster.CheckEndpoints(ctx, entry.Country)
 	return program.WriteJSON(s.Stdout, entry)
 }
 
-func entryEnv(s *program.Session) board.EntryEnv {
+func entryEnv(s *program.Session) board.CountryRequestEnv {
 	connect := func(url string, o client.Options) (*client.Client, error) {
 		return s.Network().ClientAt(url, "--endpoint", o)
 	}
-	return board.EntryEnv{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().Describe}
+	return board.CountryRequestEnv{Say: s.Say, Retry: s.Retry, Keys: s.Keyring(), Client: connect, Describe: s.Network().FetchRegistryInfo}
 }
 
 // setWitnessedBy reads the values of --witnessed-by.
-func setWitnessedBy(entry *board.Entry, codes []string) error {
+func setWitnessedBy(entry *board.CountryRequest, codes []string) error {
 	if slices.Equal(codes, []string{"all"}) {
 		entry.WitnessedByAll = true
 		return nil
 	}
 
 	for _, typed := range codes {
-		code, err := input.Country(typed)
+		code, err := input.ParseCountry(typed)
 		if err != nil {
 			return errtag.Usagef("--witnessed-by: %w", err)
 		}

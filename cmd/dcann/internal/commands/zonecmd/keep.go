@@ -35,7 +35,7 @@ type keeperRole struct {
 }
 
 func newKeepCommand(s *program.Session) *cobra.Command {
-	c := serving.Command(KeeperKind, s, &cobra.Command{
+	c := serving.MakeServerCommand(KeeperKind, s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
 		Short: "re-sign the zone periodically, so that it does not expire",
 		Long: `Re-signs the zone's snapshot and timestamp at startup and every hour. The online key cannot change
@@ -50,7 +50,7 @@ zone's registries for a newer zone, and adopts it if it verifies; --once skips t
 stores a copy under --data, ideally on another disk, and never signs anything older than that copy.`,
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
-		Annotations: map[string]string{cli.Effect: cli.Serves},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
 	})
 
 	unit := c.Flags().Bool("systemd-unit", false, "print a systemd unit for this command, and exit")
@@ -95,17 +95,17 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 
 	return serving.PrintUnit(s, settings.Unit{Name: "dcann-zone", Description: KeeperKind.Title,
 		Arguments: settings.QuoteUnitArgs("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
-		Needs: settings.Needs{Data: data, Writes: []string{dir}, Reads: []string{key.File},
+		HostRequirements: settings.HostRequirements{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},
 	})
 }
 
 func (k *keeperRole) Add(s *settings.Settings) {
 	f := s.Flags
-	settings.AddPassphrase(f)
-	s.AddNetwork()
+	settings.AddPassphraseFlag(f)
+	s.AddNetworkFlags()
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
-	program.EditedFile.Declare(f, "dir")
+	program.EditedFile.DeclareFlag(f, "dir")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and exit")
 	settings.Annotate(f, settings.IsPath, "dir", "key")
@@ -147,7 +147,7 @@ func (k *keeperRole) Load(s *settings.Settings) (err error) {
 	if k.direct, err = s.Session.Network().Transport(); err != nil {
 		return err
 	}
-	k.guarded, err = s.Session.Network().GuardedTransport()
+	k.guarded, err = s.Session.Network().PublicOnlyTransport()
 	return err
 }
 

@@ -43,7 +43,7 @@ type changes struct {
 func (c *changes) add(f *pflag.FlagSet) {
 	c.flags = f
 	f.StringVar(&c.out, "out", "", "file for the proposal; it must not exist")
-	program.NewFile.Declare(f, "out")
+	program.NewFile.DeclareFlag(f, "out")
 	f.StringArrayVar(&c.members, "member", nil, "add a board member, or replace a member's key: `NAME=KEY`")
 	f.IntVar(&c.threshold, "threshold", 0, "number of members who must sign")
 	f.StringVar(&c.online, "online-key", "", "the key that dcann zone keep signs with")
@@ -82,7 +82,7 @@ proposal can already include countries: see dcann zone propose --help. With thre
 		Example: `  dcann zone init --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk… --threshold 2 \
     --online-key z6Mk… --out first.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return change.propose(nil) },
 	}
 	change.add(c.Flags())
@@ -112,7 +112,7 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
   dcann zone propose --dir zone --out p.json --status fr=suspended --decision 2027/9 --reason "its log forked"
   dcann zone propose --dir zone --out p.json --member ben=z6Mk…      Ben has lost his key`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()
@@ -129,7 +129,7 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
 		if change.overwrite && len(change.countries) == 0 {
 			return errtag.Usagef("--overwrite needs --country, with the entry that replaces the published one")
 		}
-		base, err := board.OpenPublished(change.dir, nil)
+		base, err := board.OpenPublishedZone(change.dir, nil)
 		if err != nil {
 			return program.ConfigError(err)
 		}
@@ -228,11 +228,11 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 }
 
 // readEntry reads a --country file.
-func (c *changes) readEntry(path string) (entry board.Entry, _ error) {
+func (c *changes) readEntry(path string) (entry board.CountryRequest, _ error) {
 	if err := c.DecodeJSONFile(path, federation.MaxRole, &entry); err != nil {
 		return entry, fmt.Errorf("--country (see dcann zone propose --help): %w", err)
 	}
-	if code, err := input.Country(string(entry.Code)); err == nil {
+	if code, err := input.ParseCountry(string(entry.Code)); err == nil {
 		entry.Code = code
 		if input.CountryWarning(code) != "" {
 			c.Say("WARNING: %s: %s", path, input.CountryWarning(code))
@@ -242,7 +242,7 @@ func (c *changes) readEntry(path string) (entry board.Entry, _ error) {
 }
 
 // merge applies entry, read from path, to the country's published entry in base, and returns the result.
-func (c *changes) merge(path string, entry board.Entry, base *federation.Zone) (federation.Country, error) {
+func (c *changes) merge(path string, entry board.CountryRequest, base *federation.Zone) (federation.Country, error) {
 	if base == nil {
 		return entry.Country, nil
 	}
@@ -289,7 +289,7 @@ func (c *changes) changeCountries(p *board.Proposal, base *federation.Zone) erro
 	}
 
 	for _, text := range c.statuses {
-		code, status, _ := strings.Cut(strings.ToLower(input.Token(text)), "=")
+		code, status, _ := strings.Cut(strings.ToLower(input.CleanToken(text)), "=")
 		c.why.Status = federation.Status(status)
 		if err := p.SetStatus(registry.Country(code), c.why); err != nil {
 			return fmt.Errorf("--status: %w", err)

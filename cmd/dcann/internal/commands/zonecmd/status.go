@@ -94,7 +94,7 @@ The exit code is 1 if a registry's response is invalid, 3 if one is missing or s
 0.`,
 		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
 	s.Zone.Add(c.Flags())
@@ -125,7 +125,7 @@ func inspect(ctx context.Context, s *program.Session, zone *federation.Follower)
 		}
 		turns <- struct{}{}
 		work.Go(func() {
-			f, err := retry.Do(ctx, s.RetryIf(retry.On(resolver.Unreachable)), func() (finding, error) {
+			f, err := retry.Do(ctx, s.RetryPolicy(retry.On(resolver.Unreachable)), func() (finding, error) {
 				p, followed, err := r.Inspect(ctx, c.Code)
 				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
 					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
@@ -170,7 +170,7 @@ func newVerifyCommand(s *program.Session) *cobra.Command {
 for countries. It queries no registry and keeps no state, so it cannot detect a rollback.`,
 		Example:     `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
 	flags.Add(c.Flags())
@@ -186,7 +186,7 @@ for countries. It queries no registry and keeps no state, so it cannot detect a 
 
 		var all []*federation.Zone
 		for _, source := range config.Sources {
-			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(source, s.Network().Retrying(transport)), s.Now())
+			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(source, s.Network().WithRetries(transport)), s.Now())
 			for _, other := range all {
 				if err == nil && z.Version.Contradicts(other.Version) {
 					err = z.CheckBoardFollows(other)
@@ -214,7 +214,7 @@ The zone's other logs are listed in lines that start with #dcann-former-log. The
 only for the earlier history of moved passports.`,
 		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
 		Args:        cli.ExactArgs("COUNTRY"),
-		Annotations: map[string]string{cli.Effect: cli.Reads},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
 	}
 
 	s.Zone.Add(c.Flags())

@@ -24,7 +24,7 @@ import (
 )
 
 func NewCommand(s *program.Session, read board.ReadNodeFunc) *cobra.Command {
-	return cli.Group("zone", "manage the root zone, the signed list of countries",
+	return cli.NewGroupCommand("zone", "manage the root zone, the signed list of countries",
 		`The root zone lists the network's countries, their registries' addresses and their signing keys. It
 is a directory of static files (TUF). A board signs it, and no member can sign it alone.
 
@@ -44,12 +44,12 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 should generate and keep their keys on an offline machine.`,
 		Example:     `  dcann zone key --out anna.pem`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
-	program.NewFile.Declare(c.Flags(), "out")
-	cli.WritesPlainSecrets(c, "use dcann key new --seal")
+	program.NewFile.DeclareFlag(c.Flags(), "out")
+	cli.MarkWritesUnencryptedSecrets(c, "use dcann key new --seal")
 	c.RunE = func(*cobra.Command, []string) error {
 		key, err := jws.GenerateKey(jws.Ed25519)
 		if err == nil {
@@ -82,14 +82,14 @@ records the last version that you signed. Only a zone's first proposal needs nei
 		Example: `  dcann zone sign --dir /stick/zone --zone-root 1.root.json /stick/proposal.json
   dcann zone sign --dir /stick/zone --zone-root 1.root.json --key anna.pem /stick/proposal.json`,
 		Args:        cli.ExactArgs("PROPOSAL"),
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "a copy of the currently published zone")
 	c.Flags().StringVar(&root, "zone-root", "", "your own trusted root file of the zone")
 	c.Flags().StringVar(&key, "key", "", "your key file; without it, the proposal is only shown")
 	c.Flags().BoolVar(&instead, "instead", false, "sign a second proposal for the same version, because the one that you signed was abandoned")
-	cli.WritesLastArgument(c, program.EditedFile)
+	cli.MarkLastArgAsOutput(c, program.EditedFile)
 
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
@@ -131,7 +131,7 @@ func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 	if err != nil {
 		return nil, err
 	}
-	z, err := board.OpenPublished(federation.Dir(dir), root)
+	z, err := board.OpenPublishedZone(federation.Dir(dir), root)
 	return z, program.ConfigError(err)
 }
 
@@ -177,11 +177,11 @@ members signed separate copies, pass all of them. If the proposal changes the on
 new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 		Example:     `  dcann zone publish --dir /srv/zone --key online.pem proposal.json`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.Effect: cli.Adds},
+		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")
-	program.EditedFile.Declare(c.Flags(), "dir")
+	program.EditedFile.DeclareFlag(c.Flags(), "dir")
 	c.Flags().StringVar(&key, "key", "", "the online key")
 
 	c.RunE = func(_ *cobra.Command, args []string) error {

@@ -48,7 +48,7 @@ type provedStrand struct {
 // SummariseProof describes what a verified bundle proves.
 func SummariseProof(b *proof.Bundle, a *proof.Answer) ProofSummary {
 	v := ProofSummary{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
-	v.AddProved("signed by the log %s at %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
+	v.AddProvedClaim("signed by the log %s at %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
 
 	switch {
 	case b.Record != nil:
@@ -56,25 +56,25 @@ func SummariseProof(b *proof.Bundle, a *proof.Answer) ProofSummary {
 	case b.Subject != nil:
 		v.addSubject(a.Subject(merkle.Key(b.Subject.Key)))
 	default:
-		v.AddNotProved("anything about a record: the bundle has none")
+		v.AddUnprovedClaim("anything about a record: the bundle has none")
 	}
 
 	if a.Quorum == "none" {
-		v.AddNotProved("that other clients see the same log, or that its index is correct: no witness cosignature required")
+		v.AddUnprovedClaim("that other clients see the same log, or that its index is correct: no witness cosignature required")
 	} else {
-		v.AddProved("the quorum %q of witnesses has seen the same log", a.Quorum)
+		v.AddProvedClaim("the quorum %q of witnesses has seen the same log", a.Quorum)
 	}
-	v.AddNotProved("what has changed since %s", v.AsOf)
+	v.AddUnprovedClaim("what has changed since %s", v.AsOf)
 	return v
 }
 
-// AddProved adds a claim that the bundle proves.
-func (v *ProofSummary) AddProved(format string, args ...any) {
+// AddProvedClaim adds a claim that the bundle proves.
+func (v *ProofSummary) AddProvedClaim(format string, args ...any) {
 	v.Proved = append(v.Proved, fmt.Sprintf(format, args...))
 }
 
-// AddNotProved adds a claim that the bundle does not prove.
-func (v *ProofSummary) AddNotProved(format string, args ...any) {
+// AddUnprovedClaim adds a claim that the bundle does not prove.
+func (v *ProofSummary) AddUnprovedClaim(format string, args ...any) {
 	v.NotProved = append(v.NotProved, fmt.Sprintf(format, args...))
 }
 
@@ -82,19 +82,19 @@ func (v *ProofSummary) addSubject(s *proof.Subject) {
 	v.About = "subject " + hex.EncodeToString(s.Key[:])
 	if s.Opening.Count == 0 {
 		v.Status = "absent"
-		v.AddProved("no entry of the log is about this subject")
+		v.AddProvedClaim("no entry of the log is about this subject")
 		return
 	}
 
-	v.AddProved("the log has %s about this subject, whose status is %d",
+	v.AddProvedClaim("the log has %s about this subject, whose status is %d",
 		text.Plural(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
 	switch merkle.Type(s.Opening.Status) {
 	case merkle.TypeAccepted:
-		v.AddProved("if the subject is a strand, its provider has accepted it")
+		v.AddProvedClaim("if the subject is a strand, its provider has accepted it")
 	case merkle.TypeWithdrawn:
-		v.AddProved("if the subject is a strand, its provider has withdrawn")
+		v.AddProvedClaim("if the subject is a strand, its provider has withdrawn")
 	}
-	v.AddNotProved("who signed these entries")
+	v.AddUnprovedClaim("who signed these entries")
 }
 
 func (v *ProofSummary) addRecord(id registry.ID, a *proof.Answer) {
@@ -105,15 +105,15 @@ func (v *ProofSummary) addRecord(id registry.ID, a *proof.Answer) {
 	switch s.Status() {
 	case "":
 		v.Status = "absent"
-		v.AddProved("there is no such record, and this log never had one")
+		v.AddProvedClaim("there is no such record, and this log never had one")
 		return
 	case registry.Moved:
-		v.AddProved("this country has closed the passport, which has moved away")
-		v.AddNotProved("what it is now: dcann resolve follows it")
+		v.AddProvedClaim("this country has closed the passport, which has moved away")
+		v.AddUnprovedClaim("what it is now: dcann resolve follows it")
 		return
 	case registry.Erased:
-		v.AddProved("the record was erased")
-		v.AddNotProved("who signed the erasure: the operations are gone")
+		v.AddProvedClaim("the record was erased")
+		v.AddUnprovedClaim("who signed the erasure: the operations are gone")
 		return
 	}
 
@@ -121,14 +121,14 @@ func (v *ProofSummary) addRecord(id registry.ID, a *proof.Answer) {
 	operations := s.History().Operations()
 	v.Head = l.Head
 	if l.Kind == registry.Organisation {
-		v.AddProved("the organisation %q has the accreditation status %s", s.History().InForce().Name, v.OrgStatus)
-		v.AddProved("its own record is %s, and its head is %s", l.Status, l.Head)
+		v.AddProvedClaim("the organisation %q has the accreditation status %s", s.History().InForce().Name, v.OrgStatus)
+		v.AddProvedClaim("its own record is %s, and its head is %s", l.Status, l.Head)
 	} else {
-		v.AddProved("the passport is %s, and its head is %s", l.Status, l.Head)
+		v.AddProvedClaim("the passport is %s, and its head is %s", l.Status, l.Head)
 	}
-	v.AddProved("it has %s, validly signed, with none missing", text.Plural(len(operations), "operation", "operations"))
+	v.AddProvedClaim("it has %s, validly signed, with none missing", text.Plural(len(operations), "operation", "operations"))
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
-		v.AddNotProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
+		v.AddUnprovedClaim("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}
 
 	shown := operations[l.RecordSeq].Operation
@@ -137,17 +137,17 @@ func (v *ProofSummary) addRecord(id registry.ID, a *proof.Answer) {
 		shown = a.Version.Operation
 		strands = a.Version.Strands
 		v.Version = a.Version.Operation.Name
-		v.AddProved("version %s is its operation %d (%s) of %s", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
-		v.AddNotProved("what its removed strands were: the registry shows only strands that it still holds")
+		v.AddProvedClaim("version %s is its operation %d (%s) of %s", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
+		v.AddUnprovedClaim("what its removed strands were: the registry shows only strands that it still holds")
 		if a.Version.Undone {
-			v.AddProved("that version was undone")
+			v.AddProvedClaim("that version was undone")
 		}
 	}
 
 	v.Record = shown.RecordJSON()
 	v.addStrands(strands)
 	if l.Kind == registry.Passport && l.Status == registry.Active {
-		v.AddNotProved("that it has no other strands: a strand that is not shown looks like a decoy")
+		v.AddUnprovedClaim("that it has no other strands: a strand that is not shown looks like a decoy")
 	}
 }
 
@@ -158,18 +158,18 @@ func (v *ProofSummary) addStrands(strands []proof.Strand) {
 		v.Strands = append(v.Strands, provedStrand{id, provider, s.Endpoints, s.Withheld})
 		switch {
 		case s.Withheld == "":
-			v.AddProved("strand %s leads to %s, and its provider has accepted it", id, strings.Join(s.Endpoints, " and "))
+			v.AddProvedClaim("strand %s leads to %s, and its provider has accepted it", id, strings.Join(s.Endpoints, " and "))
 		case s.Withheld == proof.ProviderUnproved:
-			v.AddProved("strand %s names the provider %s", id, provider)
-			v.AddNotProved("where strand %s leads: give dcann verify a bundle of that provider first, made at the same time", id)
+			v.AddProvedClaim("strand %s names the provider %s", id, provider)
+			v.AddUnprovedClaim("where strand %s leads: give dcann verify a bundle of that provider first, made at the same time", id)
 		case s.Withheld == registry.ProviderForeign:
-			v.AddProved("strand %s is in a vault abroad: the registry has logged the acceptance of its provider %s", id, provider)
-			v.AddNotProved("where strand %s leads: only country %s knows that, so use dcann resolve with the root zone",
+			v.AddProvedClaim("strand %s is in a vault abroad: the registry has logged the acceptance of its provider %s", id, provider)
+			v.AddUnprovedClaim("where strand %s leads: only country %s knows that, so use dcann resolve with the root zone",
 				id, provider.Country())
 		case s.Lapsed:
-			v.AddProved("strand %s leads nowhere: its provider has given up the key that accepted it, and must accept it again", id)
+			v.AddProvedClaim("strand %s leads nowhere: its provider has given up the key that accepted it, and must accept it again", id)
 		default:
-			v.AddProved("strand %s leads nowhere: %s", id, s.Withheld)
+			v.AddProvedClaim("strand %s leads nowhere: %s", id, s.Withheld)
 		}
 	}
 }
@@ -178,10 +178,10 @@ func (v *ProofSummary) addStrands(strands []proof.Strand) {
 func (v *ProofSummary) Write(w io.Writer) {
 	_ = program.PrintLine(w, "%s", v.About)
 	for i, text := range v.Proved {
-		_ = program.PrintLine(w, "  %-10s %s", program.LabelFirst(i, "proved"), text)
+		_ = program.PrintLine(w, "  %-10s %s", program.LabelIfFirstLine(i, "proved"), text)
 	}
 	for i, text := range v.NotProved {
-		_ = program.PrintLine(w, "  %-10s %s", program.LabelFirst(i, "not proved"), text)
+		_ = program.PrintLine(w, "  %-10s %s", program.LabelIfFirstLine(i, "not proved"), text)
 	}
 	for _, text := range v.Warnings {
 		_ = program.PrintLine(w, "  %-10s %s", "WARNING", text)

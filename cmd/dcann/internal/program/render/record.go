@@ -58,11 +58,11 @@ func ShowRecord(ctx context.Context, s *program.Session, arg string,
 	if err != nil {
 		return err
 	}
-	return s.Show(r, func(w io.Writer) { WriteLookup(w, r) })
+	return s.Show(r, func(w io.Writer) { WritePublicRecord(w, r) })
 }
 
-// Caveats returns the reasons why a resolver's response may be out of date. p is nil in a node's response.
-func Caveats(p *wire.Proof) (all []string) {
+// StalenessWarnings returns the reasons why a resolver's response may be out of date. p is nil in a node's response.
+func StalenessWarnings(p *wire.Proof) (all []string) {
 	if p == nil {
 		return nil
 	}
@@ -87,8 +87,8 @@ func HasNoPublicStrand(r wire.Record) bool {
 	return r.Kind == registry.Passport && r.Status == registry.Active && len(r.Strands) == 0
 }
 
-// WriteLookup is like WriteRecord, for a user who can see only public strands. If there are none, it adds PrivateByDefaultNote.
-func WriteLookup(w io.Writer, r wire.Record) {
+// WritePublicRecord is like WriteRecord, for a user who can see only public strands. If there are none, it adds PrivateByDefaultNote.
+func WritePublicRecord(w io.Writer, r wire.Record) {
 	WriteRecord(w, r)
 	if HasNoPublicStrand(r) {
 		_ = program.PrintLine(w, "  %-10s %s", "", PrivateByDefaultNote)
@@ -106,7 +106,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	if r.To != "" {
 		line("moving", "to country %s", r.To)
 	}
-	for _, caveat := range Caveats(r.Proof) {
+	for _, caveat := range StalenessWarnings(r.Proof) {
 		line("WARNING", "%s", caveat)
 	}
 	if r.Head == "" { // an erased record has no further details
@@ -122,7 +122,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	s := DisplayFields(r)
 	if o := r.Organisation; o != nil {
 		line("status", "%s, epoch %d%s", Status(r), o.Epoch, text.PrefixIfSet(", ", o.Reason))
-		if decline.Reapplied(o.Status, o.Reason, r.Seq) {
+		if decline.HasReapplied(o.Status, o.Reason, r.Seq) {
 			line("", "the record has changed since, so the application waits for a new decision")
 		} else if decline.Is(o.Status, o.Reason) {
 			line("", "to apply again, correct the record with dcann org update")
@@ -138,18 +138,18 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		if slices.ContainsFunc(r.AccreditedUses, u.Equal) {
 			status = "accredited"
 		}
-		line(program.LabelFirst(i, "uses"), "%s (%s)", input.FormatUse(u), status)
+		line(program.LabelIfFirstLine(i, "uses"), "%s (%s)", input.FormatUse(u), status)
 	}
 
 	for i, k := range s.Rotation {
-		line(program.LabelFirst(i, "rotation"), "%d %s", i+1, k)
+		line(program.LabelIfFirstLine(i, "rotation"), "%d %s", i+1, k)
 	}
 	for i, k := range s.Keys {
 		retired := ""
 		if k.Retired != nil {
 			retired = ", retired"
 		}
-		line(program.LabelFirst(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, KeyUses(k.Use), retired)
+		line(program.LabelIfFirstLine(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, KeyUses(k.Use), retired)
 	}
 
 	if r.Kind == registry.Passport && r.Record != nil {

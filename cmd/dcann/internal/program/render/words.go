@@ -12,8 +12,8 @@ import (
 // RestoredReceiptNote explains a receipt that records a restore of the vault.
 const RestoredReceiptNote = "the vault was restored from a backup, and may have lost receipts before this one"
 
-// OfferConsideration describes what an offer gives in return for the data.
-func OfferConsideration(o *grant.Offer) string {
+// DescribeOfferReward describes what an offer gives in return for the data.
+func DescribeOfferReward(o *grant.Offer) string {
 	if o.Consideration == nil {
 		return "nothing"
 	}

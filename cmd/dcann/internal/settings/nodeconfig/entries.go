@@ -33,11 +33,11 @@ func splitEntries(values []string, beginsEntry func(string) bool) (entries []str
 	return entries
 }
 
-func parseNetworkLimits(values []string) (limits []lookup.NetworkLimit, _ error) {
+func parseNetworkLimits(values []string) (limits []lookup.NetworkCreationLimit, _ error) {
 	hasNumber := func(part string) bool { return strings.Contains(part, "=") }
 	for _, entry := range splitEntries(values, hasNumber) {
 		key, value, _ := strings.Cut(entry, "=")
-		if program.IsNever(value) {
+		if program.MeansDisabled(value) {
 			value = "-1"
 		}
 
@@ -47,7 +47,7 @@ func parseNetworkLimits(values []string) (limits []lookup.NetworkLimit, _ error)
 			return nil, errtag.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+
 				"and its creations per hour, such as 192.0.2.0/24=50000", entry)
 		}
-		limits = append(limits, lookup.NetworkLimit{Network: network.Masked(), PerHour: perHour})
+		limits = append(limits, lookup.NetworkCreationLimit{Network: network.Masked(), PerHour: perHour})
 	}
 	return limits, nil
 }
@@ -56,7 +56,7 @@ func parseWithhold(values []string) (all []wire.Withholding, _ error) {
 	hasID := func(part string) bool { return strings.Contains(strings.ToLower(part), "did:") }
 	for _, entry := range splitEntries(values, hasID) {
 		key, value, _ := strings.Cut(entry, "=")
-		id, err := input.ID(key)
+		id, err := input.ParseID(key)
 		if err != nil {
 			return nil, errtag.Usagef("the setting 'withhold' has %q: expected DID=REFERENCE: %v", entry, err)
 		}
@@ -64,7 +64,7 @@ func parseWithhold(values []string) (all []wire.Withholding, _ error) {
 			return nil, errtag.Usagef("the setting 'withhold' has an identifier in the reference for %s: separate entries by commas", id)
 		}
 
-		plain := string(input.PlainSpaces([]byte(value)))
+		plain := string(input.NormaliseSpaces([]byte(value)))
 		reference := strings.Join(strings.Fields(input.Trim(plain)), " ")
 		all = append(all, wire.Withholding{ID: id, Reference: reference})
 	}

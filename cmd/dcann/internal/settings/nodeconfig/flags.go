@@ -31,10 +31,10 @@ type Settings struct {
 
 func (s *Settings) Add(f *pflag.FlagSet) {
 	s.Flags.Add(f)
-	settings.AddPassphrase(f)
+	settings.AddPassphraseFlag(f)
 	s.Backups.Add(f)
 	f.StringVar(&s.ReadyFile, "ready-file", "", "file with the node's addresses as JSON; exists while the node is serving")
-	program.ReadyFile.Declare(f, "ready-file")
+	program.ReadyFile.DeclareFlag(f, "ready-file")
 	settings.Annotate(f, settings.IsPath, "ready-file")
 
 	lists := map[string]*[]string{"node": &s.nodes, "creations-by-network": &s.networks, "withhold": &s.withhold}

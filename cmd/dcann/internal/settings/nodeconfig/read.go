@@ -12,15 +12,15 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// ConfigOf returns the configuration that "dcann serve --config" would use with this file and environment.
-func ConfigOf(a *program.Session, file string) (node.Config, error) {
-	config, _, err := SettingsOf(a, file)
+// LoadConfig returns the configuration that "dcann serve --config" would use with this file and environment.
+func LoadConfig(a *program.Session, file string) (node.Config, error) {
+	config, _, err := LoadConfigAndBackupSettings(a, file)
 	return config, err
 }
 
-// SettingsOf is like ConfigOf, but also returns the node's backup settings.
-func SettingsOf(a *program.Session, file string) (node.Config, settings.BackupSettings, error) {
-	s, err := SettingsFrom(func(flags *pflag.FlagSet) error {
+// LoadConfigAndBackupSettings is like LoadConfig, but also returns the node's backup settings.
+func LoadConfigAndBackupSettings(a *program.Session, file string) (node.Config, settings.BackupSettings, error) {
+	s, err := BuildSettings(func(flags *pflag.FlagSet) error {
 		_ = flags.Set("config", file) // cannot fail for a string flag
 		return settings.Configure(a, flags)
 	})
@@ -29,7 +29,7 @@ func SettingsOf(a *program.Session, file string) (node.Config, settings.BackupSe
 
 // ReadConfig returns the configuration that a file alone describes, without flags or environment.
 func ReadConfig(path string) (node.Config, error) {
-	s, err := SettingsFrom(func(flags *pflag.FlagSet) error { return settings.SetFromFile(flags, path) })
+	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFromFile(flags, path) })
 	return s.Config, err
 }
 
@@ -52,12 +52,12 @@ func InputFiles(path string) ([]string, error) {
 
 // ParseConfig is like ReadConfig, but reads the contents from text. The file need not exist at path yet.
 func ParseConfig(text io.Reader, path string) (node.Config, error) {
-	s, err := SettingsFrom(func(flags *pflag.FlagSet) error { return settings.SetFromYAML(flags, text, path) })
+	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFromYAML(flags, text, path) })
 	return s.Config, err
 }
 
-// SettingsFrom creates a node's flags, calls set to assign their values, and returns the validated settings.
-func SettingsFrom(set func(*pflag.FlagSet) error) (Settings, error) {
+// BuildSettings creates a node's flags, calls set to assign their values, and returns the validated settings.
+func BuildSettings(set func(*pflag.FlagSet) error) (Settings, error) {
 	var s Settings
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	s.Add(flags)
@@ -69,8 +69,8 @@ func SettingsFrom(set func(*pflag.FlagSet) error) (Settings, error) {
 	return s, err
 }
 
-// IsGiven reports whether the command line or the environment sets a flag. Call it before settings.Configure.
-func IsGiven(a *program.Session, f *pflag.Flag) bool {
+// IsFlagSet reports whether the command line or the environment sets a flag. Call it before settings.Configure.
+func IsFlagSet(a *program.Session, f *pflag.Flag) bool {
 	for _, variable := range program.EnvNamesOf(f) {
 		if _, set := a.Env[variable]; set {
 			return true
@@ -79,9 +79,9 @@ func IsGiven(a *program.Session, f *pflag.Flag) bool {
 	return f.Changed
 }
 
-// NodesReader returns a function for node.Config.ListedNodes that rereads the node list from a settings file. It returns nil if
+// NewNodeListReader returns a function for node.Config.ListedNodes that rereads the node list from a settings file. It returns nil if
 // path is not a regular file, because a pipe can be read only once.
-func NodesReader(path string) func() ([]peerrpc.Peer, error) {
+func NewNodeListReader(path string) func() ([]peerrpc.Peer, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestValueNeverDisablesOptionalNodeSettings(t *testing.T) {
+func TestOptionalNodeSettingsCanBeDisabled(t *testing.T) {
 	const settings = "data: d\ndev: true\ncountry: xz\nadmin: off\n" +
 		"remove-dead-after: never\nrequests-per-second: Never\ncreations-per-hour: off\n"
 	c, err := ParseConfig(strings.NewReader(settings), "node.yaml")
