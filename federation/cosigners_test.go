@@ -32,7 +32,7 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	p.Countries.Auditors[0], _ = mldsaCosigner("auditor.example")
 	fx.must(p.Check(nil, fx.now))
 
-	// A cosignature by de on a checkpoint of fr verifies for the witness de only.
+	// The witness of country de cosigns a checkpoint of country fr. The cosignature verifies only with that witness's key.
 	text := proof.Checkpoint{Origin: "fr.example/fr", Size: 1}.Text()
 	signed := string(rogue.Must(note.Sign(&note.Note{Text: text}, signer)))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))

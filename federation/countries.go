@@ -26,8 +26,8 @@ import (
 type Countries struct {
 	V int `json:"v"` // format version; must be 1
 
-	// Test marks the zone of a test network. Only such a zone has ISO 3166 user-assigned country codes, such as xa,
-	// and may use http, private addresses and a quorum of zero. The value never changes.
+	// Test marks the zone of a test network, and never changes. Only a test zone may use ISO 3166 user-assigned country codes
+	// (such as xa), http, private addresses or a quorum of zero.
 	Test bool `json:"test,omitzero"`
 
 	Countries []Country  `json:"countries"` // sorted by code; a country is never removed
@@ -53,7 +53,7 @@ type Country struct {
 
 	Endpoints     []string       `json:"endpoints"`         // base URLs of 1 to 16 nodes
 	Logs          []Log          `json:"logs"`              // 1 to 16 current logs, and all ended ones
-	Accreditation []jws.Multikey `json:"accreditationKeys"` // sign the registry's settings (its policy) and accreditations
+	Accreditation []jws.Multikey `json:"accreditationKeys"` // keys that sign the registry's policy and accreditations
 	Cosigner      Cosigner       `json:"cosigner,omitzero"` // the country's witness, which cosigns other countries' logs
 
 	// WitnessedBy lists the countries that act as witnesses for this one, at most 24. If it is empty, all other countries do.
@@ -114,9 +114,9 @@ type Log struct {
 	Key      string `json:"key"` // note verifier key; its name is the origin
 	Decision string `json:"decision,omitzero"`
 
-	// Successor is set if the board hands the country to a new operator with this log. It is an accreditation key of the
-	// new operator. A registry's policy must normally be signed by a key that the previous policy lists. This key may
-	// sign one policy without being listed, so the handover does not depend on the old operator.
+	// Successor is an accreditation key of the new operator, if this log begins a handover of the country's registry. Normally, a
+	// policy must be signed by a key that the previous policy lists. The Successor key may sign one policy without being listed,
+	// so the handover does not depend on the old operator.
 	Successor jws.Multikey `json:"successor,omitzero"`
 
 	// Ended means that the key is no longer accepted for new checkpoints. It stays in the zone, because the record of a

@@ -47,7 +47,7 @@ func (s *earlyTimestamp) Open(ctx context.Context, name string) (io.ReadCloser, 
 	}
 
 	file, err := s.Source.Open(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: s.connected}), name)
-	s.newRoot = s.newRoot || err == nil // before the timestamp, the workflow opens only roots
+	s.newRoot = s.newRoot || err == nil // every file opened before the timestamp is a root
 	return file, err
 }
 

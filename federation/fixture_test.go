@@ -182,7 +182,8 @@ func (fx *fixture) write(name string, text []byte) {
 	fx.must(fx.dir.Write(federation.File{Name: name, Text: text}))
 }
 
-// forge reads the signed file from, applies change, signs the result with the keys of signers only, and writes it to the file to.
+// forge reads the signed file named by "from", applies the change function, and writes the result to the file named by "to". Only
+// the given signers sign it.
 func forge[T metadata.Roles](fx *fixture, from, to string, change func(*T), signers ...string) {
 	m := rogue.Must(new(metadata.Metadata[T]).FromBytes(fx.read(from)))
 	change(&m.Signed)

@@ -44,7 +44,7 @@ type Config struct {
 	// must return the same pointer while the settings are unchanged.
 	CurrentTLS func() *tls.Config
 
-	// ProxyAll sends requests to the addresses in the zone through the proxy of HTTPS_PROXY. Sources always use it.
+	// ProxyAll also uses the HTTPS_PROXY proxy for the addresses in the zone. By default, only Sources use the proxy.
 	ProxyAll bool
 
 	// ProxyByName is like ProxyAll, but leaves DNS to the proxy. The proxy must then block names that resolve to
@@ -214,7 +214,7 @@ func (f *Follower) refresh(ctx context.Context, stopAtFresh bool) error {
 	before := f.Zone()
 	expectsNewer := f.outdated.Swap(false)
 	errs := f.pollSources(ctx, stopAtFresh)
-	if !stopAtFresh && ctx.Err() == nil { // otherwise a good source may have been cancelled
+	if !stopAtFresh && ctx.Err() == nil { // a cancelled request must not mark its source as unusable
 		f.recordSources(errs)
 	}
 
@@ -338,9 +338,9 @@ const DefaultRefresh = time.Minute
 // responds with status 429.
 const sourceRetryInterval = 20 * time.Second
 
-// Run refreshes the zone periodically until ctx is done, and calls report with each result. every is the normal interval. Run
-// refreshes sooner while there is no zone or a source is unusable, and after a call to Hurry, but at most once per 5 s. A source
-// that responds with status 429 is skipped for 20 s.
+// Run refreshes the zone at the given interval until ctx is done, and calls report with each result. It refreshes sooner, but at
+// most once per 5 s, if there is no zone, a source is unusable, or Hurry was called. A source that responds with status 429 is
+// skipped for 20 s.
 func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
 	for {
 		err := f.Refresh(ctx)
@@ -369,7 +369,7 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 	}
 }
 
-// interval returns the delay before the next refresh: every, or less while a source is unusable.
+// interval returns the delay before the next refresh: the given interval, or less while a source is unusable.
 func (f *Follower) interval(every time.Duration) time.Duration {
 	if errors.Join(f.SourceErrors()...) != nil {
 		return min(every, sourceRetryInterval)
@@ -422,8 +422,8 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	return r, err
 }
 
-// Remaining implements resolver.Federation. If departed has the status Left, it returns the codes of all countries that are
-// active or leaving. Otherwise it returns nil.
+// Remaining implements resolver.Federation. It returns the codes of all countries that are active or leaving, or nil unless the
+// departed country has the status Left.
 func (f *Follower) Remaining(departed registry.Country) (all []registry.Country) {
 	z := f.Zone()
 	if z == nil || z.Find(departed) == nil || z.Find(departed).Status.Status != Left {

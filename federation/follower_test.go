@@ -286,7 +286,7 @@ func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 			fx.must(os.Remove(filepath.Join(string(fx.dir), name)))
 		}
 
-		_ = fx.runKeeper() // both may fail until the publication is complete
+		_ = fx.runKeeper() // runKeeper and refresh may fail until the publication is complete
 		_ = fx.refresh()
 		if fx.follower.Zone().Version.Root.Version != 1 {
 			t.Errorf("without %v: the follower has the roles %+v, want root version 1", unwritten, fx.follower.Zone().Roles)
@@ -309,7 +309,7 @@ func TestFollowerFallsBackToRegistryMirror(t *testing.T) {
 	fx := newFixture(t)
 	fx.setStatus(federation.Leaving)
 
-	// The root host disappears. The registry's node first redirects, and then serves a copy of the zone.
+	// The zone's configured source disappears. The registry's node first redirects, and then serves a copy of the zone.
 	mirror := filepath.Join(t.TempDir(), "zone")
 	fx.must(os.Rename(string(fx.dir), mirror))
 	fx.node.SetHandler(http.RedirectHandler("/elsewhere", http.StatusFound))

@@ -23,8 +23,8 @@ import (
 // files that list the signing keys, beginning with the pinned root, which the user has supplied (Config.Root). Its
 // timestamp file leads, by hashes, to all the other current files.
 
-// ErrNotStored means that a fetched zone is valid and in use, but could not be written to the directory, which may be
-// full or read-only. A process that starts later begins with the older copy. Its kind is Unavailable.
+// ErrNotStored, of kind Unavailable, means that a fetched zone is valid and in use, but could not be written to the directory,
+// which may be full or read-only. A process that starts later begins with the older copy.
 var ErrNotStored error = registry.Errorf(registry.Unavailable, "the fetched root zone is in use, but cannot be stored on disk")
 
 // errConcurrentRefresh means that another refresh has changed the trusted files while this one was fetching.
@@ -78,11 +78,11 @@ func (f *Follower) load() error {
 	ctx := context.Background()
 	d := f.config.Dir
 
-	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // no limit: many refreshes have added roots to the copy
+	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // no limit, as the copy accumulates roots over many refreshes
 	if err != nil {
 		return err
 	}
-	if len(roots) >= len(f.roots) { // otherwise memory has newer roots, which could not be written
+	if len(roots) >= len(f.roots) { // keep newer roots in memory that could not be written to disk
 		f.roots = roots
 	}
 

@@ -52,7 +52,7 @@ func TestRefreshFromStaticFileHosts(t *testing.T) {
 			t.Parallel()
 			fx := newFixture(t)
 
-			// Any change will do: it publishes targets version 2 for the follower to fetch.
+			// Publish targets version 2 for the follower to fetch. The content of the change does not matter.
 			fx.setStatus(federation.Leaving)
 
 			host := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -166,7 +166,7 @@ func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 	fx.must(fx.follower.RefreshFrom(t.Context(), hookedSource{fx.dir, func(string) { fx.now = fx.now.Add(25 * time.Hour) }}))
 }
 
-// TUF 5.3.10: once the root has expired, after a year, the follower must request only the next root.
+// TUF 5.3.10: the root expires after a year. The follower must then request the next root, and no other file.
 func TestExpiredRootStopsRefreshBeforeTimestampFetch(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -24,8 +24,8 @@ func (fx *fixture) newResolver(trust resolver.Trust) *resolver.Resolver {
 	return resolver.New(trust, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 }
 
-// newResolveFunc returns a function that advances all clocks by its argument, has the registry publish a new seal,
-// and resolves Alice's passport. All calls share one resolver and its cache.
+// newResolveFunc returns a function that resolves Alice's passport. It first advances all clocks by its argument, and has the
+// registry publish a new seal. All calls share one resolver and its cache.
 func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*resolver.Result, error) {
 	r := fx.newResolver(trust)
 	return func(later time.Duration) (*resolver.Result, error) {
@@ -129,7 +129,8 @@ func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 	}
 }
 
-// A country uses a key as soon as the board has published it in the zone, but a resolver may refresh its zone a minute later.
+// A country uses a key as soon as the board has published it in the zone, but a resolver may not fetch that zone for another
+// minute.
 func TestLookupFailsUntilZoneWithNewKeyIsFetched(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

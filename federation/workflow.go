@@ -85,14 +85,14 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 func (u *update) updateRoot(ctx context.Context) error {
 	newest := len(u.roots) - 1
 	later, err := Roots(ctx, u.roots[newest].Text, u.from)
-	if len(later) > 0 { // later begins with u.roots[newest] itself
+	if len(later) > 0 { // later[0] is u.roots[newest] itself
 		u.roots = slices.Concat(u.roots[:newest], later)
 	}
 	return err
 }
 
-// trustsOnlineFiles reports whether the current timestamp and snapshot versions are the lower bound for new ones. Normally they
-// are. They may be too high, and are then ignored, in two cases:
+// trustsOnlineFiles reports whether the versions of the current timestamp and snapshot are used to detect a rollback. Normally
+// they are. In two cases they may be too high, and are ignored:
 //
 //   - They lie in the future, because this machine's clock was ahead when it accepted them.
 //   - A later root has changed the online key (5.3.11). A thief of the old key may have signed very high versions.
@@ -150,8 +150,8 @@ func (u *update) checkRollback(z *Zone) error {
 		}
 	}
 
-	// A file with a version or hash in its name must never change. The local copy would have to overwrite it, and after a
-	// crash at that point, the stored timestamp would lead to a file with the wrong hash.
+	// A file with a version or hash in its name must never change. Otherwise it would be overwritten in the local copy, and a
+	// crash at that moment would leave the stored timestamp pointing to a file with the wrong hash.
 	for i, f := range u.current.files {
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
 			return unverifiable("the zone's %s has changed without a new version number, so it is rejected", f.Name)

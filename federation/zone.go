@@ -226,9 +226,9 @@ func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
 	return nil, first
 }
 
-// RootMember is the name of a custom JSON member of the targets file. Its value is the Digest of the root that the targets
-// were signed for. Suppose that a new root replaces one board member. New targets may then still have enough signatures
-// for the old root, and without this member a source could withhold the new root unnoticed.
+// RootMember is the name of a custom JSON field in the targets file. Its value is the Digest of the root that the targets were
+// signed for. Without this field, a source could withhold a new root unnoticed: if that root replaces only one board member, the
+// new targets may still have enough signatures to verify against the old root.
 const RootMember = "x-dcann-root"
 
 // Digest returns the SHA-256 of the signed part of a file, in hexadecimal. A hash of the whole file would not identify
@@ -253,8 +253,9 @@ func (z *Zone) CheckTime(now time.Time) error {
 			return unverifiable("the zone's %s has the implausible version %d: it must not exceed the current Unix time",
 				r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew:
-			// The version serves as the time of signing. Without this check, a thief of the online key could sign a file that
-			// expires at once, and so take the zone out of service. Root and targets, with their small versions, always pass.
+			// The version is the time of signing. Without this check, a thief of the online key could sign a file that expires at
+			// once, and so take the zone out of service. Root and targets always pass, because their small versions read as times
+			// long ago.
 			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}
@@ -265,8 +266,8 @@ func (z *Zone) CheckTime(now time.Time) error {
 // ErrSplit means that the board has signed two different zones with the same version. Its kind is Unverifiable.
 var ErrSplit = unverifiable("the zone is split into conflicting versions")
 
-// CheckBoardFollows checks that the board-signed files of z (root and targets) are a valid continuation of an earlier zone. It
-// fails if they are older than the earlier zone's, or conflict with them. earlier may be nil. The error's kind is Unverifiable.
+// CheckBoardFollows checks that the board-signed files of z (root and targets) are a valid continuation of an earlier zone, which
+// may be nil. It fails if they are older than that zone's files, or conflict with them. The error's kind is Unverifiable.
 func (z *Zone) CheckBoardFollows(earlier *Zone) error {
 	switch {
 	case earlier == nil || z.Version == earlier.Version:

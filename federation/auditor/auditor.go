@@ -157,8 +157,8 @@ func (a *Auditor) Close() (err error) {
 func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
 
 // AuditPublished fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It returns the first
-// final Finding, or else the result for the newest checkpoint. Before contacting any node, it confirms or dismisses any stored
-// suspicion of a rule violation.
+// MisbehaviourError that is Final, or else the result for the newest checkpoint. Before contacting any node, it confirms or
+// dismisses any stored suspicion of a rule violation.
 func (a *Auditor) AuditPublished(ctx context.Context) error {
 	if !a.status.settled.Load() {
 		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {
@@ -208,8 +208,9 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 // Audit returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew of
 // this machine's clock. If ctx ends, the progress so far is kept, and any replay of the local state continues in the background.
 //
-// The error may be a *Finding, audit.ErrUnknownType or a disk error. Otherwise its kind is Unverifiable for a wrong signature or
-// time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are corrupt.
+// The error may be a *MisbehaviourError, audit.ErrUnknownType or a disk error. Otherwise its kind is Unverifiable for a wrong
+// signature or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are
+// corrupt.
 func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	receivedAt := a.config.Now()
 	c, err := a.registry.Load().trust.Open(signed) // verifies the log's signature
@@ -219,7 +220,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
-	if c.Epoch < a.status.timelineNumber.Load() { // otherwise an old checkpoint, sent again, would load an ended log
+	if c.Epoch < a.status.timelineNumber.Load() { // otherwise a resent old checkpoint would reopen an ended log
 		return errEnded(c.Origin)
 	}
 

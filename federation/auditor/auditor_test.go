@@ -102,7 +102,8 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	f.restart()
 	mustSucceed(os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // simulate a torn write
 
-	// The resumed audit must not need tiles 000 to 099. It counts the new passports and the fixture's four subjects.
+	// The resumed audit must not fetch tiles 000 to 099. Its subject count includes the new passports and the fixture's four
+	// subjects.
 	f.expectAudit(withoutTile("0"), nil, "")
 	if p := f.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != batchLeaves+1004 {
 		t.Errorf("got the progress %+v, want %d leaves audited and %d subjects", p, v.Size, batchLeaves+1004)
@@ -113,7 +114,8 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 // A signed checkpoint that breaks the rules gives a final finding, with evidence that others can check.
 func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	t.Parallel()
-	// Each map key is a substring of the expected finding. earlier is a copy of the registry from before its last 600 entries.
+	// Each map key is a substring of the expected finding. The parameter named earlier is a copy of the registry without its last
+	// 600 entries.
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.View{
 		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.View {
 			r.ReplaceMap(earlier)

@@ -14,9 +14,9 @@ import (
 // batchLeaves is how many leaves are fetched, validated and stored at a time.
 const batchLeaves = tileWidth * tileWidth
 
-// Numbers of concurrent tile requests. manyFetchers requests fit into one HTTP/2 connection, and fetch a batch in four round
-// trips. On a slow link they may all time out, and a low rate limit may reject them. The missing tiles are then fetched with
-// fewFetchers.
+// Numbers of concurrent tile requests. The first attempt uses manyFetchers, which fit into one HTTP/2 connection and fetch a
+// batch in four round trips. So many requests may time out on a slow link, or exceed a low rate limit. The missing tiles are then
+// fetched with fewFetchers.
 const (
 	manyFetchers = 64
 	fewFetchers  = 8
@@ -69,13 +69,13 @@ func (d download) run(ctx context.Context, from int64, batches chan<- batch) err
 	return nil
 }
 
-// leafTile is one tile of leaves. leaves is nil until the tile has been fetched or reused.
+// leafTile is one tile of leaves. Its leaves field is nil until the tile has been fetched or reused.
 type leafTile struct {
 	index  int64
 	leaves []merkle.Leaf
 }
 
-// leaves returns the leaves with the indexes from..to-1. to is the end of a tile, or of the log.
+// leaves returns the leaves with the indexes from..to-1. The range must end where a tile or the log ends.
 func (d download) leaves(ctx context.Context, from, to int64) ([]merkle.Leaf, error) {
 	var tiles []*leafTile
 	for index := from / tileWidth; index*tileWidth < to; index++ {
@@ -116,8 +116,8 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 	return work.Wait()
 }
 
-// reuse fills in each full tile from the stored pre-restore log, if the tile has the same hash in the target log. A restored
-// registry's log begins with the leaves in its backup, so this saves most downloads when the old state could not be rewound.
+// reuse copies full tiles from the log stored before a restore, if they have the same hash in the target log. This saves most
+// downloads when the old state could not be rewound, because a restored registry's log begins with the leaves in its backup.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)

@@ -17,7 +17,7 @@ func (m *mirror) checkEvidence() error {
 	return m.failed
 }
 
-// keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
+// keepEvidence stores the evidence of a misbehaviour, and returns a MisbehaviourError.
 func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 	e := misbehaviour.Evidence
 	leafCount := int64(0)
@@ -33,7 +33,7 @@ func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 		f.Evidence = ""
 	}
 	if err == nil && e.Claim == audit.Rule {
-		_ = m.fs.Remove(m.dir.File(suspicionFile)) // a leftover is ignored once evidence exists
+		_ = m.fs.Remove(m.dir.File(suspicionFile)) // if this fails, the file is ignored because evidence exists
 	}
 	if f.Final {
 		m.failed = f

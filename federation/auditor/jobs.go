@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// exclusively runs job under the Auditor's lock, and waits until job returns or ctx ends. Rebuilding the local state can take
-// much longer than a cosignature request, so job runs in its own goroutine, with a context that only Close cancels.
+// exclusively runs the job under the Auditor's lock, and waits until it returns or ctx ends. The job runs in its own goroutine,
+// with a context that only Close cancels, because rebuilding the local state can take much longer than a cosignature request.
 func (a *Auditor) exclusively(ctx context.Context, job func(long context.Context) error) error {
 	select {
 	case a.lock <- struct{}{}:
@@ -52,9 +52,9 @@ func errBusy(p Progress) error {
 		p.Audited, p.Size)
 }
 
-// withState loads the state of m and runs work. If work suspects a rule violation or finds the state damaged, withState rebuilds
-// the state and retries. If the newest stored leaves are damaged, it repairs them and retries. If the log has misbehaved, it
-// stores the evidence and returns a Finding.
+// withState loads the state of m and calls the work function. If that function suspects a rule violation or finds the state
+// damaged, withState rebuilds the state and retries. If the newest stored leaves are damaged, it repairs them and retries. If the
+// log has misbehaved, it stores the evidence and returns a MisbehaviourError.
 func (a *Auditor) withState(long context.Context, m *mirror, work func() error) error {
 	rebuilt := false
 	repaired := false
@@ -127,7 +127,7 @@ func (a *Auditor) closeEndedLogs() {
 	}
 }
 
-// hasEnded reports whether the registry has published a log with a higher timeline number, and this log has no pending suspicion.
+// hasEnded reports whether a published log with a higher timeline number has replaced m's log, and m has no pending suspicion.
 func (m *mirror) hasEnded() bool {
 	_, timeline := proof.SplitOrigin(m.target.Origin)
 	return timeline < m.status.timelineNumber.Load() && m.suspicion == nil

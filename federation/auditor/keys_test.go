@@ -32,8 +32,8 @@ func (f *fixture) expectNoEvidence() {
 	}
 }
 
-// After a checkpoint signed with the new key has proved consistent with the stored checkpoint, forks are reported as findings
-// again.
+// Once a checkpoint signed with the new key has proved consistent with the stored checkpoint, the auditor can again report a fork
+// as misbehaviour.
 func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 	t.Parallel()
 	for _, grown := range []int{0, 10} {

@@ -51,8 +51,8 @@ func (g *ledger) restored(size int) *ledger {
 }
 
 // addPassports appends a realistic mix of entries for n new passports. Each adds one create, three acceptances and four updates
-// of random passports, with a seal after every fourth entry. passports lists the existing passports, and the extended list is
-// returned.
+// of random passports, with a seal after every fourth entry. It takes the list of existing passports, and returns it with the new
+// ones appended.
 func (g *ledger) addPassports(n int, passports []passport) []passport {
 	for range n {
 		created := passport{key: g.newKey(), operations: 1}
@@ -113,8 +113,8 @@ func (g *ledger) addRandom(n int) {
 	}
 }
 
-// addAfter appends a leaf that may validly follow last, a subject's latest leaf, and reports whether there is such a leaf. The
-// test country's recovery window is one second.
+// addAfter appends a valid successor to a subject's latest leaf, and reports whether such a successor exists. The test country's
+// recovery window is one second.
 func (g *ledger) addAfter(last merkle.Leaf) bool {
 	k, next := last.Subject(), last.Seq()+1
 	final := g.now-last.Time() > 1000

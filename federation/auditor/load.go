@@ -46,8 +46,8 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 		return nil, err
 	}
 
-	// Look for the log from before a restore. If none is usable, all leaves are downloaded. OS errors are handled below. Loss
-	// reports any other error.
+	// Look for the log from before a restore. If none is usable, all leaves are downloaded. Only OS errors are handled here;
+	// FindLostEntries reports the others.
 	m.former, err = formerLog(a.config.Data, origin)
 	_, timeline := proof.SplitOrigin(origin)
 	needsRewind := timeline > 1 && m.audited.Size == 0
@@ -63,8 +63,9 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	return m, nil
 }
 
-// openStored parses a stored checkpoint of the log, and verifies its signature if the trust file still lists the key. The key may
-// be missing: a key rotation removes it, and a restore removes the whole log, even while a suspicion about that log is pending.
+// openStored parses a stored checkpoint of the log, and verifies its signature if the trust file still lists the key. A key
+// rotation removes the key from the trust file, and a restore removes the whole log from it, even while a suspicion about that
+// log is pending.
 func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
 	if !lacksKeyOf(trust, signed) {
 		return trust.Open(signed)
@@ -230,7 +231,7 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	}
 
 	err = readLeaves(m.file, head.Size, m.audited.Size, func(leaves []merkle.Leaf) error {
-		if m.hasEnded() { // replaying an ended log, which anyone can trigger, would delay the new log
+		if m.hasEnded() { // anyone can trigger a replay of an ended log, which would delay the new log
 			return errEnded(m.target.Origin)
 		}
 		s, err := m.replay(leaves, false)

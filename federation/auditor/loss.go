@@ -99,7 +99,7 @@ func formerLog(data, origin string) (former storedLog, skipped error) {
 	return former, skipped
 }
 
-// compareLogs counts the leaves that are in former but not in later. It ignores their indexes, because a restore can omit one
+// compareLogs counts the former log's leaves that the later log lacks. It ignores their indexes, because a restore can omit one
 // write and keep the writes after it.
 func compareLogs(ctx context.Context, former, later storedLog) (LostEntries, error) {
 	formerFile, err := os.Open(former.dir.File(leavesFile))
@@ -144,10 +144,10 @@ const maxLeavesPerMillisecond = 100_000
 
 // leafFinder searches an audited log for leaves in a single pass. It relies on leaf times never decreasing.
 type leafFinder struct {
-	rest *bufio.Reader // the unread leaves, which are later than time
+	rest *bufio.Reader // the unread leaves, all later than the time field
 
 	time   int64
-	leaves map[merkle.Leaf]bool // the leaves whose timestamp equals time
+	leaves map[merkle.Leaf]bool // the leaves whose timestamp equals the time field
 }
 
 // has reports whether the log contains leaf. Successive calls must pass leaves in time order.
@@ -178,14 +178,14 @@ func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
 }
 
 // intactPrefix returns the length, at most n, of a prefix in which two audited logs have the same entries. It does a binary
-// search for their last common seal, whose map root covers all earlier entries. Any other common leaf proves nothing, because a
-// dishonest restore can replace one entry and keep the later ones.
+// search for their last common seal, because a seal's map root covers all earlier entries. A common leaf of another type proves
+// nothing, because a dishonest restore can replace one entry and keep the later ones.
 func intactPrefix(a, b io.ReaderAt, n int64) int64 {
 	return int64(sort.Search(int(n), func(i int) bool { return !agreeUpToSeal(a, b, int64(i), n) }))
 }
 
-// agreeUpToSeal reports whether a and b hold the same leaves from index from through the next seal. It returns false if there is
-// no seal before index end, or if a leaf is unreadable.
+// agreeUpToSeal reports whether a and b hold the same leaves, starting at index "from" and ending with the next seal. It returns
+// false if there is no seal before index "end", or if a leaf is unreadable.
 func agreeUpToSeal(a, b io.ReaderAt, from, end int64) bool {
 	var rawA, rawB [merkle.LeafSize]byte
 	for index := from; index < end; index++ {

@@ -31,8 +31,8 @@ func (f *fixture) continueFrom(backup *rogue.Registry) {
 	f.restart()
 }
 
-// After a restore, Loss counts, by type, the entries that the former log had and the new log lacks. Seals are excluded. Fork
-// copies the registry, and so serves as a backup.
+// After a restore, FindLostEntries counts, by type, the entries that the former log had and the new log lacks. Seals are
+// excluded. The Fork method copies the registry, and the copy serves as a backup.
 func TestLossIncludesEntriesMissingAfterRestore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -71,8 +71,8 @@ func TestLossIncludesEntriesMissingAfterRestore(t *testing.T) {
 	}
 }
 
-// Loss needs the auditor's own copy of the former log. Loss.Former is empty if the auditor never audited that log, and Loss fails
-// if the copy is truncated.
+// FindLostEntries needs the auditor's own copy of the former log. It leaves LostEntries.Former empty if the auditor never audited
+// that log, and fails if the copy is truncated.
 func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -108,8 +108,8 @@ func (h *history) restoreReplacing(index, others int) {
 	}
 }
 
-// After a dishonest restore, the two logs can diverge and then agree again, so that only their seals differ. An honest restore
-// omits a write that it cannot verify, which shifts the later entries.
+// The two logs can differ in the middle. A dishonest restore can replace an entry, after which only their seals differ. An honest
+// restore omits a write that it cannot verify, which shifts the later entries.
 func TestLossIncludesEntryDroppedFromMiddleOfLog(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ index, others int }{{0, 1}, {7, 1}, {301, 1}, {598, 1}, {301, 0}, {7, 2}} {

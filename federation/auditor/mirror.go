@@ -41,7 +41,7 @@ type mirror struct {
 	// key. Such a target may be corrupt, so it is never used as evidence against the registry.
 	unverified bool
 
-	// After load, state, log and rules cover exactly the audited leaves.
+	// After a call to load, the state, log and rules fields cover exactly the audited leaves.
 	state  *auditstore.Store
 	log    merkle.Log // the right edge of the Merkle tree
 	rules  audit.Checker
@@ -65,9 +65,9 @@ type step struct {
 	pieces []merkle.TileSegment
 }
 
-// extend stores and validates the next leaves. p is the size and root that the log must have with these leaves; the caller
-// has proved that the target begins with p. policies are the registry's policy entries, which set parameters of the rules.
-// If the leaves seem to break a rule, the error is errSuspected.
+// extend stores and validates the next leaves. With them, the log must have the size and root in p, which the caller has proved
+// to be a prefix of the target. The policies are the registry's policy entries, which set parameters of the rules. If the leaves
+// seem to break a rule, the error is errSuspected.
 func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, _ := m.log.Append(leaves...)
 	if log.Root() != p.Root {

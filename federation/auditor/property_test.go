@@ -278,7 +278,7 @@ func (d *faultyDisk) free() {
 	d.filling = false
 }
 
-// copyTree copies the directory from to the directory to, and returns to. It tolerates files that vanish during the copy.
+// copyTree copies a directory, and returns the destination. It tolerates files that vanish during the copy.
 func copyTree(from, to string) string {
 	_ = filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
 		target := filepath.Join(to, path[len(from):])
@@ -307,8 +307,8 @@ func editState(dir string, edit func(db *pebble.DB, keys [][]byte)) {
 	mustSucceed(db.Close())
 }
 
-// alter applies change to a row's value, excluding the trailing checksum. With fixChecksum it recomputes the checksum, so the row
-// looks as if a bug had written it.
+// alter calls the change function on a row's value, excluding the trailing checksum. With fixChecksum it recomputes the checksum,
+// so the row looks as if a bug had written it.
 func alter(db *pebble.DB, key []byte, fixChecksum bool, change func(value []byte)) {
 	stored, closer, err := db.Get(key)
 	mustSucceed(err)

@@ -22,8 +22,8 @@ const passShare = 32
 
 var minPassSubjects int64 = 1 << 18 // a variable, so that a small log can need several passes in a test
 
-// removeLost rewinds the state to log, the shared prefix. Each subject that a lost leaf has touched is recomputed from the shared
-// leaves. If there are many such subjects, they are partitioned, and each partition takes one pass over the leaves.
+// removeLost rewinds the state to the shared prefix, given in log. Each subject that a lost leaf has touched is recomputed from
+// the shared leaves. If there are many such subjects, they are partitioned, and each partition takes one pass over the leaves.
 func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
 	former := m.state.Head()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)
@@ -63,8 +63,8 @@ func (set subjectSet) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) 
 	return &s.opening, &s.note
 }
 
-// lostSubjects returns the subjects of the lost leaves (the former log's leaves after shared) for which wanted is true. Each
-// subject is in its initial, empty state.
+// lostSubjects returns the subjects of the lost leaves, which follow the shared prefix in the former log. It includes only those
+// that the wanted function selects. Each subject is in its initial, empty state.
 func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.Head, wanted func(merkle.Key) bool) (subjectSet, error) {
 	set := subjectSet{}
 	log := shared

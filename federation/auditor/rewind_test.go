@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// After a restore, the auditor finishes rewinding its state even if the request that triggered the rewind is cancelled. It also
-// closes the former log. The lost entries include a change to an old passport, and new passports.
+// After a restore, the auditor finishes rewinding its state even if the request that triggered the rewind is cancelled, and
+// closes the former log. In this test, the restore loses some new passports and a change to an old one.
 func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -141,7 +141,7 @@ func TestStateRewindRecoversFromFullDisk(t *testing.T) {
 			}
 
 			h.disk.fillAfter(writes)
-			for range 2 { // the second audit finds stores that the first audit left open
+			for range 2 { // the second audit runs with the stores that the first left open
 				if err := h.audit(); err != nil && !strings.Contains(err.Error(), "space") {
 					t.Errorf("on a full disk: got %v, want an error that says so", err)
 				}

@@ -21,7 +21,7 @@ import (
 // checkpoint, the size and root hash that the registry has signed. The mirror's target is the largest such checkpoint.
 
 // catchUp extends the local copy m to the checkpoint c. It tries the registry's nodes in turn, until one serves the log. The
-// context long applies to the rewind after a restore, and ctx to all other work.
+// rewind after a restore uses the context named long, and all other work uses ctx.
 func (a *Auditor) catchUp(ctx, long context.Context, m *mirror, c proof.Checkpoint) error {
 	return a.fromAnyNode(ctx, func(s source) error {
 		if err := s.adopt(ctx, m, c); err != nil {

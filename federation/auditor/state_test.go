@@ -49,8 +49,8 @@ func (f *fixture) alterAlice(fixChecksum bool, change func(value []byte)) {
 	editState(f.file(stateDir), func(db *pebble.DB, _ [][]byte) { alter(db, append([]byte{'s'}, alice[:]...), fixChecksum, change) })
 }
 
-// An early leaf is damaged, so a full replay at startup would fail. The state is behind the audited leaves, as after a crash or
-// after running an earlier release.
+// The state is behind the audited leaves, as after a crash or after running an earlier release. The test damages an early leaf,
+// so that a full replay at startup would fail.
 func TestStartupReplaysOnlyLeavesMissingFromState(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -1,8 +1,7 @@
 package auditor
 
-// This file prevents a damaged local state from causing a false accusation. A leaf that seems to break a rule at first raises
-// only a suspicion. The auditor stores the suspicion, rebuilds its state from the leaves, and reports a Finding only if the
-// violation recurs.
+// This file prevents a damaged local state from causing a false accusation. When a leaf seems to break a rule, the auditor first
+// stores a suspicion. It then rebuilds its state from the leaves, and reports a MisbehaviourError only if the violation recurs.
 
 import (
 	"bytes"
@@ -37,8 +36,8 @@ type suspicion struct {
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
 // accuse raises a suspicion for a violation within p, a prefix of the target, and returns errSuspected. If a suspicion is already
-// pending, the violation confirms it, and accuse returns an *audit.MisbehaviourError. rules is the checker that found the
-// violation.
+// pending, the violation confirms it, and accuse returns an *audit.MisbehaviourError. The rules parameter is the checker that
+// found the violation.
 func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
 	if m.suspicion != nil {
 		return &audit.MisbehaviourError{Origin: m.target.Origin, Detail: broken.Error(), Evidence: m.suspicion.evidence}
@@ -130,7 +129,8 @@ func (m *mirror) confirm(ctx context.Context) error {
 	return nil
 }
 
-// checkLeaves checks that the stored leaves from index from to the end of p hash to p.Root. Otherwise it returns errBadLeaves.
+// checkLeaves checks that the stored leaves between index "from" and the end of p lead to p.Root. Otherwise it returns
+// errBadLeaves.
 func (m *mirror) checkLeaves(from int64, p proof.Prefix) error {
 	log, err := m.openLog(from)
 	if err != nil {

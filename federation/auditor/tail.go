@@ -35,7 +35,8 @@ func (m *mirror) tail() (first int64, end proof.Prefix) {
 }
 
 // checkTail returns errBadTail if the newest leaves need repair. It skips the check if the state is empty, because a rebuild then
-// costs nothing, and while a suspicion is pending, because that must be confirmed without the registry's help.
+// costs nothing. It also skips it while a suspicion is pending, because a suspicion must be confirmed without the registry's
+// help.
 func (m *mirror) checkTail() error {
 	if m.state.Head().Size == 0 || m.suspicion != nil {
 		return nil
@@ -66,7 +67,8 @@ func (s source) repairTail(ctx context.Context, m *mirror) error {
 		return m.replaceLeaves(first, leaves)
 	}
 
-	// The node has sent wrong leaves, unless its proofs show that a stored root is wrong.
+	// The roots differ. If the node's proofs contradict a stored root, the state is damaged. Otherwise the node has sent wrong
+	// leaves.
 	hashes := s.node.Tiles(ctx, m.target)
 	for _, stored := range []proof.Prefix{{Size: first, Root: before.Root()}, end} {
 		if stored.Size == 0 {

@@ -12,7 +12,7 @@ import (
 )
 
 // Changes describes everything that the proposal would change in the root zone, for the members of the board to review before
-// they sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds.
+// they sign. After a header, it has a line with "-" for each setting that p removes, and one with "+" for each that it adds. The
 // base is the current zone, or nil for the first proposal. TestProposalDiffShowsEveryField checks that no field is missing.
 func (p *Proposal) Changes(base *federation.Zone) []string {
 	var before, after textLines
@@ -52,7 +52,7 @@ func (p *Proposal) header(base *federation.Zone) []string {
 		return lines
 	}
 
-	// Show when the keeper last signed base, so that a member notices an outdated copy.
+	// Show when the keeper last signed the base zone, so that a member notices an outdated copy.
 	confirmed := base.Timestamp().Expires.Add(-federation.TimestampValidity)
 	return append(lines, fmt.Sprintf("compared with the zone of %s, root version %d",
 		confirmed.Format(time.RFC3339), base.Version.Root.Version))

@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file merges an Entry from a country's operator into the country's published entry in the zone. The operator's commands
-// cannot read the zone, so an Entry is incomplete. It may also be outdated, if the board published other changes while it was
-// waiting.
+// This file merges a CountryRequest, an operator's proposed entry, into the country's published entry in the zone. The operator's
+// commands cannot read the zone, so the proposed entry is incomplete. It may also be outdated, if the board has published other
+// changes since it was created.
 
-// CountryRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps its
-// published value. The keys in an Entry are added to the published keys. A published key is retired only if DropKeys lists it, or
-// if a new log or a key in PolicyLogKeys replaces it.
+// CountryRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps
+// its published value. The request's keys are added to the published keys. A published key is retired only if DropKeys lists it,
+// or if a new log or a key in PolicyLogKeys replaces it.
 type CountryRequest struct {
 	federation.Country
 
@@ -39,8 +39,8 @@ type CountryRequest struct {
 }
 
 // Merge applies the entry to the published country. It returns the result, to be passed to SetCountry, and notes for the board.
-// versions is the result of ReadVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or
-// undo a later decision of the board.
+// The versions come from ReadVersions. Merge fails with the kind Invalid if the entry would revive a retired key or log, or undo
+// a later decision of the board.
 func (e CountryRequest) Merge(versions []PublishedVersion) (merged federation.Country, notes []string, _ error) {
 	published := versions[0].Countries.Find(e.Code)
 	if published == nil {
@@ -71,8 +71,8 @@ func (e CountryRequest) Merge(versions []PublishedVersion) (merged federation.Co
 	return merged, e.notes(merged, kept), nil
 }
 
-// Overwrite returns the country that results if the entry replaces published, instead of being merged into it. Only the required
-// fields Operator, Contact and Accreditation are inherited if the entry omits them. published may be nil.
+// Overwrite replaces the published country, which may be nil, with the entry, and returns the result. Unlike Merge, it inherits
+// only the required fields Operator, Contact and Accreditation, if the entry omits them.
 func (e CountryRequest) Overwrite(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
@@ -123,7 +123,7 @@ func lastTimeline(c *federation.Country) (last uint64) {
 	return last
 }
 
-// mergeFields merges all of the entry's fields into published, except the log keys and accreditation keys.
+// mergeFields merges the entry's fields into the published country, except for the log keys and accreditation keys.
 func (e CountryRequest) mergeFields(published *federation.Country) federation.Country {
 	merged := *published
 	merged.Operator = cmp.Or(e.Operator, published.Operator)
@@ -155,10 +155,10 @@ func (e CountryRequest) mergeLogs(versions []PublishedVersion) []federation.Log 
 	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.DropKeys, l.Key) })
 }
 
-// supersedes reports whether the published log key old should be retired in favour of PolicyLogKeys. That is so if the policy
-// does not list old, and the zone listed old before it listed any of the policy's keys for the same log. DropKeys can miss such a
-// key, because an earlier policy without checkpoint keys allowed all keys. A key that was added to the zone after the policy's
-// keys is kept, because it is the next key of a rotation.
+// supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. They do if the old key is not among
+// them, and entered the zone before any of them that belongs to the same log. DropKeys can miss such a key, because an earlier
+// policy without checkpoint keys allowed all keys. A key that entered the zone after the policy's keys is kept, because it is the
+// next key of a rotation.
 func (e CountryRequest) supersedes(old federation.Log, versions []PublishedVersion) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
 	if slices.Contains(e.PolicyLogKeys, old.Key) || !slices.ContainsFunc(e.PolicyLogKeys, ofSameLog) {
@@ -230,8 +230,8 @@ func fieldsOf(c *federation.Country) (members [len(fieldNames)]string) {
 	return [...]string{c.Operator, c.Contact, strings.Join(c.Endpoints, " "), fmt.Sprint(c.Cosigner), fmt.Sprint(c.WitnessedBy)}
 }
 
-// unlistedKeys returns the log and accreditation keys that merged keeps but the entry omits. It skips either kind of key if the
-// entry lists none of that kind. It also skips accreditation keys if the policy is unverified.
+// unlistedKeys returns the log and accreditation keys that the merged country has but the entry omits. It skips either kind of
+// key if the entry lists none of that kind. It also skips accreditation keys if the policy is unverified.
 func (e CountryRequest) unlistedKeys(merged federation.Country) (keys []string) {
 	for _, l := range merged.Logs {
 		if len(e.Logs) > 0 && !slices.Contains(e.Logs, l) {

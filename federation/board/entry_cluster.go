@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file builds a country's Entry from the operator's configuration files and the responses of the running nodes.
+// This file builds a CountryRequest from the operator's configuration files and the responses of the running nodes.
 
-// CountryRequestEnv holds the dependencies that the caller supplies for building an Entry.
+// CountryRequestEnv holds the dependencies that the caller supplies for building a CountryRequest.
 type CountryRequestEnv struct {
 	Say   func(format string, args ...any) // reports a warning or progress
 	Retry time.Duration                    // how long to wait for a leader
@@ -28,7 +28,7 @@ type CountryRequestEnv struct {
 	Describe func(context.Context) (wire.Registry, error)               // queries the registry that a new operator has restored
 }
 
-// NodeConfig holds the settings of a registry node that are needed to build an Entry.
+// NodeConfig holds the settings of a registry node that are needed to build a CountryRequest.
 type NodeConfig struct {
 	Name, HTTP, Address, TLSCert, Policy, CheckpointKey, LogHost string
 
@@ -41,7 +41,8 @@ type NodeConfig struct {
 // ReadNodeFunc reads the configuration file of a node.
 type ReadNodeFunc func(path string) (NodeConfig, error)
 
-// CountryRequestBuilder builds a country's Entry from the configuration files of its nodes and the responses of its endpoints.
+// CountryRequestBuilder builds a CountryRequest from the configuration files of a country's nodes and the responses of its
+// endpoints.
 type CountryRequestBuilder struct {
 	env     CountryRequestEnv
 	dir     string

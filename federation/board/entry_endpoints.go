@@ -181,7 +181,7 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 	return err
 }
 
-// acceptUnconfirmed downgrades the error in unconfirmed to a warning if two conditions hold: confirmation failed only because the
+// acceptUnconfirmed downgrades a failure to confirm the log to a warning if two conditions hold: the only cause is that the
 // registry is unavailable, and some node reports that no restore is pending.
 func acceptUnconfirmed(env CountryRequestEnv, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false

@@ -18,8 +18,8 @@ import (
 // This file adds the country code and the keys to a zone entry. The running registry is trusted only for its log's timeline
 // number. All keys come from the operator's own files, or from policies that those keys have signed.
 
-// AddKeys adds the country code, the log key and the accreditation keys to entry. For a takeover, successor names the new
-// operator's key. Otherwise it is empty.
+// AddKeys adds the country code, the log key and the accreditation keys to the entry. The successor parameter names the new
+// operator's key in a takeover, and is otherwise empty.
 func (c *CountryRequestBuilder) AddKeys(ctx context.Context, entry *CountryRequest, successor string) (err error) {
 	entry.Logs = make([]federation.Log, 1)
 	own := keysInFiles(c.dir)
@@ -116,9 +116,8 @@ func addSuccessorKeys(ctx context.Context, env CountryRequestEnv, entry *Country
 	return timeline, err
 }
 
-// hasTakenOver reports whether the takeover has already happened: an earlier log's origin has this operator's host, or this
-// operator has signed a policy. Finding the operator's key in the policy is not enough, because the previous operator may have
-// listed it as a spare.
+// hasTakenOver reports whether this operator has already taken over: its host is in an earlier log's origin, or it has signed a
+// policy. That the policy lists its key is not enough, because the previous operator may have listed the key as a spare.
 func hasTakenOver(ctx context.Context, env CountryRequestEnv, root policyRoot, voter NodeConfig, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }

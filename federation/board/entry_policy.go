@@ -26,7 +26,7 @@ type acceptedPolicy struct {
 // policyRoot is the trust anchor for verifying a chain of signed policies. It comes from the operator's own files.
 type policyRoot struct {
 	country registry.Country
-	first   *registry.Policy // nil after a takeover; the chain then starts at the first policy signed by a key in own
+	first   *registry.Policy // nil after a takeover; the chain then starts at the first policy that one of the operator's own keys signed
 	own     []jws.Multikey   // the keys in the cluster's directory
 }
 
@@ -55,9 +55,9 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 }
 
 // addPolicyKeys sets the entry's accreditation keys to those of the registry's current policy, and drops the keys that only
-// earlier policies listed. If it cannot verify the current policy, the country keeps its keys in the root zone. Only a chain of
-// signed policies can add or remove a key. Otherwise an attacker who controls one node could add a key to the root zone, or break
-// all lookups by removing one.
+// earlier policies listed. If it cannot verify the current policy, the country keeps its keys in the root zone. It relies only on
+// a chain of signed policies, so that an attacker who controls one node cannot add a key to the root zone, or break all lookups
+// by removing one.
 func addPolicyKeys(ctx context.Context, env CountryRequestEnv, entry *CountryRequest, root policyRoot, timeline uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
@@ -173,7 +173,7 @@ func warnOfUnknownKeys(env CountryRequestEnv, root policyRoot, chain []acceptedP
 // keysInFiles returns the public keys of the key files in dir, without prompting for a passphrase. It skips the nodes'
 // subdirectories, which a server can write to.
 func keysInFiles(dir string) (keys []jws.Multikey) {
-	entries, _ := os.ReadDir(dir) // after an error, known keys merely cause warnings
+	entries, _ := os.ReadDir(dir) // an unread key only causes a needless warning
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {

@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Proposal is the next version of a zone. The members pass it around as one JSON file. In all its methods, base is the
-// zone that it changes, or nil for the first proposal.
+// Proposal is the next version of a zone. The members pass it around as one JSON file. In all its methods, the base parameter is
+// the zone that it changes, or nil for the first proposal.
 type Proposal struct {
 	Version   int64                `json:"version"`        // version of the targets file
 	Expires   time.Time            `json:"expires"`        // expiry of the files that the board signs
@@ -66,7 +66,7 @@ const MaxProposalSize = 2 * federation.MaxCountries
 // ParseProposal parses the output of Proposal.JSON. It does not call Check. The error's kind is Invalid.
 func ParseProposal(text []byte) (*Proposal, error) {
 	var parts struct {
-		Countries jsontext.Value `json:"countries"` // its format version also versions the proposal
+		Countries jsontext.Value `json:"countries"` // its format version also applies to the whole proposal
 	}
 	_ = json.Unmarshal(text, &parts) // the strict decoding below reports any error
 	if err := formatversion.CheckJSON("the proposal", parts.Countries, 1); err != nil {
@@ -88,11 +88,11 @@ func encode(v any) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// SetCountry adds a country, or replaces its entry. The Status and History of c are ignored: an existing country keeps its
-// own, and a new one becomes active with the time, reason and decision in why.
+// SetCountry adds a country, or replaces its entry. The Status and History of c are ignored: an existing country keeps its own,
+// and a new one becomes active, with the time, reason and decision of the given Period.
 //
-// c.Logs are the signing keys of the country's transparency log. Each new key is recorded with why.Decision, the reference
-// to the board's decision. Existing keys that c does not list stay in the entry, marked as ended.
+// c.Logs are the signing keys of the country's transparency log. Each new key is recorded with why.Decision, the reference to the
+// board's decision. Existing keys that c does not list stay in the entry, marked as ended.
 //
 // If c has no accreditation keys, an existing country keeps its own.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
@@ -194,8 +194,8 @@ type drafts struct {
 	countries federation.File
 }
 
-// drafts builds the proposal's files, and adds all valid signatures to them. For each key in p.Signatures, signed reports whether
-// the key belongs to a member and its signatures verify. p must have passed Check.
+// drafts builds the proposal's files, and adds all valid signatures to them. The returned map says, for each key in p.Signatures,
+// whether the key belongs to a member and its signatures verify. The proposal must have passed Check.
 func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
 	expires := p.Expires.UTC().Truncate(time.Second)
 	text, _ := encode(p.Countries)

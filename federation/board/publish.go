@@ -23,8 +23,8 @@ import (
 // repository of The Update Framework (TUF). The members of the board have signed its root and targets files in a Proposal.
 // The snapshot and the timestamp are signed here, with the online key. Their version is the Unix time of their signing.
 
-// OpenPublishedZone reads and verifies the zone in the board's directory d, even if it has expired. root is the trusted root; if it
-// is nil, the directory's 1.root.json is used. Before the first Publish, the error is ErrNoZone.
+// OpenPublishedZone reads and verifies the zone in the board's directory d, even if it has expired. It trusts the given root or,
+// if that is nil, the directory's 1.root.json. Before the first Publish, the error is ErrNoZone.
 func OpenPublishedZone(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
@@ -97,9 +97,9 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	return d.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
-// keepPublished handles files that an interrupted Publish has already written to d. Clients may have fetched them, so they must
-// not change. If the file in d has the same signed content, perhaps with the signatures of other members, keepPublished copies
-// the published text into files, so that the file is not rewritten. Otherwise the error's kind is Conflict.
+// keepPublished prevents changes to files that an interrupted Publish has already written to d, because clients may have fetched
+// them. If such a file has the same signed content as the new one, perhaps with other members' signatures, its text replaces the
+// new text in the files slice. If the content differs, the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {
 	for i, f := range files {
 		old, err := federation.Read(context.Background(), d, f.Name)
@@ -129,8 +129,8 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
-	// Clients reject a version below the last one, so choose a higher one. The exception is a last version far in the future,
-	// from a wrong clock: clients have rejected that version, and would reject any higher one too.
+	// Clients reject a version below the last one, so choose a higher one. But ignore the last version if a wrong clock has put
+	// it far in the future: clients have rejected it, and would reject any higher version too.
 	if base != nil && base.Timestamp().Version < now.Add(clockSlack).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
@@ -172,9 +172,9 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 
 // RenewTimestamp keeps the zone in d fresh by signing a new snapshot and timestamp. It cannot change the zone's content.
 //
-// follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version, so if d was
-// restored from an old backup, RenewTimestamp refuses to sign the outdated files as current. The error's kind is Unverifiable in
-// that case, and Forbidden for a wrong online key.
+// The follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version, so if d
+// was restored from an old backup, RenewTimestamp refuses to sign the outdated files as current. The error's kind is Unverifiable
+// in that case, and Forbidden for a wrong online key.
 func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {

@@ -17,7 +17,7 @@ func AuditorMajority(n int) int {
 
 // quorumWarnings checks a proposed list of countries, cs, for a quorum that is weak or cannot be met. Clients accept a country's
 // responses only if enough witnesses (run by other countries) and auditors have cosigned its transparency log. The result has one
-// line for each problem. base is the current zone, or nil.
+// line for each problem. The base parameter is the current zone, or nil.
 func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	mostWitnesses := 0 // the most witnesses that any one country has
 	for i := range cs.Countries {
@@ -38,7 +38,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 				"and it cannot prove anything new while one is away", c.Code, quorum, n)
 		}
 
-		// A new witness needs time before it cosigns. Until then, the witnesses that base already lists must meet the quorum.
+		// A new witness needs time before it cosigns. Until then, the witnesses in the current zone must meet the quorum.
 		if base == nil || base.Find(c.Code) == nil || !base.Find(c.Code).Serves() {
 			continue // clients do not use this country yet, so no lookup can break
 		}
@@ -75,8 +75,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			len(cs.Auditors), majority)
 	}
 
-	// A new auditor also needs time before it cosigns. All countries share the auditors, so warn if base has any country in
-	// service.
+	// A new auditor also needs time before it cosigns. All countries share the auditors, so this matters if the current zone has
+	// any country in service.
 	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
 		return s
 	}

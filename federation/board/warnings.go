@@ -53,10 +53,10 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 	return s
 }
 
-// changesOperator reports whether after hands the country to a new operator, who can replace the policy only once the zone has
-// changed. That is so if a log names a Successor key, with two exceptions: the key was already a successor, or it is already an
-// accreditation key and the log's host is unchanged. (With a new host, the previous operator may have listed the new operator's
-// key as a spare.)
+// changesOperator reports whether the changed entry hands the country to a new operator, who cannot replace the policy until the
+// zone has changed. It does if a log names a Successor key, unless that key was already a successor, or is already an
+// accreditation key and the log's host is unchanged. The host matters because the previous operator may have listed the new
+// operator's key as a spare.
 func changesOperator(before, after *federation.Country) bool {
 	return slices.ContainsFunc(after.Logs, func(l federation.Log) bool {
 		wasSuccessor := slices.ContainsFunc(before.Logs, func(old federation.Log) bool { return old.Successor == l.Successor })
@@ -66,7 +66,7 @@ func changesOperator(before, after *federation.Country) bool {
 	})
 }
 
-// changesLog reports whether after has a current log whose origin is not current in before, as happens after a restore.
+// changesLog reports whether the changed entry has a current log with a new origin, as happens after a restore.
 func changesLog(before, after *federation.Country) bool {
 	old := currentOrigins(before)
 	return slices.ContainsFunc(currentOrigins(after), func(origin string) bool { return !slices.Contains(old, origin) })

@@ -73,8 +73,8 @@ func (r *watchedLogs) setAudit(country registry.Country, a lastAudit) {
 	r.audits[country] = a
 }
 
-// lastAudits returns the most recent audit result for each country. Confirming a suspicion can take hours, so it is reported as a
-// result, with the cause suspected, while it is in progress.
+// lastAudits returns the most recent audit result for each country. While a suspicion is being confirmed, which can take hours,
+// the result has the cause "suspicion".
 func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 	r.mu.Lock()
 	defer r.mu.Unlock()

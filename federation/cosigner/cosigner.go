@@ -27,7 +27,7 @@ import (
 type Env struct {
 	Data     string            // data directory
 	Cosigner *witness.Cosigner // nil for an auditor of one registry that does not cosign
-	Marker   server.MarkerFile // marker file, written once a non-test country's log is cosigned
+	Marker   server.MarkerFile // written when the server first cosigns for a non-test country
 
 	// The logs to cosign come from TrustFile, or from Zone if TrustFile is nil. Zone.Dir is set automatically.
 	TrustFile *pemfile.WatchedFile[*proof.Trust]
@@ -65,7 +65,7 @@ func OpenWitness(ctx context.Context, env Env) (*server.Parts, error) {
 	return parts, nil
 }
 
-// open opens the witness. The caller sets only Trust, Approve and OnUntrusted in c, and open fills in the rest.
+// open opens the witness. In the Config, the caller sets only Trust, Approve and OnUntrusted; this method fills in the rest.
 func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
 	c.Data = p.Data
 	c.Now = p.Now
@@ -90,7 +90,7 @@ func (p *cosigning) recordLogs(trust *proof.Trust) {
 	}
 }
 
-// followTrust calls use whenever the trust file changes, until ctx ends, so that a key rotation needs no restart.
+// followTrust calls the use function whenever the trust file changes, until ctx ends, so that a key rotation needs no restart.
 func (p *cosigning) followTrust(ctx context.Context, use func(*proof.Trust) error) {
 	timeutil.Every(ctx, time.Second, func() {
 		trust := p.TrustFile.Value()

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// assignment is a function that returns the logs to cosign under the current zone, in the format of proof.ParseLogs. key is the
-// cosigner's public key. Any goroutines that it starts must run in work, and stop when ctx is done.
+// assignment is a function that returns the logs to cosign under the current zone, in the format of proof.ParseLogs. It is given
+// the cosigner's public key. Any goroutines that it starts must run in the WaitGroup, and stop when ctx is done.
 type assignment func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error)
 
 // witnessed is the assignment for a country's witness: the logs of the countries that it witnesses.
@@ -179,8 +179,8 @@ func awaitsCountries(cs federation.Countries, key string) bool {
 	return len(serving) == 1 && serving[0].Cosigner.Key == key
 }
 
-// onceAssigned wraps next to respond with 503 until a zone has been applied. A 404 would wrongly tell a registry that its log has
-// never been cosigned.
+// onceAssigned wraps a handler so that it responds with 503 until a zone has been applied. A 404 would wrongly tell a registry
+// that its log has never been cosigned.
 func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if z.assigned.Load() == nil {
@@ -191,7 +191,7 @@ func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 	})
 }
 
-// cosign sets the logs that w cosigns. logs is in the format of proof.ParseLogs, or nil for none.
+// cosign sets the logs that w cosigns. They are given in the format of proof.ParseLogs, or as nil for none.
 func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
 	trust := new(proof.Trust)
 	if logs != nil {

@@ -40,8 +40,8 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	d := newDialer()
 	allowed := errors.New("allowed; the test sends nothing")
 
-	// Abort every dial before it connects. It fails with the guard's error, or with the sentinel allowed if the guard accepts the
-	// address.
+	// Abort every dial before it connects. The error is the guard's if it refuses the address, and otherwise the sentinel error
+	// named allowed.
 	guard := d.Control
 	d.Timeout = time.Minute
 

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// WithLocalhost returns a transport that connects directly to http://localhost:PORT, and passes all other requests to
-// next. It makes an exception to this package's rule that only public addresses are reached. Use it only for URLs from the
+// WithLocalhost returns a transport that connects directly to http://localhost:PORT, and passes all other requests to the next
+// transport. This is an exception to the package's rule that only public addresses are reached. Use it only for URLs from the
 // registry of a test network, where developers may register a server on their own machine.
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	dialer := outbound.NewDialer()

@@ -26,7 +26,7 @@ type route struct {
 	config   *tls.Config                           // for a proxy that uses HTTPS; may be nil
 	proxyFor func(*http.Request) (*url.URL, error) // returns the proxy for a request, or nil
 	proxied  bool                                  // the user has chosen to use the proxy
-	byName   bool                                  // with proxied: the proxy resolves names and must block private addresses
+	byName   bool                                  // if proxied is set, the proxy resolves names and must block private addresses
 }
 
 // dial is the DialContext of the transport.
@@ -148,7 +148,8 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 	return conn, nil
 }
 
-// connect sends a CONNECT request (RFC 9110, 9.3.6) and reads the response. user has the proxy's credentials, or is nil.
+// connect sends a CONNECT request (RFC 9110, 9.3.6) and reads the response. The user parameter holds the proxy's credentials, or
+// is nil.
 func connect(ctx context.Context, conn net.Conn, user *url.Userinfo, target string) error {
 	// Authorize turns the URL's credentials into an Authorization header, but a proxy expects them in Proxy-Authorization.
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}

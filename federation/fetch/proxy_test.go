@@ -16,8 +16,8 @@ import (
 	"code.dny.dev/ssrf"
 )
 
-// newProxy starts a CONNECT proxy that requires the login anna:s3cr3t. It sends each requested host to asked, and
-// always connects to server.
+// newProxy starts a CONNECT proxy that requires the login anna:s3cr3t. It sends each requested host to the channel, and always
+// connects to the given server.
 func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.URL {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.Host
@@ -37,8 +37,9 @@ func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.U
 	return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()}
 }
 
-// The transport uses a proxy only if proxied is set. It resolves the name itself, and asks the proxy only for a public
-// address. In each case example.com resolves to address, and wantConnect is the target of CONNECT, or "" for none.
+// The transport uses a proxy only if route.proxied is set. It resolves the name itself, and asks the proxy only for a public
+// address. In each case, the address field is what example.com resolves to, and wantConnect is the target of CONNECT, or "" for
+// none.
 func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())

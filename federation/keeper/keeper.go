@@ -43,7 +43,7 @@ type Env struct {
 	Metrics prometheus.Registerer
 }
 
-// ZoneCopyDir returns the directory under data (Env.Data) in which a keeper stores its private copy of the zone.
+// ZoneCopyDir returns the subdirectory of a keeper's data directory (Env.Data) that holds its private copy of the zone.
 func ZoneCopyDir(data string) string { return filepath.Join(data, "followed") }
 
 type keeper struct {
@@ -116,7 +116,7 @@ func (k *keeper) askEndpoints(ctx context.Context) {
 		k.newer = newer
 	}
 
-	// Only log this, and leave it out of /readyz: when a network is first set up, the keeper runs before any registry.
+	// Log this failure, but leave it out of /readyz: when a network is first set up, the keeper runs before any registry.
 	if err != nil && !k.unanswered && ctx.Err() == nil {
 		k.Log.Warn("no registry has served a root zone that verifies, so the keeper cannot tell whether its own is the newest: "+
 			"if the registries run, check the settings ca and proxy-all", "error", err)

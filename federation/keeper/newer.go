@@ -43,8 +43,9 @@ func (z *servedZone) Open(ctx context.Context, name string) (io.ReadCloser, erro
 	return io.NopCloser(bytes.NewReader(text)), nil
 }
 
-// findNewerZone queries a few of the endpoints listed in own, and returns the newest zone that they serve, or nil if none is
-// newer than own. root is the pinned root. It fails if endpoints were queried and none served a valid zone.
+// findNewerZone queries a few of the endpoints in the keeper's own zone, and verifies their zones against the pinned root. It
+// returns the newest of these, or nil if none is newer than the keeper's. It fails if endpoints were queried and none served a
+// valid zone.
 func findNewerZone(ctx context.Context, root []byte, own *federation.Zone, transport http.RoundTripper) (newest *servedZone, _ error) {
 	var urls []string
 	for _, c := range own.Countries.Countries {
@@ -89,7 +90,7 @@ func fetchServedZone(ctx context.Context, root []byte, url string, transport htt
 		return nil, err
 	}
 
-	// The timestamp is read first and written last, because clients find the other files through it.
+	// Reverse the order of reading, so that the timestamp is written last. Clients find the other files through it.
 	slices.Reverse(z.files)
 	z.files = slices.Concat(roots[1:], z.files)
 	return z, nil

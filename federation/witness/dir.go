@@ -17,7 +17,7 @@ import (
 // files, each of which proves one kind of misbehaviour (a claim), such as a fork.
 type LogDir string
 
-// MakeLogDir durably creates the directory for one log under the directory data, if it is missing. origin is the log's name.
+// MakeLogDir durably creates a log's subdirectory of the data directory, if it is missing. The origin is the log's name.
 func MakeLogDir(data, origin string) (LogDir, error) {
 	dir := filepath.Join(data, wire.OriginHash(origin))
 	return LogDir(dir), durable.MakeDir(dir, 0o700)

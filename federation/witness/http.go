@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file is the HTTP API of a witness (C2SP tlog-witness). A transparency log submits its signed checkpoints (size and
-// root hash), and the witness cosigns each one that extends the previous one. A log is identified by its origin, its name.
+// This file is the HTTP API of a witness (C2SP tlog-witness). A transparency log submits its signed checkpoints (size and root
+// hash), and the witness cosigns each one that extends the previous one. A log is identified by its name, called its origin.
 
 // statuses maps error kinds to HTTP statuses. Status 409, which tells the log the size that the witness last cosigned, has its
 // own error type, wire.WitnessSize.

@@ -68,8 +68,8 @@ type logSet struct {
 type logState struct {
 	dir LogDir
 
-	// mu is held from the comparison with last until the next checkpoint is on disk. Otherwise two conflicting checkpoints
-	// could both be accepted as extending last.
+	// mu is held from the comparison with the last checkpoint until the next one is on disk. Otherwise two conflicting
+	// checkpoints could both be accepted as its successor.
 	mu   sync.Mutex
 	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
 
@@ -79,9 +79,9 @@ type logState struct {
 
 const checkpointFile = "checkpoint"
 
-// refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Monitors read the stored
-// checkpoint, and would otherwise mistake an idle log for a stale one. The rate is limited because anybody can replay a
-// checkpoint.
+// refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Without that, monitors,
+// which read the stored checkpoint, would mistake an idle log for a stale one. It is not stored on every request, because anybody
+// can replay a checkpoint.
 const refreshInterval = 10 * time.Minute
 
 // Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the
@@ -207,8 +207,8 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 	return line, nil
 }
 
-// checkConsistency checks that c extends last. It runs the checks of C2SP tlog-witness in the specified order. a.Old is the size
-// of last according to the log, and a.ConsistencyProof leads from that size to c.
+// checkConsistency checks that c extends the last checkpoint. It runs the checks of C2SP tlog-witness in the specified order.
+// a.Old is the size that the log believes the last checkpoint to have, and a.ConsistencyProof leads from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
@@ -228,7 +228,7 @@ func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
 }
 
-// replace stores next as the last checkpoint, unless a concurrent request has replaced last in the meantime.
+// replace stores the next checkpoint in place of the last, unless a concurrent request has already replaced the last one.
 func (l *logState) replace(last, next *proof.Checkpoint, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -65,7 +65,7 @@ func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.Response
 	return out
 }
 
-// In each case, the witness has already cosigned one checkpoint (the variable first), and receives one more request. Request(n)
+// In each case, the witness has already cosigned one checkpoint (named first), and receives one more request. WitnessRequest(n)
 // builds a request with a consistency proof from the old size n. A rejected request must leave the stored checkpoint unchanged.
 func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 	t.Parallel()
@@ -109,8 +109,8 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 		"old is too large":    {next.WitnessRequest(next.Size).Bytes(), 409, ""},
 		"an older checkpoint": {older.WitnessRequest(older.Size).Bytes(), 409, ""},
 		"an endless body":     {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
-		// A signed checkpoint that does not extend the cosigned one is saved: in fork.evidence if it proves a fork, and otherwise
-		// in unproved.
+		// A signed checkpoint that does not extend the cosigned one is saved: in the file "fork.evidence" if it proves a fork,
+		// and otherwise in the file "unproved".
 		"an invalid proof":       {changed("\n", "\n"+hash), 422, "unproved"},
 		"another root":           {sameSizeFork.WitnessRequest(first.Size).Bytes(), 422, "fork.evidence"},
 		"another root, old is 0": {sameSizeFork.WitnessRequest(0).Bytes(), 409, "fork.evidence"},

@@ -133,7 +133,7 @@ func (b *bucket) remove(ctx context.Context, name string) error {
 	return b.explain("DeleteObject", name, err)
 }
 
-// explain turns a failed request for a file into an error with advice for the operator. action is the S3 permission that the
+// explain turns a failed request for a file into an error with advice for the operator. The action is the S3 permission that the
 // request needs.
 func (b *bucket) explain(action, name string, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {

@@ -39,7 +39,7 @@ func (d *download) Close() error {
 }
 
 // Read retries while the bucket is unavailable. However, a service returns the same errors for a corrupt object as for overload.
-// So if a substitute (see File.WithSubstitutes) is readable and this file still fails, Read gives up on this file.
+// So Read gives up if this file keeps failing while a substitute (see File.WithSubstitutes) is readable.
 func (d *download) Read(p []byte) (int, error) {
 	if d.offset >= d.file.Size {
 		return 0, io.EOF

@@ -60,8 +60,8 @@ func isTransient(err error) bool {
 	return cutOff || stall.Is(err) || s3.IsUnavailable(err)
 }
 
-// retry retries a request while the service is unavailable. An attempt times out if it does not call alive within
-// limit.
+// retry retries a request while the service is unavailable. An attempt times out if it does not call the alive function within
+// the time limit.
 func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	wait := outage{bucket: b}
 	return wait.retry(ctx, limit, request)

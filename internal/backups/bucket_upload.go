@@ -17,7 +17,7 @@ import (
 const (
 	minPartSize = 8 << 20
 
-	// uploadWindow limits the bytes in flight, unless two parts are larger. Parallel parts keep a high-latency link busy.
+	// uploadWindow limits the bytes in flight, but two parts are always allowed. Parallel parts keep a high-latency link busy.
 	uploadWindow = 48 << 20
 )
 
@@ -124,7 +124,7 @@ func (u *upload) send() {
 	}()
 }
 
-// await waits until the number of parts in flight does not exceed most. It returns a finished part's buffer for reuse, or nil.
+// await waits until no more than the given number of parts are in flight. It returns a finished part's buffer for reuse, or nil.
 func (u *upload) await(most int) (free []byte, _ error) {
 	for len(u.underWay) > most {
 		oldest := u.underWay[0]
@@ -160,8 +160,8 @@ func (u *upload) commit(name string) error {
 	return nil
 }
 
-// isStored reports whether the complete object exists in the bucket, even though the request to complete the upload returned the
-// error failure.
+// isStored reports whether the complete object exists in the bucket, even though the request to complete the upload has failed
+// with the given error.
 func (u *upload) isStored(failure error) bool {
 	b := *u.bucket
 	if errors.Is(failure, registry.Unavailable) { // the retry period is already used up

@@ -54,7 +54,7 @@ func (s series) readChanges(ctx context.Context, timeline string, since time.Tim
 	return slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Series != s.name || f.Timeline != timeline }), err
 }
 
-// parseChanges picks out the registry change files among files by their names, and returns them sorted by range.
+// parseChanges recognises a registry's change files by their names, and returns them sorted by range.
 func parseChanges(files []File) (changes []ChangeFile) {
 	for _, f := range files {
 		parts := changesName.FindStringSubmatch(f.Name)

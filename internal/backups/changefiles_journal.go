@@ -56,7 +56,7 @@ func CompareJournalChangeFiles(a, b JournalChangeFile) int {
 	return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.End.Offset, b.End.Offset))
 }
 
-// ParseJournalChangeFiles picks out the journal change files among files by their names, and returns them oldest first.
+// ParseJournalChangeFiles recognises journal change files by their names, and returns them oldest first.
 func ParseJournalChangeFiles(files []File) (changes []JournalChangeFile) {
 	for _, f := range files {
 		parts := journalChangeName.FindStringSubmatch(f.Name)
@@ -89,9 +89,8 @@ func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChan
 	return slices.DeleteFunc(slices.Clone(changes), func(p JournalChangeFile) bool { return !keep(p) })
 }
 
-// NewestFilePerJournalBranch returns a journal's newest change file, and the last change file of every other branch. A journal branches
-// when it is rolled back. Old branches still matter: if the database was rolled back with the journal, the entries of those
-// branches are missing from later backups too.
+// NewestFilePerJournalBranch returns the last change file on each branch of a journal. A journal branches when it is rolled back.
+// Old branches still matter: if the database was rolled back with the journal, their entries are missing from later backups too.
 func NewestFilePerJournalBranch(changes []JournalChangeFile) (tips []JournalChangeFile) {
 	covered := map[JournalPosition]bool{}
 	for _, p := range changes {

@@ -34,7 +34,7 @@ type RestoreSelector struct {
 // the JSON output.
 type PlanDescription interface{ Lines() []string }
 
-// Plan lists Destination and any further locations, and plans a restore from the files whose series name begins with prefix.
+// Plan lists Destination and any further locations, and plans a restore from the files whose series name has the given prefix.
 func (ch *RestoreSelector) Plan(ctx context.Context, prefix string, further ...string) (Plan, error) {
 	catalog, err := ch.ListRestoreCandidates(ctx, append([]string{ch.Destination}, further...)...)
 	if err != nil {
@@ -60,8 +60,8 @@ func (ch *RestoreSelector) ListBackupDir(ctx context.Context, given Catalog) Cat
 		return Catalog{}
 	}
 
-	// Probe with a short timeout first. If the bucket or share is gone, the listing would otherwise wait as long as it does for
-	// required files.
+	// Probe with a short timeout first. Otherwise, if the bucket or network share is gone, this optional listing would wait for
+	// the restore's full retry period.
 	err := ch.probe(ctx, ch.BackupDir)
 	var c Catalog
 	if err == nil {

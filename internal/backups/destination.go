@@ -13,7 +13,7 @@ import (
 type Destination struct{ job job }
 
 // OpenDestination opens the output's directory or bucket. It fails if backups in this country must be encrypted and no recipient
-// is set. retry is the default for --retry. The caller must call Close.
+// is set. The retry parameter is the default for --retry. The caller must call Close.
 func (o *Output) OpenDestination(from Source, country registry.Country, retry time.Duration) (Destination, error) {
 	j, err := o.newJob(from, retry)
 	if err != nil {
@@ -32,7 +32,7 @@ func (d Destination) Close() { d.job.store.close() }
 // IsEncrypted reports whether Put encrypts the files that it stores.
 func (d Destination) IsEncrypted() bool { return d.job.encrypted() }
 
-// List returns the files whose names start with prefix and sort later than after, sorted by name.
+// List returns the files whose names have the given prefix and sort later than the name in "after", sorted by name.
 func (d Destination) List(ctx context.Context, prefix, after string) ([]File, error) {
 	return d.job.store.list(ctx, prefix, after)
 }

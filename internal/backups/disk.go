@@ -23,8 +23,8 @@ type disk struct {
 	hung atomic.Pointer[error]
 }
 
-// do runs call with the default timeout. After an error, call may still be running, so the caller
-// must not touch anything that call writes.
+// do runs the given function with the default timeout. After an error, the function may still be running, so the caller must not
+// touch anything that it writes.
 func (d *disk) do(ctx context.Context, call func() error) error {
 	return d.doWithin(ctx, stallLimit, call)
 }

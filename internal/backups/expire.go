@@ -20,7 +20,7 @@ const maxFailedRemovals = 20
 const minKeepBefore = 2
 
 // expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep, counting
-// back from the last complete backup. It also deletes the removed backups from earlier.files.
+// back from the last complete backup. It also drops the removed backups from the slice earlier.files.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
 	own, _ := earlier.split(expected.Timeline)
 	last, found := lastComplete(own, expected.Index, j.Now())
@@ -163,8 +163,8 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	return removed
 }
 
-// oldestOwn looks at the backups made by the same node as newest. It returns the oldest one that change files can build on, and
-// the number of good ones.
+// oldestOwn considers only the backups from the node that made the newest one. It returns the oldest that change files can build
+// on, and the number of good ones.
 func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	oldest = newest
 	for _, b := range slices.Backward(backups) {

@@ -132,8 +132,8 @@ func (in *Input) warnOfPlainFile(f File) {
 	in.Say("WARNING: %s is not encrypted, so the key of --identity was not tried: check who has written it", f.Path())
 }
 
-// sayWarnings prints a plan's warnings. It names each unencrypted file that the restore plans to use, and only counts the
-// rest. OpenFile warns about those if the restore falls back to them.
+// sayWarnings prints a plan's warnings. It names each unencrypted file that the restore plans to use, and prints only a count of
+// the other unencrypted files. If the restore falls back to one of these, OpenFile warns about it.
 func (in *Input) sayWarnings(p Plan) {
 	for _, warning := range p.Warnings {
 		in.Say("WARNING: %s", warning)
@@ -175,7 +175,7 @@ func (in *Input) openBackup(ctx context.Context, saved io.ReadCloser, size int64
 	return r, nil
 }
 
-// Read opens a file, calls use with its decrypted content, and closes the file.
+// Read opens a file, passes its decrypted content to the given function, and closes the file.
 func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) error {
 	r, err := in.OpenFile(ctx, f)
 	if err != nil {
@@ -214,7 +214,7 @@ func (in *Input) ReadKeys() error {
 	return nil
 }
 
-// newReader returns a Reader for saved. It closes saved on error.
+// newReader returns a Reader for the stored content. On an error, it closes that content.
 func (in *Input) newReader(ctx context.Context, saved io.ReadCloser, size int64) (*Reader, error) {
 	if err := in.ReadKeys(); err != nil {
 		_ = saved.Close()

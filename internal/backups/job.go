@@ -19,7 +19,7 @@ type job struct {
 	store     store // the caller of newJob closes it
 }
 
-// newJob reads the recipients, and opens the destination. retry is the default for --retry.
+// newJob reads the recipients, and opens the destination. The retry parameter is the default for --retry.
 func (o *Output) newJob(from Source, retry time.Duration) (_ job, err error) {
 	j := job{Output: o, source: from}
 	if o.Recipients != nil {

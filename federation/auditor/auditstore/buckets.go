@@ -38,7 +38,7 @@ type bucket struct {
 	rows []row
 }
 
-// readRows returns the stored rows from first to last.
+// readRows returns the stored rows with keys in the range first..last.
 func readRows(it *pebble.Iterator, first, last merkle.Key) ([]row, error) {
 	rows := make([]row, 0, 17) // a full bucket and one new subject
 	end := subjectKey(last)

@@ -25,7 +25,7 @@ type database struct {
 
 	pending chan error // receives the background call's result; nil if no call is running
 
-	// lock and db are set in the background, by the calls that the methods open and resize start.
+	// lock and db are set by the background calls that database.open and database.resize start.
 	lock *pebble.Lock
 	db   *pebble.DB
 }
@@ -80,7 +80,7 @@ func (d *database) openPebble() error {
 		return pebbledisk.WrapFileError(err)
 	}
 	lock, err := pebble.LockDirectory(d.dir, d.fs)
-	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem { // closeAfterRecovery holds the lock
+	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem { // closeAfterRecovery still holds the lock
 		return fmt.Errorf("the auditor's state in %s still waits for a write that has failed: check the disk and its free space", d.dir)
 	}
 	if err != nil {

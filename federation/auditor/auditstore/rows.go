@@ -1,16 +1,16 @@
 package auditstore
 
-// This file defines the row format. Integers are big-endian.
+// This file defines the row format. The number after a field is its size in bytes. Integers are big-endian.
 //
 //	key                          value
 //	b ‖ name of a bucket         hash of the bucket (see merkle.SaveBucketFunc)
 //	h                            the head: version 1 ‖ fixedHead ‖ commitments of the policies, 32 bytes each
 //	r                            RecheckProgress
-//	s ‖ subject 32               opening 41 ‖ note 14
+//	s ‖ subject 32               opening 41 ‖ audit.SubjectState 14
 //	t ‖ level 1 ‖ index 8        hashes of a tile of the log, from level 1 on
 //
 // Except for bucket hashes, each value ends in a CRC-32C of key and value. Pebble's own checksums cover only its files, and no
-// Merkle hash covers a note. The buckets are checked against the root in the head.
+// Merkle hash covers a SubjectState. The buckets are checked against the root in the head.
 
 import (
 	"bytes"

@@ -46,7 +46,8 @@ func (s *Store) BeginUpdate(keys []merkle.Key) (*Update, error) {
 	return u, nil
 }
 
-// Edit implements audit.Subjects. k must be one of the keys passed to Begin. Setting the Opening to zero deletes the subject.
+// Edit implements audit.Subjects. The key must be one of those passed to BeginUpdate. Setting the Opening to zero deletes the
+// subject.
 func (u *Update) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) {
 	r := u.rows.row(k)
 	r.changed = true
