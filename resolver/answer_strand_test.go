@@ -10,7 +10,7 @@ import (
 )
 
 // A cached answer stores a strand's URLs in the JSON field "endpoint", as a string or an array. An HTTP response uses "endpoints"
-// instead, which is the only field that clients read.
+// instead, and clients read only that field.
 func TestCachedStrandFormatIsStable(t *testing.T) {
 	for member, want := range map[string][]string{`"endpoint":"a"`: {"a"}, `"endpoint":["a","b"]`: {"a", "b"}} {
 		var a answer

@@ -30,7 +30,7 @@ func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 }
 
 // The field "v" is a cached answer's format version. An answer in another format is not served, even during an outage. Release
-// 2f6334b did not cache accredited uses, so its answers would make a gate tell an accredited company that its use is not
+// 2f6334b did not cache accredited uses. If its answers were served, a gate would refuse a company's use although the use is
 // accredited.
 func TestCachedAnswerInOtherFormatIsRefetched(t *testing.T) {
 	t.Parallel()

@@ -60,7 +60,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		}
 	}
 
-	// This is a cache miss. Only cached results get a valid Stamp (a kind of ETag).
+	// This is a cache miss, so invalidate the Stamp (a kind of ETag). It is valid only for results that come from the cache.
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
 	silent, probing := t.ProbeIdleTime(reg.Signers, reg.Nodes)
@@ -105,8 +105,8 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	return c.fetcher.followers.withWatch(q.After, a.clone().withZoneStatus(reg), reg), nil
 }
 
-// limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed
-// outage. A lookup in a batch keeps waiting, because its last retry must find out whether the outage has ended.
+// limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed outage. A
+// lookup in a batch keeps waiting, because the batch's last retry must find out whether the outage has ended.
 func (q Query) limitWait(ctx context.Context, t *transport.Country, reg Registry) (_ context.Context, stop func()) {
 	switch {
 	case q.Silence > 0:
@@ -171,7 +171,8 @@ func (c *answerCache) hasUnexpired(country registry.Country, id registry.ID) boo
 	return len(raw) > fingerprintSize && c.options.Now().Sub(fetchedOf(raw)) < ttl
 }
 
-// distrust evicts an answer that depends on an unproved claim of a node. The next fetch starts at another node.
+// distrust evicts an answer that depends on something that a node claimed but did not prove. The next fetch starts at another
+// node.
 func (c *answerCache) distrust(country registry.Country, id registry.ID) {
 	_ = c.store.forCountry(country, nil).dropAnswer(id) // if this fails, the answer still expires
 	c.fetcher.useNextNode(c.fetcher.runner.Context(), c.trust, country)
@@ -196,8 +197,8 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 	return cacheError(Answers, keyOf(string(id)), err)
 }
 
-// answer returns the cached answer, and the current log of its country. It returns nil if there is no answer, or if there is
-// evidence of a fork against the answer's log or the current log.
+// answer returns the cached answer, and the current log of its country. The answer is nil if none is cached, or if there is
+// evidence that its log or the current log has forked.
 func (s countryStore) answer(id registry.ID, signers *proof.Trust) (a *answer, log rollback.CurrentLog) {
 	raw := s.rawAnswer(id)
 	if raw == nil {

@@ -78,7 +78,7 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 		return a, nil
 	}
 	if failure.Kind == Unverifiable || failure.Kind == CacheFailed {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: failure is more useful to the caller
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: the fetch's error is more useful to the caller
 	}
 	return nil, failure
 }
@@ -91,9 +91,9 @@ func mayBeOldTrust(failure *Error) bool {
 // answerSaver returns the function that caches the answers of a fetch of id. It stores nothing if Forget was called after the
 // fetch began.
 //
-// A fetch can also prove records that were not requested, such as a provider's. Such an answer is stored only to replace a cached
-// answer that it makes obsolete. A partial answer, which lacks the proof of a provider, never replaces an answer that could still
-// be served during an outage.
+// A fetch can also prove records that were not requested, such as a provider's. Such an answer is stored only if it supersedes a
+// cached answer. A partial answer, which lacks the proof of a provider, never replaces an answer that could still be served
+// during an outage.
 func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
 	return func(a *answer, requested bool) {
 		replacesNothing := !requested && a.Due == nil // Due is set if the answer raises the counts of a known record
@@ -159,13 +159,13 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return found.pages, nil
 	}
 	if failure.Kind == Unverifiable {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: failure is more useful to the caller
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: the fetch's error is more useful to the caller
 	}
 	return nil, failure
 }
 
 // reloadTrust reads a country's Registry from the Trust again. If the trusted keys and the root zone are unchanged, it returns
-// before and false.
+// (before, false).
 func (c *answerCache) reloadTrust(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
 	now, err := c.trust.Registry(ctx, country)
 	if err != nil || now.trustVersion() == before.trustVersion() {

@@ -28,8 +28,8 @@ type ttlExtension struct {
 	Local []loggedAcceptance `json:"local,omitempty"`
 }
 
-// canBeExtended reports whether following the log may extend the answer's TTL. It is false for a proof of absence, and for a
-// passport that has moved away, whose answer a purge can change without adding a leaf.
+// canBeExtended reports whether following the log may extend the answer's TTL. It is false for a proof of absence. It is also
+// false for a passport that has moved away, because a purge can change that answer without adding a leaf to the log.
 func (a *answer) canBeExtended() bool { return a.Status != "" && a.Status != registry.Moved }
 
 // ttlExtensionOf returns the data needed to extend an answer's TTL, or nil if the answer must expire as usual. An answer affected
@@ -106,7 +106,7 @@ func (c *answerCache) extend(a *answer, changes logChanges) {
 	if changes.state.polled.After(a.fetched) {
 		a.fetched = changes.state.polled
 	}
-	if a.FinalAt < a.Proof.AsOf { // the recovery window has ended, which adds no leaf to the log
+	if a.FinalAt < a.Proof.AsOf { // the recovery window has ended; the log has no leaf for that event
 		a.FinalAt = 0
 	}
 }
@@ -118,8 +118,8 @@ func (a *answer) isVerifiedUnder(reg Registry) bool {
 	return sameSigners && a.Extensible.Zone == reg.trustVersion().zone.Targets.Version
 }
 
-// followedLife returns the maximum time after a fetch for which polls can extend a cached answer: between 18 hours and
-// nearly a day. It varies by record, so that answers fetched together do not expire together.
+// followedLife returns how long after its fetch an answer can stay cached while the log is followed: between 18 hours and nearly
+// a day. The duration varies by record, so that answers fetched together do not expire together.
 func (a *answer) followedLife() time.Duration {
 	const shortest = 18 * time.Hour
 	const longest = LongestStale - proof.MaxAge // the last poll's seal stays valid for another proof.MaxAge

@@ -14,17 +14,17 @@ type Batch struct {
 }
 
 // NewBatch returns a Batch for these identifiers. It does no I/O. Call Find for each identifier, roughly in order, with
-// Query.Batch set, and then call Close. Call Find from several goroutines, so that verification uses all cores and the
-// cache's disk writes overlap.
+// Query.Batch set, and then call Close. Call Find from several goroutines, so that verification uses all cores and the cache's
+// disk writes overlap.
 //
-// A proof may be fetched a few seconds before the Find call that uses it, even with Query.Fresh. It is never requested
-// before NewBatch. If Options.Refresh is positive, that also limits the proof's age.
+// A proof may be fetched a few seconds before the Find call that uses it, even with Query.Fresh, but never before NewBatch. If
+// Options.Refresh is positive, a prefetched proof is used only within that time.
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
 	b.prefetch.life, b.prefetch.end = context.WithCancel(r.fetcher.runner.Context())
 	b.prefetch.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
 
-	// Prefetch a proof only if Find will request it from the country that the identifier names. That excludes cached answers, and
+	// Prefetch a proof only if Find will request it from the country in the identifier. So skip records that are cached, and
 	// passports that are known to have moved.
 	b.prefetch.wanted = func(id registry.ID, fresh bool) bool {
 		home, err := r.home(id, nil)

@@ -46,8 +46,8 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 	return dials
 }
 
-// A batch's goroutines can start in any order. In reverse order, no prefetch covers them, so each lookup sends its own request.
-// Those requests, and the shared request for their provider, must reuse the existing connection.
+// A batch's goroutines can start in any order. If they start in reverse order, nothing is prefetched for them, so each lookup
+// sends its own request. Those requests, and the shared request for the passports' provider, must reuse the existing connection.
 func TestFirstBatchLookupsReuseExistingConnection(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(16)

@@ -48,7 +48,7 @@ func (f *fixture) createBatch() (dids []string) {
 	return append(slices.Insert(dids, aliceIndex, string(f.Alice)), string(unknown), dids[1], "nonsense")
 }
 
-// resolveAll looks up each identifier, and returns the results or errors as text. The optional hook before is called ahead of
+// resolveAll looks up each identifier, and returns the results or errors as text. It calls the optional "before" hook ahead of
 // each lookup.
 func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before func(did string)) (all []string) {
 	var q Query
@@ -71,8 +71,8 @@ func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before fu
 	return all
 }
 
-// editBatchLines serves the view v, and passes the lines of each batch response through the function edit. It counts the requests
-// for single bundles in the counter alone.
+// editBatchLines serves the view v, and passes the lines of each batch response through the edit function. The "alone" counter
+// counts the requests for single bundles.
 func editBatchLines(v rogue.View, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
@@ -164,8 +164,8 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 	}
 }
 
-// A batch response has a header line and then one line for each identifier, so l[1] is Alice's. A line that is not for
-// the expected identifier is fetched again alone. A line with a false proof fails that lookup only.
+// A batch response has a header line and then one line for each identifier, so l[1] is Alice's. If a line has the wrong
+// identifier, the expected record is fetched with a separate request. A line with a false proof fails only its own lookup.
 func TestBadLineInBatchResponseAffectsOnlyItsLookup(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, nil)
@@ -334,7 +334,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 	}
 }
 
-// The cached number of a record's log entries is what reveals a later rollback, so it must be stored before Find
+// The resolver detects a later rollback by the stored number of a record's log entries, so it must store that number before Find
 // returns.
 func TestEntryCountIsStoredBeforeBatchLookupReturns(t *testing.T) {
 	t.Parallel()
@@ -357,7 +357,7 @@ func TestEntryCountIsStoredBeforeBatchLookupReturns(t *testing.T) {
 	}
 }
 
-// Query.Miss is the caller's rate limit on cache misses. Each miss that it allows pays for creditPerMiss prefetched
+// Query.Miss is the caller's rate limit on cache misses. For each miss that it allows, the resolver may prefetch creditPerMiss
 // bundles.
 func TestBatchPrefetchRespectsCallersRateLimit(t *testing.T) {
 	t.Parallel()

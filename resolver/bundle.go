@@ -8,15 +8,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Bundle returns the proof of Find's result, for a company to keep. The bundle contains the record's whole history, one
-// page per line, in the format that proof.ParsePages and dcann verify read. Absent and gone records also have bundles.
-// To prove the endpoints of strands (a passport's pointers to vaults), get the bundles of the vaults' providers too.
+// Bundle returns the proof of Find's result, for a company to keep. The bundle contains the record's whole history, one page per
+// line, in the format that proof.ParsePages and "dcann verify" read. Records that are absent or gone also have bundles. To prove
+// the endpoints of strands (a passport's pointers to vaults), get the bundles of the vaults' providers too.
 //
-// Each call fetches the bundle from the record's current country and verifies it, so Bundle fails during an outage.
-// With q.Fresh or q.Linearizable, the bundle includes all acknowledged writes.
+// Each call fetches the bundle from the record's current country and verifies it, so Bundle fails during an outage. With q.Fresh
+// or q.Linearizable, the bundle includes all acknowledged writes.
 //
-// Bundle returns the same errors as Find. It also fails with Unverifiable if a restore of the registry has lost a
-// proved change to one of the strands or their providers.
+// Bundle returns the same errors as Find. It also fails with Unverifiable if a restore of the registry has lost a proved change
+// to one of the strands or their providers.
 func (r *Resolver) Bundle(ctx context.Context, did string, q Query) ([]byte, error) {
 	// Call Find first, to learn the record's current country and the version that q selects.
 	q.RecordOnly = true

@@ -24,8 +24,8 @@ type Cache interface {
 	// Get returns a value, or nil if there is none.
 	Get(Shelf, Key) ([]byte, error)
 
-	// Update atomically replaces a value with the result of change. nil means no value. change is fast, and does not
-	// call the Cache.
+	// Update atomically replaces a value with the result of the change function. A nil slice means no value. The function is
+	// fast, and does not call the Cache.
 	Update(s Shelf, k Key, change func(old []byte) []byte) error
 }
 
@@ -35,7 +35,7 @@ type Key = merkle.Key
 func keyOf(name string) Key { return sha256.Sum256([]byte(name)) }
 
 // Shelf is a namespace of a Cache, like a bucket in bbolt. A Cache may evict Answers at any time. It must keep all other values,
-// and should make them durable before Update returns: each lost value lets a registry roll something back unnoticed.
+// and should make them durable before Update returns. If such a value is lost, a registry could roll back a change unnoticed.
 //
 // Losing an answer does little harm: the record is fetched again, and the only cost is that no stale answer is available if its
 // country is unreachable. The resolver writes an answer before it writes the counts that the answer proves.
@@ -48,7 +48,7 @@ const (
 	Homes    Shelf = "homes"    // the country of each passport that was proved to have moved
 	Logs     Shelf = "logs"     // each log's largest checkpoint, and each country's current log and removed keys
 	Evidence Shelf = "evidence" // proofs of a log's misbehaviour, for audit.Check: see EvidenceKey
-	Unproved Shelf = "unproved" // for each log, the last two checkpoints that a node failed to prove consistent
+	Unproved Shelf = "unproved" // each log's last two checkpoints for which a node gave no valid consistency proof
 )
 
 // store wraps the Cache with this process's locks and version counters. All layers share one store.
@@ -101,8 +101,8 @@ func (s countryStore) read(shelf Shelf, k Key, v any) ([]byte, error) {
 	return raw, cacheError(shelf, k, err)
 }
 
-// compareAndSwap stores v as JSON if the stored value still equals before. Calls for one country are serialised, so a call
-// that loses the race never reaches Cache.Update, which may block on the disk and on other countries.
+// compareAndSwap stores v as JSON if the stored value still equals the argument "before". Calls for one country are serialised,
+// so a call that loses the race never reaches Cache.Update, which may wait for the disk or for other countries' writes.
 func (s countryStore) compareAndSwap(ctx context.Context, shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
 	// Take the country's lock.
 	known, _ := s.of.swapping.LoadOrStore(s.country, make(chan struct{}, 1))

@@ -18,8 +18,8 @@ import (
 // Changes returns the changes in the followed countries' logs after a cursor, and the next cursor. If there are none, it waits
 // until one arrives or ctx ends. It sends no requests itself, and stores nothing about the caller.
 //
-// The caller must repeat the lookup of each result whose Watch contains a changed token, or any token of a country in Recheck,
-// with Query.After set to the new cursor. The feed does not cover a result without a Watch, so the caller must look it up again
+// The caller must look a result up again if its Watch contains a changed token, or any token of a country in Recheck. That lookup
+// must set Query.After to the new cursor. The feed does not cover a result without a Watch, so the caller must look it up again
 // later.
 func (r *Resolver) Changes(ctx context.Context, after Cursor) (wire.Changes, Cursor) {
 	r.AwaitChanges(ctx, after)
@@ -76,7 +76,7 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 			pos = end
 		case inTable:
 			var kept bool
-			if keys, pos, kept = state.changesSince(pos, room); !kept { // the next call reports a recheck
+			if keys, pos, kept = state.changesSince(pos, room); !kept { // the next call lists the country in Recheck
 				changes.More = true
 				continue
 			}
@@ -99,8 +99,8 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 	return changes, next
 }
 
-// changesSince returns the subjects of at most limit leaves after pos, and the position that follows those leaves. The result
-// kept is false if the table has just dropped the leaves.
+// changesSince returns the subjects of at most limit leaves after pos, and the position that follows those leaves. The last
+// result is false if the table has just dropped the leaves.
 func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortKey, next logPosition, kept bool) {
 	next = logPosition{Log: pos.Log, Size: min(f.position.Size, pos.Size+limit)}
 	if next.Content, kept = f.table.Fingerprint(next.Size); !kept {
@@ -111,9 +111,9 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 	return keys, next, kept
 }
 
-// newestChanges returns the subjects of the newest leaves that were added since the log had the given size (after). It returns at
-// most limit subjects, and only from leaves that are still in the table. Rechecking a whole country is slow, so the caller can
-// start with these subjects, which are known to have changed.
+// newestChanges returns up to limit subjects, from the newest leaves that were added since the log had the given size. It reads
+// only leaves that are still in the table. Rechecking a whole country is slow, so the caller can start with these subjects, which
+// are known to have changed.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.Facts().From)
 	if after == 0 || from >= f.proof.Size {
@@ -141,7 +141,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 	}
 
 	end := state.position
-	facts := state.table.Facts() // read first, so that contradicts sees every leaf that these facts cover
+	facts := state.table.Facts() // read first, so that state.contradicts sees every leaf that these facts cover
 	if pos.Log != end.Log || state.contradicts(pos) {
 		if pos.Content.UnixSeconds() > end.Content.UnixSeconds() { // another resolver has already seen a restore, a rollback or new keys
 			return notYetKnown
@@ -187,8 +187,8 @@ func tokenOf(country registry.Country, key follow.ShortKey) string {
 // isAheadOf reports whether the cursor is past the answer's checkpoint. Changes would then omit the changes between the two.
 func (c *Cursor) isAheadOf(a *answer) bool { return a.Proof.Size < c.positions[a.country].Size }
 
-// canServe reports whether a cached answer can serve a lookup with cursor c, which may be nil. It cannot if the answer is older
-// than the cursor, or was fetched before its country was followed and so has no Watch tokens.
+// canServe reports whether a cached answer can serve a lookup with cursor c, which may be nil. An answer that is older than the
+// cursor cannot. Nor can one that was fetched before the resolver followed its country, because it has no Watch tokens.
 func (f *followers) canServe(c *Cursor, a *answer) bool {
 	if c == nil {
 		return true

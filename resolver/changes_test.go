@@ -264,8 +264,9 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 	}
 }
 
-// If a resolver has verified a branch of the log that a rollback then discards, it cannot follow the new branch. Given a cursor
-// from the new branch, it must wait. If it demanded a recheck, a caller that alternates between resolvers would recheck forever.
+// A resolver is stuck if it has verified a branch of the log that a rollback then discards: it cannot follow the new branch. When
+// it receives a cursor from the new branch, it must wait. If it demanded a recheck instead, a caller that alternates between
+// resolvers would recheck forever.
 func TestStuckResolverDoesNotDemandRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()
@@ -321,8 +322,8 @@ func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 		first, cursor := d.changes(Cursor{})
 		d.UpdateAlice()
 		d.skip(0)
-		// Such a cursor holds a proof's time, which may be a witness's timestamp in whole seconds. A much earlier time means that
-		// the cursor is from a lost branch.
+		// A cursor without a fingerprint holds a proof's time, which may be a witness's timestamp in whole seconds. If that time
+		// is much earlier than expected, the cursor is from a lost branch.
 		for earlier, rechecks := range map[time.Duration]int{0: 0, 999 * time.Millisecond: 0, time.Minute: 1} {
 			pos := cursor.positions[rogue.Country]
 			pos.Content = follow.Fingerprint(first.AsOf[rogue.Country].Millis().Time().Add(-earlier).UnixMilli())
@@ -408,8 +409,8 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 	})
 }
 
-// A new server may start following a country late, because it has no root zone yet. Results that it cached just before must still
-// get Watch tokens.
+// A new server may start following a country late, because it has no root zone yet. Results that were cached shortly before the
+// following began must still get Watch tokens.
 func TestFollowingCountryAddsWatchTokensToResults(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value

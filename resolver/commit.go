@@ -76,8 +76,8 @@ func (l *lookup) commit(a *answer, requested bool) error {
 		return err
 	}
 
-	// Sum the newest known entry counts. The variable own covers the record and its strands, and the variable all also includes
-	// their providers. While summing, collect the subjects that have a buffered count.
+	// Sum the newest known entry counts: "own" covers the record and its strands, and "all" also includes their providers. While
+	// summing, collect the subjects that have a buffered count.
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if pending, ok := l.pending[k]; ok && !slices.Contains(subjects, k) {
@@ -99,8 +99,8 @@ func (l *lookup) commit(a *answer, requested bool) error {
 	if own == a.Own && !a.past {
 		l.cachePassport(a.ID)
 
-		// End the backoff before caching the answer. A caller that reads the answer may query again at once, as a gate
-		// does after a restore.
+		// End the backoff before caching the answer, because a caller that sees the answer may send another query at once. A gate
+		// does that after a restore.
 		if !a.partial {
 			l.nodeTransport.succeeded(a.ID)
 		}

@@ -27,8 +27,8 @@ type largestCheckpoint struct {
 	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file that was in use when the witnesses were queried
 }
 
-// checkCheckpoint checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest.
-// restarted is the origin of the country's previous log, if any.
+// checkCheckpoint checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest. It
+// returns the origin of the country's previous log, if any.
 func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (restarted string, _ error) {
 	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
 		var known largestCheckpoint
@@ -57,8 +57,8 @@ func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Ch
 	return l.cache.setCurrentLog(ctx, c, l.signers)
 }
 
-// replaceCheckpoint makes one attempt to store a checkpoint for checkCheckpoint. The parameter known is the stored checkpoint,
-// and before is its encoded form. The result done is false if the stored value has changed in the meantime. The caller must then
+// replaceCheckpoint makes one attempt to store a checkpoint for checkCheckpoint. The parameter "known" is the stored checkpoint,
+// and "before" is its encoded form. It returns false if the stored value has changed in the meantime. The caller must then
 // compare again, because two extensions of one checkpoint can contradict each other.
 func (l *lookup) replaceCheckpoint(ctx context.Context, before []byte, known largestCheckpoint, s proof.Sealed,
 	c proof.Checkpoint) (done bool, _ error) {
@@ -92,8 +92,7 @@ func (s countryStore) knownSize() int64 {
 	return c.Size
 }
 
-// compare checks that the seal s is consistent with known, the stored seal. The result behind is true if the stored seal's log is
-// larger.
+// compare checks that the seal s is consistent with the stored seal, "known". It returns true if the stored seal's log is larger.
 func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Checkpoint) (behind bool, err error) {
 	if known == s {
 		return false, nil
@@ -115,8 +114,8 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	return k.Size > c.Size, l.checkConsistency(ctx, k, c, "this resolver")
 }
 
-// checkConsistency verifies that two signed checkpoints belong to one log. For the error message, source names the party that
-// holds the checkpoint other.
+// checkConsistency verifies that two signed checkpoints belong to one log. The parameter "source" says where the first checkpoint
+// came from, for the error message.
 func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := l.compareCheckpoints(ctx, other, c)
 	if err == nil || isMisbehaviour(err) {
@@ -131,7 +130,7 @@ func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint
 		source, c.Origin, other.Size, c.Size, err)
 }
 
-// diagnose returns a more precise error for a bundle that proof.Verify has rejected. The first error can mislead: a forked log
+// diagnose returns a more precise error for a bundle that proof.Verify has rejected. The original error can mislead: a forked log
 // usually fails for lack of cosignatures, and a lagging node looks as if it hid a change.
 func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) error {
 	c, err := s.Open(l.signers)
@@ -169,7 +168,8 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 }
 
 // unknownSigner returns the error for a checkpoint that no trusted key has signed. After a restore, a registry starts a log with
-// a higher timeline number, and the trust file or root zone lists that log only later. That gap is treated as an outage.
+// a higher timeline number, and the trust file or root zone lists that log only later. Until then, the error is treated as an
+// outage.
 func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	if l.zone != nil {
 		l.zone.Behind() // triggers a refresh of the root zone, the signed list of all countries' keys
@@ -177,7 +177,8 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	refusal = cause.UntrustedLog.Errorf("%w (if the registry was restored from a backup or has a new signing key, "+
 		"get the new trust file from the operator)", refusal)
 
-	// Assume a restore if one of the country's trusted logs has the same host, and all of them have lower timeline numbers.
+	// Assume a restore if this log has the same host as one of the country's trusted logs, and a higher timeline number than all
+	// of them.
 	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // cannot fail: verification has already parsed it
 	host, _, _ := strings.Cut(c.Origin, "/")
 	_, timeline := proof.SplitOrigin(c.Origin)
@@ -222,8 +223,8 @@ func (s countryStore) setCurrentLog(ctx context.Context, c proof.Checkpoint, sig
 	}
 }
 
-// EvidenceKey returns the key in Evidence under which the proof of a log's misbehaviour is stored. Evidence of a wrong clock
-// has a separate key, because the log stays trusted after it.
+// EvidenceKey returns the key in Evidence under which the proof of a log's misbehaviour is stored. Evidence of a wrong clock has
+// a separate key, because a wrong clock does not make the log untrusted.
 func EvidenceKey(origin string, claim audit.Claim) Key {
 	if claim == audit.Clock {
 		return keyOf(origin + "\nclock")

@@ -121,8 +121,8 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 // tileWidth is the number of hashes or leaves in a full tile.
 const tileWidth = 256
 
-// withTiles fetches all the tiles that compute needs in one round trip, and then calls compute with them. It finds the
-// tiles by first running compute on blank tiles.
+// withTiles calls the compute function with all the tiles that it needs, which are fetched in one round trip. To learn which
+// tiles those are, it first runs the function on blank tiles.
 func withTiles[T any](ctx context.Context, l *lookup, of proof.Checkpoint, compute func(merkle.Tiles) (T, error)) (none T, _ error) {
 	tiles, err := l.node.FetchTiles(ctx, of, func(blank merkle.Tiles) { _, _ = compute(blank) })
 	if err != nil {

@@ -55,7 +55,7 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 					f.Fatalf("the evidence proves %+v, %v, want %+v", misbehaviour, err, e.Lie)
 				}
 
-				// The log stays distrusted, even back on the honest branch and after a restart.
+				// The log stays distrusted, even after the node returns to the honest branch and the resolver restarts.
 				f.publish()
 				f.restart()
 				f.wantError(f.Vault, Unverifiable, misbehaviour.Detail)
@@ -171,8 +171,8 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	_, one := f.addWitness("one")
 	_, two := f.addWitness("two")
 
-	// While the first witness is down, the second can neither incriminate the log with a foreign checkpoint, nor satisfy the
-	// check by claiming to have no checkpoint.
+	// The first witness is down. If the second returns another log's checkpoint, that is no evidence against this log. If it
+	// claims to have no checkpoint, the check does not pass.
 	one.Fail(registry.Unavailable)
 	two.SetHandler(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")

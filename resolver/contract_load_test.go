@@ -41,8 +41,8 @@ func TestLookupsRecoverAfterOneNodePauses(t *testing.T) {
 	})
 }
 
-// One node gets all lookups, and the log grows during each lookup. The tile requests for consistency proofs must leave the node
-// enough capacity to work off its backlog.
+// One node gets all lookups, and the log grows during each lookup, so lookups need tiles for consistency proofs. These tile
+// requests must leave the node enough capacity to clear its backlog.
 func TestLookupsRecoverAfterAllNodesPause(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
@@ -108,11 +108,11 @@ func unevenResponses(r *run) []call {
 }
 
 // checkUnevenResults checks that a resolver does not keep the load low by failing its callers. It measures failure rates over all
-// seeds together, since one seed may be unlucky: 2 s without any response open the server's circuit breaker, and only a quarter
-// of its probes succeed.
+// seeds together, since one seed may be unlucky: the server's circuit breaker opens after 2 s without a response, and only a
+// quarter of its probes succeed.
 func checkUnevenResults(t *testing.T, callsAt map[frontEnd][]call) {
 	mayFailPercent := map[frontEnd]int{
-		httpServer: 70, // its deadline of 3 s leaves time for 40 to 45% of the responses
+		httpServer: 70, // 40 to 45% of the responses arrive within its 3 s deadline
 		goPackage:  1,
 		command:    0, // its timeout leaves time for both round trips
 	}
@@ -161,8 +161,8 @@ func busySlowRegistry(r *run) {
 	}
 }
 
-// The slow period uses up the retry budget for attempts at other nodes, and the few lookups after it do not refill it. The
-// resolver must still fail over when a node hangs.
+// The period of slow responses uses up the retry budget for attempts at other nodes, and too few lookups follow to refill the
+// budget. The resolver must still fail over when a node hangs.
 func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
@@ -209,7 +209,7 @@ func halfQuota(r *run) {
 		lasts = 30 * time.Second
 	)
 	r.startCounted()
-	time.Sleep(pick(r.random, 0, 45*time.Second)) // after 45 s, the shared zone check falls due during the rate limit
+	time.Sleep(pick(r.random, 0, 45*time.Second)) // with 45 s, the shared zone check becomes due while the rate limit applies
 	r.network.setQuota(rate / 2)
 
 	calls := r.uncachedLoad(rate, lasts)
@@ -298,8 +298,8 @@ func longRetryAfter(r *run) {
 	r.refuseBriefly(pick(r.random, 15, 45, 600, 86400))
 }
 
-// Nothing cancels the wait for a long Retry-After from outside: a server runs the circuit breaker's probe in the background, and
-// the Go package's caller has no deadline. The resolver must still recover soon after the 429 responses stop.
+// No caller's deadline ends the wait for a long Retry-After: a server runs the circuit breaker's probe in the background, and the
+// library's caller sets no deadline. The resolver must still recover soon after the 429 responses stop.
 func TestLookupsRecoverEarlyDespiteLongRetryAfter(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()

@@ -82,7 +82,7 @@ func (r *run) loseRequest(n int) {
 	r.network.add(fault{kind: kind, from: time.Now(), until: time.Now().Add(forever), nth: 1 + r.random.IntN(n)})
 }
 
-// wantLoss checks that the fault from loseRequest was triggered, which needs enough requests.
+// wantLoss checks that loseRequest really lost a request. That happens only if enough requests were sent.
 func (r *run) wantLoss() {
 	r.network.mu.Lock()
 	defer r.network.mu.Unlock()
@@ -175,7 +175,8 @@ func endedOutage(r *run) {
 	r.wantRecovery(end)
 }
 
-// wantRecovery checks that lookups succeed without retries from 25 s after the faults stopped, which was at the given time.
+// wantRecovery checks that lookups succeed without retries once the faults have been over for 25 s. The faults stopped at the
+// given time.
 func (r *run) wantRecovery(end time.Time) {
 	r.Helper()
 	time.Sleep(time.Until(end.Add(25 * time.Second)))

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file detects corrupt values in a Cache. Apart from answers, the resolver never deletes or overwrites a corrupt value.
-// It may be the only record that would reveal a rollback, so the operator has to decide.
+// This file detects corrupt values in a Cache. Apart from answers, the resolver never deletes or overwrites a corrupt value. The
+// value may be the only data that would reveal a rollback, so the operator must decide what to do with it.
 
 var errDamaged = cause.FileDamaged.Errorf("the file is damaged: move it away to continue; " +
 	"the resolver then forgets the proofs that it held, and cannot detect a rollback of those records")
@@ -52,8 +52,8 @@ func decodeStored(raw []byte, v any) error {
 	return nil
 }
 
-// Check verifies that the values which every lookup in a country needs are readable: checkpoints, evidence of forks, and the
-// proved entry counts of the country's policy and of the root zone. It returns an *Error of kind CacheFailed that names the first
+// Check verifies that the resolver can read the values that every lookup needs: checkpoints, evidence of forks, and the proved
+// entry counts of each country's policy and of the root zone. It returns an *Error of kind CacheFailed that names the first
 // damaged or unreadable value. It reads about five small files per country, and changes nothing. A server calls it for its
 // readiness check.
 func (d Dir) Check() error {
@@ -79,7 +79,7 @@ func (s countryStore) checkLog(k Key) error {
 	if _, err := s.read(Logs, k, &value); err != nil {
 		return err
 	}
-	if value.Origin == "" { // not a rollback.CurrentLog; of the other two types, only removals has a format version
+	if value.Origin == "" { // not a rollback.CurrentLog; of the other two types, only "removals" has a format version
 		return cacheError(Logs, k, value.removals.checkFormat())
 	}
 

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// A corrupt cache file must not be blamed on the registry. It must not be deleted either, since it may be the only record that
+// A corrupt cache file must not be blamed on the registry. It must not be deleted either, since it may be the only data that
 // would reveal a rollback.
 func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 	t.Parallel()
@@ -36,7 +36,7 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 			key:    keyOf(string(rogue.Country)),
 			damage: replace(`"origin":"`, `"origin":"x`),
 		},
-		// The next two files do not exist in a healthy cache, so cut creates them empty.
+		// The next two files do not exist in a healthy cache, so the cut function creates them as empty files.
 		"empty removed keys": {shelf: Logs, key: keyOf(string(rogue.Country) + "\nremoved"), damage: cut},
 		"empty evidence":     {shelf: Evidence, key: EvidenceKey(origin, audit.Fork), damage: cut},
 		"half of the policy's count": {
@@ -58,7 +58,7 @@ func TestCorruptCacheFileIsReportedAndPreserved(t *testing.T) {
 			rogue.Must(0, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, damaged, 0o600)))
 			f.restart()
 
-			// Both Check and a lookup name the file, and leave it as it is.
+			// Both Dir.Check and a lookup report the file's name, and do not modify the file.
 			if err := dir.Check(); !errors.Is(err, CacheFailed) || !strings.Contains(err.Error(), filepath.Base(path)) {
 				t.Errorf("Check: %v, want it to name %s", err, path)
 			}

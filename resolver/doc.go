@@ -14,8 +14,8 @@
 //   - A checkpoint must be consistent with the largest one seen so far. If it proves a fork, the resolver stores the evidence and
 //     rejects all answers from that log, including cached ones.
 //   - The first checkpoint of a log is compared with those of the witnesses that have a URL in the trust file. This detects a
-//     fork that is shown only to new clients. At least one witness must return a checkpoint or report that it has none. Under
-//     "quorum none", one must return a checkpoint or all must report that they have none.
+//     fork that is shown only to new clients. At least one witness must return a checkpoint or report that it has none. If the
+//     trust file says "quorum none", either one witness must return a checkpoint, or all must report that they have none.
 //   - No subject (a record, a strand, the policy) may have fewer log entries than were proved before. So a proved withdrawal
 //     cannot be rolled back.
 //   - If a restore has lost a proved change, the record is rejected (Error.Lost) until the change is signed again: by the
@@ -39,13 +39,13 @@
 //
 // # Several countries
 //
-// A passport that has moved is followed to its new country, even after the old one has left a [Federation]. A provider in another
-// country is proved there. At most 128 fetches for one country run at a time, and concurrent calls for the same record share one
-// fetch.
+// A passport that has moved is followed to its new country, even after the old one has left a [Federation]. The record of a foreign
+// provider is verified against its own country's log. At most 128 fetches for one country run at a time, and concurrent calls for
+// the same record share one fetch.
 //
 // # Availability
 //
-// A stalled request is sent again on another connection, and the next node is queried too if a node is slow.
+// A stalled request is sent again on another connection. If a node is slow, the next node is queried in parallel.
 // docs/guides/lookups.md states what callers can rely on.
 //
 // To read the code, start at Resolver.Find. DESIGN.md in this directory maps its parts.

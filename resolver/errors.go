@@ -43,7 +43,7 @@ type Error struct {
 	Result *Result                  // for Absent, Gone and Moved: what was proved, without keys and strands
 	Lie    *audit.MisbehaviourError // for Unverifiable, if there is evidence against the log; it is kept in the Cache
 
-	RetryAfter time.Duration // with Options.Backoff: how long this error is returned without a new request
+	RetryAfter time.Duration // with Options.Backoff: how long lookups return this error without querying a node
 
 	// Country is the country in which the lookup failed. After a move, it differs from the country in the identifier.
 	// It is empty if no country was queried.
@@ -91,7 +91,8 @@ const diskFullRetryAfter = 10 * time.Second
 
 // Refusal converts the error to the form that a server sends to clients. Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
-	// A CacheFailed detail contains file paths, which a server hides only for the kind Internal. So replace the detail.
+	// The detail of a CacheFailed error contains file paths. A server hides details only if the kind is Internal, so replace the
+	// detail here.
 	if why := cause.Of(e); e.Kind == CacheFailed && (why == cause.DiskFull || why == cause.DiskQuota) {
 		return &registry.Error{Kind: registry.Unavailable, RetryAfter: diskFullRetryAfter, Cause: e.cause,
 			Detail: "the resolver's disk is full, so it cannot store new proofs: try again later, or use another resolver"}

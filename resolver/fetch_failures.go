@@ -27,7 +27,7 @@ func isFatal(e *Error) bool {
 		return false
 	}
 
-	// e.Lie is signed evidence against the log, so trying another node cannot help. Evidence of a wrong clock is the exception.
+	// e.Lie is signed evidence against the log, so trying another node cannot help, unless the evidence only shows a wrong clock.
 	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
 	return logMisbehaved || severity[e.Kind] == 0
 }
@@ -59,8 +59,8 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 	return refused, worst
 }
 
-// breakerFailure converts the result of a fetch for the circuit breaker. e is nil on success. A rate-limited country is
-// not reported as down, because pausing its fetches would leave its quota unused.
+// breakerFailure converts the result of a fetch for the circuit breaker. e is nil on success. A country that is rate-limiting
+// this resolver is not reported as down, because pausing the fetches would leave the resolver's quota unused.
 func breakerFailure(e *Error, began time.Time, throttled bool) (failure transport.Failure) {
 	if e == nil {
 		return failure

@@ -42,8 +42,8 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // withServerOptions runs a test on synctest's clock, with backoff and stale answers enabled as in a server. Country xz is served
-// by *node, and is down if that is nil. Country xa hangs. requests counts the requests to both, except the hedged requests to xa:
-// their number depends on the order of timers that fire at the same instant.
+// by *node, and is down if *node is nil. Country xa hangs. The "requests" counter covers both countries. It omits the hedged
+// requests to xa, because their number depends on the order of timers that fire at the same instant.
 func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, requests *atomic.Int64)) {
 	t.Parallel()
 
@@ -110,7 +110,7 @@ func TestConcurrentCallersShareOneFetch(t *testing.T) {
 }
 
 // A fetch can end long after it has verified its answer, for example when it waits for a hedged attempt at another node. A caller
-// that joins it then must not get an older record than an earlier call returned.
+// that joins the fetch during that wait must not get an older record than an earlier call returned.
 func TestJoiningSlowFetchNeverReturnsOlderRecord(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		var delayed atomic.Bool
@@ -152,7 +152,7 @@ func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 		}
 		synctest.Wait()
 
-		// The queue of xa is full. One more lookup there fails at once, and one in xz succeeds.
+		// Country xa's queue is full, so another lookup in xa fails at once. A lookup in xz succeeds.
 		began := time.Now()
 		f.wantError(unknownID("xa", -1), Unreachable, "requests are waiting")
 		f.wantEndpoint(endpoint)
@@ -311,7 +311,7 @@ func TestPolicyRollbackAndProofFromWrongCountryAreRejected(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
 
-		// Pretend that a second policy was proved. That matters only if it was proved in the same country's log.
+		// Pretend that a second policy was proved. It affects a lookup only if it was proved in the log of that lookup's country.
 		rogue.Must(0, f.resolver.store.forCountry("xa", nil).raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))
 		f.mustResolve(f.Vault)
 		rogue.Must(0, f.resolver.store.forCountry("xz", nil).raise(policy, rollback.HighWaterMark{Opening: merkle.Opening{Count: 2}, TimelineNumber: f.TimelineNumber}))

@@ -26,14 +26,14 @@ import (
 
 // Query holds the options of one Find call. Resolve uses the zero Query.
 type Query struct {
-	// Version selects the record as of an operation, and Time selects it as of a registry time. The vaults' endpoints,
-	// and whether their providers accept the passport, are always current. Such answers are not cached.
+	// Version selects the record as of an operation, and Time selects it as of a registry time. Such answers are not cached. Even
+	// in them, the vaults' endpoints and the providers' acceptances are the current ones.
 	Version registry.OpID
 	Time    registry.Millis
 
-	// Fresh bypasses the cache. During an outage the call fails, but the cached answer is kept. Concurrent calls for
-	// one record share a fetch only if the fetch starts after all of them, and only the first of them calls Miss.
-	// Outside a Batch, a proof of absence is accepted only from a node that has caught up with its cluster.
+	// Fresh bypasses the cache. During an outage the call fails, but the cached answer is kept. Concurrent calls for one record
+	// share a fetch only if the fetch starts after all of them. Only the first of those calls invokes Miss. Outside a Batch, a
+	// proof of absence is accepted only from a node that has caught up with its cluster.
 	Fresh bool
 
 	// Linearizable implies Fresh, and also makes the result include every write that the registries had acknowledged before the
@@ -41,8 +41,9 @@ type Query struct {
 	// write. If they are not published in time, the error's kind is Stale.
 	Linearizable bool
 
-	// Late, if not nil, makes a Linearizable lookup fall back to a Fresh result instead of failing when writes are not published
-	// in time. It is then called with the country that was late, possibly from several goroutines.
+	// Late is an optional callback for Linearizable lookups. If it is set and writes are not published in time, the lookup falls
+	// back to a Fresh result instead of failing. Late is then called with the country that was late, possibly from several
+	// goroutines.
 	Late func(registry.Country)
 
 	// RecordOnly skips the providers in other countries, so that the result does not depend on those countries. Strands (the
@@ -89,9 +90,9 @@ type Query struct {
 
 func (q Query) past() bool { return q.Version != "" || q.Time != 0 }
 
-// confirmsAbsence reports whether a proof of absence must be confirmed with a second request. A lagging node proves
-// that a new record is absent, and the caller may conclude that the record has ended. Batches and searches skip this,
-// since they expect many absences.
+// confirmsAbsence reports whether a proof of absence must be confirmed with a second request. A lagging node can prove that a new
+// record is absent, and the caller might then wrongly treat the record as gone. Batches and searches skip the confirmation, since
+// they expect many absences.
 func (q Query) confirmsAbsence() bool { return q.Fresh && q.Batch == nil && !q.byHash }
 
 // Find is Resolve with a Query. For a version that the record never had, the error's kind is Absent.
@@ -140,7 +141,7 @@ func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl
 	for country := known; len(sources) <= registry.MaxMoves; {
 		a, err := r.answers.get(ctx, country, id, q, ttl)
 		switch {
-		// This country is no longer available to say where the passport went, so query all the others.
+		// This country has left the federation and cannot say where the passport went, so query all other countries.
 		case errors.Is(err, Suspended) && exMember == "":
 			exMember = country
 			if country, err = r.search(ctx, id, exMember, err, q, ttl); err != nil {
@@ -213,8 +214,8 @@ func (r *Resolver) deadEndError(sources []*answer) error {
 		sources[0].ID)}
 }
 
-// cycleError returns the error for source registries that point to each other. The passport is then in transit from the
-// registry with the longest history.
+// cycleError returns the error for source registries that point to each other. In that case the passport is in transit, and the
+// registry with the longest history is the one that it left last.
 func (r *Resolver) cycleError(sources []*answer) error {
 	// The passport may since have moved back to a country whose answer is stale.
 	if i := slices.IndexFunc(sources, func(source *answer) bool { return source.Proof.Stale }); i >= 0 {
@@ -266,10 +267,10 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 	return transfers
 }
 
-// closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is the
-// time of the restore that began the timeline, so the result identifies the newest log that had started when the passport was
-// closed. closingTimeline returns the current timeline number if the history was purged, or if a wrong clock has put that number
-// in the future.
+// closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is a
+// timestamp: the time of the restore that began the timeline. So the result is the highest timeline number that is not later than
+// the closing time. If the history was purged, or if a wrong clock has put the current timeline number in the future, the result
+// is the current timeline number.
 func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {

@@ -29,7 +29,7 @@ type fixture struct {
 	resolver  *Resolver
 }
 
-// newFixture returns a fixture whose resolvers share a cache. If that is nil, each resolver has its own.
+// newFixture returns a fixture whose resolvers share the given cache. If the cache is nil, each resolver has its own.
 func newFixture(t *testing.T, cache Cache) *fixture {
 	f := &fixture{T: t, Registry: rogue.New(), node: newNode(t)}
 	f.trustFile = "log " + f.VerifierKey() + "\nquorum none\n"
@@ -82,7 +82,7 @@ func (f *fixture) mustResolve(id registry.ID) *Result {
 	return r
 }
 
-// wantEndpoint resolves Alice, and checks that want is her strand's endpoint, or the reason why the endpoint is withheld.
+// wantEndpoint resolves Alice, and checks her strand's endpoint. If the endpoint is withheld, it checks the reason instead.
 func (f *fixture) wantEndpoint(want string) {
 	f.Helper()
 	if s := f.mustResolve(f.Alice).Strands[0]; strings.Join(s.Endpoint, " ")+string(s.Withheld) != want {

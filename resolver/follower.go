@@ -22,8 +22,8 @@ const (
 	backfillTimeout = 2 * pollEvery // timeout of one backfill step, which delays the next poll
 	backfillPause   = time.Minute   // backoff after a failed backfill
 
-	// nextNodeEvery is how often the follower switches nodes. A node can hide a public strand without any trace in the
-	// log, so an answer's daily refetches should not all go to the same node.
+	// nextNodeEvery is how often the follower switches nodes. The daily refetches of an answer should not all go to one node,
+	// because a node can hide a public strand without any trace in the log.
 	nextNodeEvery = time.Hour
 )
 
@@ -213,7 +213,7 @@ func (w *follower) backfill(ctx context.Context) *Error {
 		return nil
 	}
 
-	// The smallest step gets no extra timeout, so that it succeeds on any link on which a poll succeeds.
+	// backfillTimeout does not apply to the smallest step, so that this step succeeds on any link that is fast enough for a poll.
 	began := time.Now()
 	if step > smallestStep {
 		var cancel func()

@@ -23,8 +23,8 @@ import (
 // onePoll is long enough for the next poll to start and finish.
 const onePoll = pollEvery + 4*roundTrip
 
-// whileFollowing runs a test with a resolver that follows the registry's log. Alice's answer was cached ten minutes ago, so only
-// following keeps it from expiring.
+// whileFollowing runs a test with a resolver that follows the registry's log. Alice's answer was cached ten minutes ago, so it
+// would have expired if the log were not followed.
 func whileFollowing(t *testing.T, test func(*distant)) {
 	atDistance(t, func(d *distant) {
 		d.options.Follow = []registry.Country{rogue.Country}

@@ -22,8 +22,8 @@ func (r *Resolver) Forget(id registry.ID) error {
 		return errorf(Invalid, "%v", err)
 	}
 
-	// Answers are cached per country, and forget covers the countries that this process has contacted. An earlier
-	// process may have used the same Cache, so also pass the identifier's country and the passport's last known country.
+	// Answers are cached per country, and answerCache.forget covers only the countries that this process has contacted. An
+	// earlier process may have used the same Cache, so also pass the identifier's country and the passport's last known country.
 	home, err := r.home(id, nil)
 	evictErr := r.answers.forget(id, id.Country(), home)
 	return cmp.Or(evictErr, err)
@@ -58,8 +58,8 @@ func (f *generations) generation(id registry.ID) generation {
 	return generation{slot, slot.number}
 }
 
-// ifCurrent calls the callback store, unless Forget was called since the generation was read. A concurrent Forget waits for the
-// callback to return.
+// ifCurrent runs the callback, unless Forget was called since the generation was read. A concurrent Forget waits for the callback
+// to return.
 func (t generation) ifCurrent(store func()) {
 	t.of.mu.RLock()
 	defer t.of.mu.RUnlock()

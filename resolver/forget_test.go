@@ -52,7 +52,7 @@ func TestForgetEvictsAnswerButKeepsRollbackDetection(t *testing.T) {
 
 func TestForgetEvictsCachedAbsenceAndCachedFailure(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
-		// A cached absence. The stamp tells a caller whether a result that it holds is still current.
+		// Forget also drops a cached absence. The stamp tells a caller whether a result that it holds is still current.
 		id := unknownID("xz", 0)
 		stamp := new(Stamp)
 		f.wantError(id, Absent, "")
@@ -70,8 +70,8 @@ func TestForgetEvictsCachedAbsenceAndCachedFailure(t *testing.T) {
 			f.Errorf("%d requests, want one before Forget and one after it", requests.Load())
 		}
 
-		// A cached failure outlasts the node's recovery, until Forget.
-		// The body {"v":1} is a response without any proof.
+		// A cached failure is still returned after the node has recovered, until Forget is called. The body {"v":1} is a response
+		// without any proof.
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
 		*node = f.Seal()

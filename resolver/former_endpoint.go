@@ -7,7 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// FormerEndpoint is an endpoint that used to be listed first in its record. The zero value means that there is none.
+// FormerEndpoint is an endpoint that was listed first in an earlier version of its record. The zero value means that there is
+// none.
 type FormerEndpoint struct {
 	URL      string    `json:"url"`
 	Replaced wire.Time `json:"replaced"` // the registry time at which another endpoint became the first
@@ -15,8 +16,8 @@ type FormerEndpoint struct {
 
 // formerEndpoint derives Result.FormerEndpoint from a history. It ignores undone operations.
 //
-// An endpoint that is replaced by one with a different protocol does not count. It may be a third party's WebDAV server
-// that the provider has since put a gate in front of. That server could replay any assertions that it still receives.
+// It also ignores an endpoint whose replacement uses a different protocol. The old endpoint may be a third party's WebDAV server,
+// which the provider has since moved behind a gate. If that server still received assertions, it could replay them.
 func formerEndpoint(operations []registry.Accepted) (former FormerEndpoint) {
 	var first registry.Endpoint
 	for _, o := range operations {

@@ -69,7 +69,7 @@ func (c *answerCache) history(ctx context.Context, country registry.Country, id 
 		return found.history, nil
 	}
 	if failure.Kind == Unverifiable {
-		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: failure is more useful to the caller
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // ignore this error: the fetch's error is more useful to the caller
 	}
 	return nil, failure
 }

@@ -114,8 +114,8 @@ func TestAnyKindOfLookupRefreshesCachedAnswer(t *testing.T) {
 	wantCached("a failed lookup of an old version", 2)
 }
 
-// holdRequest makes the node serve v, but block the request for record id. The returned function await waits until that request
-// arrives, and release unblocks it. All later requests go to the handler others.
+// holdRequest makes the node serve v, but block the request for the given record. It returns two functions: the first waits until
+// that request arrives, and the second unblocks it. All later requests go to the "others" handler.
 func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler) (await, release func()) {
 	came, released := make(chan struct{}), make(chan struct{})
 	f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -129,7 +129,7 @@ func (f *fixture) holdRequest(id registry.ID, v rogue.View, others http.Handler)
 	return func() { <-came }, func() { close(released) }
 }
 
-// While one lookup is stuck halfway through a refresh, another whose requests fail still gets the cached answer.
+// One lookup is stuck halfway through a refresh. A second lookup, whose requests fail, still gets the cached answer.
 func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
@@ -181,7 +181,7 @@ func TestFailureIsNotCachedAcrossTrustChange(t *testing.T) {
 	before := signers().Signers
 	after := signers().Signers
 
-	// A fetch begins under the old trust file, and fails after another has begun under the new one.
+	// A fetch begins under the old trust file. It fails after a second fetch has begun under the new trust file.
 	breaker.Admit(t.Context(), before, "alice")
 	breaker.Admit(t.Context(), after, "vault")
 	breaker.Report(before, "alice", breakerFailure(errorf(Unverifiable, "the zone lacks its key"), time.Now(), false))

@@ -33,7 +33,8 @@ func (r Registry) timeout(o *Options) time.Duration {
 }
 
 // fetchLinearizable fetches a record for Query.Linearizable. A node that times out waiting for publication looks like a node that
-// is down, so it then tries an ordinary fetch to distinguish the two. If that fetch succeeds, its answer is flagged as late.
+// is down. To distinguish the two cases, a timeout is followed by an ordinary fetch. If that fetch succeeds, its answer is
+// flagged as late.
 func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
 	saveAnswer answerSaver) (*answer, *Error) {
 	waiting := f.countries.of(country).waiting

@@ -38,7 +38,7 @@ func (l *lookup) askProvidersEarly(b *proof.Bundle) {
 		return
 	}
 
-	claimed, _ := b.Checkpoint() // verify reports the error
+	claimed, _ := b.Checkpoint() // l.verify reports the error
 	l.proved.firstSize.Store(claimed.Size)
 	for _, provider := range b.Providers[:min(len(b.Providers), providersAtOnce)] {
 		l.earlyProviders[provider.ID] = l.shareProvider(provider.ID)

@@ -108,8 +108,8 @@ func TestFirstLookupRetriesWitnessAfterEarlyFailure(t *testing.T) {
 	})
 }
 
-// The first witness is behind, so both are queried again, and both fail. The second witness's earlier response already matched
-// the node's checkpoint, which is enough.
+// The first witness is behind, so both witnesses are queried again, and both fail. The lookup still succeeds, because the second
+// witness's earlier response matched the node's checkpoint.
 func TestWitnessConfirmationSurvivesItsLaterFailure(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
@@ -175,7 +175,7 @@ func TestFirstLookupRejectsForkedOrStaleLog(t *testing.T) {
 	}
 }
 
-// The provider's bundle is valid, and arrives before the zone's.
+// The provider's bundle is valid, and arrives before the bundle that proves the registry's root zone version.
 func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		newer := registry.RoleVersion{Version: 2, SHA256: strings.Repeat("a", 64)}
@@ -193,8 +193,8 @@ func TestPrefetchedProviderIsNotCachedBeforeRootZoneCheck(t *testing.T) {
 	})
 }
 
-// showFork makes the node serve a fork. It returns the last common view, and the public branch. The parameter more is the number
-// of leaves by which the public branch is longer than the node's.
+// showFork makes the node serve a fork. It returns the last common view, and the public branch. The argument says how many more
+// leaves the public branch has than the node's branch.
 func (d *distant) showFork(more int) (common, public rogue.View) {
 	common = d.Seal()
 	other := d.Fork()

@@ -22,7 +22,8 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	b, a, err := l.proveRest(ctx, id, version)
 	refused := err != nil && b != nil && b == l.refused && classify(err).Kind == Unverifiable && !isMisbehaviour(err)
 	if refused && b.Record.From > 0 {
-		// The new entries may not continue the cached ones. Only the whole history shows whether anything is wrong.
+		// The new entries might not follow on from the cached ones. Fetch the whole history, to find out whether anything is
+		// really wrong.
 		l.uncached = record
 		return l.proveRest(ctx, id, version)
 	}
@@ -36,8 +37,8 @@ func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry
 		l.timeline = l.historyCache.get(policy, l.country, l.signers).timeline
 	}
 
-	// Request the last known entry again, because a node sends the policy only with entries. A new policy can change the result
-	// of an unchanged record: a longer recovery window also applies to earlier operations.
+	// Request the last cached entry again, because a node omits the policy from a bundle that has no entries. The policy is
+	// needed even if the record is unchanged: a longer recovery window also applies to earlier operations.
 	known := l.history(merkle.RecordKey(string(id)))
 	q := proof.Query{From: known.BeforeLast(), PolicyFrom: l.history(policy).From(), Version: version}
 
@@ -83,8 +84,8 @@ func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.An
 }
 
 // cachePassport caches the history of the passport that the lookup has proved, or drops it if the passport has left the country
-// or was erased. The caller holds the record's lock and has seen no later count, so a slow lookup cannot bring an erased
-// history back.
+// or was erased. The caller holds the record's lock and has checked that no higher count is stored, so a slow lookup cannot bring
+// an erased history back.
 func (l *lookup) cachePassport(id registry.ID) {
 	s := l.record
 	switch {

@@ -26,7 +26,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 		return a, nil
 	}
 
-	l.nodeTransport.reached() // close the breaker now, so that callers waiting for the probe do not also wait for its providers
+	l.nodeTransport.reached() // close the breaker now, so that callers who wait for this probe need not wait for the providers too
 	for some := range slices.Chunk(providers, providersAtOnce) {
 		if err := l.proveProviders(ctx, a, some); err != nil {
 			return a, err

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sharedTiles fetches, in one round trip, the tiles for a consistency proof from size to the checkpoint. Each tile is fetched in
-// a shared step: lookups at a slow node compute several proofs at once, mostly from the same tiles, and fetching them separately
-// would keep the node's queue from draining.
+// sharedTiles fetches, in one round trip, the tiles for a consistency proof from the given size to the checkpoint. Each tile is
+// fetched in a shared step. At a slow node, lookups compute several proofs at once, mostly from the same tiles. If each fetched
+// its own copies, the node's queue would never drain.
 func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int64) (tileSet, error) {
 	tiles := tileSet{}
 	_, _ = of.Prefix(size, tiles) // a dry run, which lists the tiles
@@ -69,9 +69,9 @@ func (c *proofCache) addTiles(of proof.Checkpoint, tiles tileSet) {
 	c.recentTiles = append(c.recentTiles, checkpointTiles{of, tiles})
 }
 
-// extendsByTiles reports whether cached tiles prove that the log large extends the log small, by way of an intermediate
-// checkpoint that large is known to extend. While a lookup waits for tiles, another lookup may store a checkpoint. The first
-// lookup must then compare its own checkpoint with that one too, and the cached tiles save a round trip for that comparison.
+// extendsByTiles reports whether cached tiles prove that the larger log extends the smaller one. The proof goes through an
+// intermediate checkpoint that the larger log is known to extend. This saves a round trip when another lookup stores a checkpoint
+// while this one waits for tiles, because this lookup must then compare its checkpoint with the new one too.
 func (c *proofCache) extendsByTiles(large, small treeHead) bool {
 	c.mu.Lock()
 	recent := slices.Clone(c.recentTiles)

@@ -10,8 +10,8 @@ import (
 
 // A restore can lose both a passport's move abroad and its return. The other countries then point to a history that lacks the
 // stay abroad, and the missing entries cannot be added again. The holder repairs this like any lost change, by signing the record
-// again. The restored history is therefore checked against the repair.Mark that was stored while the passport was abroad
-// (marks.go), instead of against the hash chain.
+// again. So the resolver does not check the restored history against the hash chain. It checks it against the repair.Mark that
+// was stored while the passport was abroad (marks.go).
 
 // checkMoves checks that a's history extends the source registries' histories. If a restore has lost a move abroad and the
 // return, it checks that the holder has signed the record again.

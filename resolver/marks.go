@@ -13,10 +13,9 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file rejects a record if a restore has lost a proved change to it, until the right party has signed the change
-// again. Package repair implements the rule. The rule needs a summary of the record, called its mark, which is stored
-// in Counts next to the record's count. The mark is a separate value, because earlier releases reject a count value
-// with extra bytes.
+// This file rejects a record if a restore has lost a proved change to it, until the right party has signed the change again.
+// Package repair implements the rule. The rule needs a summary of the record, called its mark, which is stored in Counts next to
+// the record's count. The mark is a separate value, because earlier releases reject a count value with extra bytes.
 //
 // A mark is written before its count, so a crash cannot leave a count without a mark.
 
@@ -73,8 +72,8 @@ func lostError(id registry.ID, needs repair.NeededRepairs) error {
 
 func isLost(err error) bool { return err != nil && classify(err).Lost }
 
-// needs returns the changes to a record that must be signed again after a restore. known is the record's entry count as stored
-// before the restore.
+// needs returns the changes to a record that must be signed again after a restore. The parameter "known" is the record's entry
+// count as stored before the restore.
 func (s countryStore) needs(record *proof.Subject, known rollback.HighWaterMark) (all repair.NeededRepairs, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
@@ -108,8 +107,8 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	return abroad, nil
 }
 
-// marks returns the record's stored repair.Mark, if any. If the stored entry count (known) is newer, a mark derived from that
-// count follows.
+// marks returns the record's stored repair.Mark, if any. If the stored entry count, "known", is newer than that mark, the result
+// also includes a mark derived from the count.
 func (s countryStore) marks(k merkle.Key, known rollback.HighWaterMark) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)
@@ -121,7 +120,8 @@ func (s countryStore) marks(k merkle.Key, known rollback.HighWaterMark) ([]repai
 	return rollback.RequiredMarks(&stored, known), cacheError(Counts, key, err)
 }
 
-// saveMark stores the repair.Mark of a proved record. changed is true if the record's stored count is about to change too.
+// saveMark stores the repair.Mark of a proved record. The parameter "changed" is true if the record's stored count is about to
+// change too.
 func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, changed bool) error {
 	if !rollback.NeedsMark(record) {
 		return nil
@@ -133,8 +133,8 @@ func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, change
 		return s.raiseMark(key, mark)
 	}
 
-	// An unchanged record still needs a write if an earlier release proved it, or if a recovery window has ended.
-	// Ignore errors, so that the record resolves even when the disk is full.
+	// The mark of an unchanged record must still be written if an earlier release proved the record, or if a recovery window has
+	// ended. Ignore errors, so that the record resolves even when the disk is full.
 	if old, _ := s.Get(Counts, key); !bytes.Equal(old, mark.Bytes()) {
 		_ = s.raiseMark(key, mark)
 	}

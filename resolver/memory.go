@@ -8,9 +8,9 @@ import (
 	"sync"
 )
 
-// Memory is an in-memory Cache. A passport with one strand takes about 950 bytes, of which 150 remain after its answer
-// is evicted. A passport that has ever changed takes another 135 bytes, which also remain. The garbage collector's
-// headroom can double these figures, unless GOMEMLIMIT prevents it.
+// Memory is an in-memory Cache. A passport with one strand takes about 950 bytes, of which 150 remain after its answer is
+// evicted. A passport that has ever changed takes another 135 bytes, which are never evicted. The garbage collector's headroom
+// can double these figures, unless GOMEMLIMIT prevents it.
 type Memory struct {
 	seed maphash.Seed
 
@@ -19,8 +19,8 @@ type Memory struct {
 	room    int // how many more answers fit
 }
 
-// bucket is an immutable hash bucket: a sequence of entries, each key prefix (keyBytes) ‖ length (4 bytes) ‖ value.
-// With one map entry per value, a million passports would take 20 % more memory.
+// bucket is an immutable hash bucket. It is a sequence of entries in the form key prefix (keyBytes) ‖ length (4 bytes) ‖ value.
+// Buckets save memory: with one map entry per value, a million passports would take 20 % more.
 type bucket []byte
 
 const (

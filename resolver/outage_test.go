@@ -19,7 +19,7 @@ import (
 )
 
 // newAuditedFixture returns a fixture whose resolver requires an auditor's cosignature. The resolver cached Alice's passport ten
-// minutes ago. The returned function gives the registry's current view with that cosignature.
+// minutes ago. The returned function gives the registry's current view, cosigned by the auditor.
 func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.View) {
 	f = newFixture(t, NewMemory(100))
 	auditor, _ := f.addWitness("auditor")

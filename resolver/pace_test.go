@@ -98,8 +98,8 @@ func TestConcurrentPrefetchesAreLimitedOnSlowLink(t *testing.T) {
 			}
 		}
 
-		// Check the median, because more requests are in flight while the groups are so small that the waiting lookups span all
-		// of them.
+		// Check the median, not the maximum. While the groups are small, the waiting lookups span many of them, so more requests
+		// are in flight.
 		slices.Sort(underWay)
 		if median := underWay[len(underWay)/2]; median < 2 || median > 4 {
 			d.Errorf("got %v groups under way, want mostly 2 to 4", underWay)

@@ -40,7 +40,7 @@ const (
 type prefetcher struct {
 	fetcher   *fetcher
 	positions func() map[registry.ID]position
-	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache and query id's country
+	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache, and so query id's country
 
 	life    context.Context // cancelled by close, which aborts the requests
 	end     context.CancelFunc
@@ -72,7 +72,7 @@ type group struct {
 	linearizable bool // its bundles include every write that was acknowledged before the request
 
 	from, to int
-	pace     transport.BulkRequestSizer // the queue's pace when the request began
+	pace     transport.BulkRequestSizer // a copy of queue.pace from when the request began
 	node     string
 	signers  *proof.Trust
 	fetched  time.Time       // when the request began
@@ -82,11 +82,12 @@ type group struct {
 	arrived    time.Time
 	policyFrom uint64        // the number of policy entries that were already cached, which the response omits
 	head       *proof.Bundle // the part that all bundles have in common: checkpoint and policy
-	shared     *sharedChecks // verifies head once for all bundles of the group
+	shared     *sharedChecks // lets the group's bundles share one verification of the head field
 	parts      map[registry.ID]prefetched
 }
 
-// prefetched is the unparsed part of a response that is about one record. The lookup parses it, so parsing runs in parallel.
+// prefetched is one record's part of a prefetch response. It is left for the lookup to parse, so that records are parsed in
+// parallel.
 type prefetched struct {
 	*group
 	text       []byte
@@ -199,7 +200,7 @@ func (r *prefetcher) advanceTo(at position, reg Registry, fresh bool) (covering 
 		return covering
 	}
 
-	// Further groups must be full, and start only if the link is slower than the caller.
+	// Start further groups only if they can be full-sized, and only if the network link is slower than the caller.
 	hasToWait := covering != nil && !covering.isDone()
 	for hasToWait && q.credit >= q.pace.Size && !q.saturatesLink() {
 		if !r.startGroup(at, q.groups[len(q.groups)-1].to, reg, fresh) {
@@ -221,7 +222,7 @@ func (q *queue) saturatesLink() bool {
 	return q.pace.Slow && underWay >= transport.MaxGroupsOnSlowLink
 }
 
-// startGroup starts prefetching the queue's identifiers, beginning at the index from. It reports whether it started a request.
+// startGroup starts prefetching the queue's identifiers, beginning at the given index. It reports whether it started a request.
 // The caller holds r.mu.
 func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool) bool {
 	q := at.queue
@@ -251,8 +252,8 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 	return true
 }
 
-// makeRoom reserves memory for one more group. It reuses the queue's oldest group if the lookups have advanced past the two
-// oldest groups. Otherwise the new group counts against the country's limit, which all batches share.
+// makeRoom reserves memory for one more group. If the lookups have advanced past the queue's two oldest groups, the new group
+// replaces the oldest. Otherwise it counts against the country's limit, which all batches share.
 func (r *prefetcher) makeRoom(at position) bool {
 	q := at.queue
 	if len(q.groups) >= groupsKept && q.groups[1].to <= at.index {

@@ -39,14 +39,14 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable,
 // checkStatuses rejects a verified bundle if the record's status is signed by a removed accreditation key. If such a key signed
 // the status of one of the record's vault providers, that provider is added to l.lost, so that only its endpoints are withheld.
 //
-// A bundle omits the entries that are already cached. These need no check, because a rejected history is never cached.
+// A bundle omits the entries that are already cached. Those entries need no check, because a rejected history is never cached.
 func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, shared *sharedChecks) error {
 	if b.Policy == nil {
 		return nil
 	}
 
-	// The bundle may contain only the newest policies. In that case, take the keys that were in force before them from the cached
-	// history.
+	// The bundle may contain only the newest policies. In that case, the cached history supplies the keys that were valid before
+	// those policies.
 	key := merkle.PolicyKey(string(l.country))
 	policies := &proof.History{Entries: b.Policy.Entries, From: a.Subject(key).Opening.Count - uint64(len(b.Policy.Entries))}
 	var before []jws.Multikey
@@ -72,9 +72,9 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 	return nil
 }
 
-// recordRemovals stores the keys that a verified policy history removes. The parameter before lists the keys in force before h's
-// first entry. If h is shorter than a history that was proved earlier, a restore has lost policies: recordRemovals then returns
-// the keys that the longer history removed. Otherwise it returns nil.
+// recordRemovals stores the keys that a verified policy history removes. The parameter "before" lists the keys that were valid
+// before h's first entry. If h is shorter than a history that was proved earlier, a restore has lost policies: recordRemovals
+// then returns the keys that the longer history removed. Otherwise it returns nil.
 func (s countryStore) recordRemovals(ctx context.Context, h *proof.History,
 	before []jws.Multikey) (rollback.RemovedKeys, error) {
 	key := keyOf(string(s.country) + "\nremoved")

@@ -108,8 +108,8 @@ func (d *repairFixture) expect(refused bool) {
 	}
 }
 
-// lostChanges lists the kinds of change that a restore can lose. Each change function logs n entries, signed with key unless
-// byOperator is set.
+// lostChanges lists the kinds of change that a restore can lose. Each case's "change" function logs n entries. It signs them with
+// the given key, unless byOperator is set.
 var lostChanges = []struct {
 	name       string
 	ofProvider bool
@@ -205,7 +205,8 @@ func TestOnlyOriginalAuthorCanRepairLostChange(t *testing.T) {
 					d.expect(wantAccepted)
 					d.restore(backup)
 
-					// The signer adds n entries. The keys are in the order of signers; the operator needs none.
+					// The signer adds n entries. The keys are in the same order as the list of signers. The operator needs no
+					// key.
 					key := []jws.PrivateKey{d.sheet, d.laptop, d.phone, {}}[who]
 					isAuthor := signer != "removed key" && (signer == "operator") == lost.byOperator
 					switch {
@@ -230,7 +231,7 @@ func TestOnlyOriginalAuthorCanRepairLostChange(t *testing.T) {
 	}
 }
 
-// Each case receives a function, lose, that restores the registry to its state at the start of the case. The last step must
+// Each case receives a "lose" function, which restores the registry to its state at the start of the case. The last step must
 // repair the record.
 func TestLostChangeIsRepairableInEdgeCases(t *testing.T) {
 	t.Parallel()

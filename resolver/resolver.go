@@ -48,12 +48,11 @@ type Options struct {
 	// LongestStale.
 	MaxStale time.Duration
 
-	// Backoff enables a circuit breaker, for use in servers. After a failed lookup, the same error is returned without
-	// a new request, for 1 s at first and for up to 20 s if the failure persists. After three records in a row are
-	// unreachable, the backoff applies to the whole country. Its cached answers are then returned at once, marked as
-	// stale, while a background fetch probes the country. Callers without a cached answer wait for that probe. If the
-	// breaker rejected a fetch shortly before the probe, the outage probably continues. A lookup outside a Batch then
-	// waits only 1.25 s if the probe gets no response.
+	// Backoff enables a circuit breaker, for use in servers. After a failed lookup, the same error is returned without a new
+	// request, for 1 s at first and for up to 20 s if the failure persists. After three records in a row are unreachable, the
+	// backoff applies to the whole country. Its cached answers are then returned at once, marked as stale, while a background
+	// fetch probes the country. Callers without a cached answer wait for that probe. A lookup outside a Batch waits only 1.25 s
+	// for a silent probe if the breaker rejected a fetch shortly before, because the outage then probably continues.
 	Backoff bool
 
 	// OnFetch is called after each fetch from a country. failure is nil if the answer was proved. For a followed log,
@@ -65,10 +64,10 @@ type Options struct {
 	// next node is queried in parallel, unless all nodes are slow. The first proved answer wins.
 	Timeout time.Duration
 
-	// Silence is an idle timeout: how long a node may send nothing while a request waits. Data for other requests also
-	// resets it. It allows a generous Timeout, because a node that is down fails early, but a distant node or a slow
-	// link does not. For a node that is slow or has timed out, the limit grows up to fivefold, but not beyond 10 s. A request
-	// that asks the node to wait gets 10 s more. By default, only Timeout applies.
+	// Silence is an idle timeout: how long a node may send nothing while a request waits. Data for any request to that node
+	// resets the timer. With Silence set, Timeout can be generous: a node that is down fails early, but a distant node or a slow
+	// link does not. For a node that is slow or has timed out, the idle timeout grows up to fivefold, but not beyond 10 s. A
+	// request that asks the node to wait gets 10 s more. By default, only Timeout applies.
 	Silence time.Duration
 
 	// Transport sends the requests to nodes and witnesses. The default has the settings of client.NewTransport, and
@@ -143,10 +142,10 @@ func (r *Resolver) Close() {
 	(&http.Client{Transport: r.options.Transport}).CloseIdleConnections()
 }
 
-// Resolve returns an active passport or organisation. It tries the nodes in turn, until an answer verifies or the log
-// is proved dishonest. The error is an *Error. If nodes fail in different ways, Unverifiable takes precedence over
-// Stale, and Stale over Unreachable. When ctx ends, the kind is Unreachable. The fetch then continues within
-// Options.Timeout, so that a retry finds its work done.
+// Resolve returns an active passport or organisation. It tries the nodes in turn, until an answer verifies or the log is proved
+// dishonest. The error is an *Error. If nodes fail in different ways, Unverifiable takes precedence over Stale, and Stale over
+// Unreachable. When ctx ends, the kind is Unreachable. The fetch then continues in the background, within Options.Timeout, so
+// that a retry can use its result.
 func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
 	return r.Find(ctx, did, Query{})
 }

@@ -47,7 +47,7 @@ func TestEachFailureHasItsErrorKind(t *testing.T) {
 		f.wantError(f.Alice, Gone, "erased")
 		f.wantError(moved, Unverifiable, "another country") // the node names no destination
 
-		// An outage. The erasure is still known.
+		// Even during an outage, the resolver still reports the erasure.
 		f.node.Close()
 		f.wantError(f.Alice, Gone, "erased")
 		f.wantError(f.Vault, Unreachable, "did not answer")
@@ -142,7 +142,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 			f.wantEndpoint("https://new.example/s/8f3c/")
 		}
 
-		// The first lookup has cached three entries of the provider, and one policy. The last entry is requested again.
+		// The first lookup cached one policy and three of the provider's entries. The last of those entries is requested again.
 		const want = "from=2&policy_from=1"
 		if got := <-queries; got != want || len(queries) > 0 {
 			f.Errorf("requests for the provider: got %q and %d more, want only %q", got, len(queries), want)
@@ -295,7 +295,7 @@ func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 		return rogue.Must(c.Cosign(v.Note, v.Time.Add(later)))
 	}
 
-	// show serves the checkpoint with two of the three required cosignatures, and these lines.
+	// show serves the checkpoint with two of the three required cosignatures, plus the given signature lines.
 	show := func(lines string) {
 		shown := v
 		shown.Note += by(one, 0) + by(auditor, 0) + lines
@@ -344,7 +344,7 @@ func TestBundleIsVerifiableOnItsOwn(t *testing.T) {
 		}
 	}
 
-	// The node leaves out the entries that the resolver has cached. Nobody else could verify that bundle.
+	// The node omits the entries that the resolver has cached, so a third party could not verify its bundle.
 	v := f.Seal()
 	partial := v.Bundle(f.Vault, proof.Query{From: 3, PolicyFrom: 1})
 	f.node.SetHandler(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(partial.JSON())), v))

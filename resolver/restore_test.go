@@ -116,8 +116,8 @@ func TestLookupSucceedsIfRestoreLosesPolicy(t *testing.T) {
 	})
 }
 
-// A bundle (the raw proof) cannot withhold a strand, so Bundle fails while the proof shows an acceptance that is known to be
-// withdrawn.
+// A bundle is the raw proof, and cannot withhold a strand. So Bundle fails while the proof shows an acceptance that the resolver
+// knows was withdrawn.
 func TestBundleIsRefusedIfRestoreLosesWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true

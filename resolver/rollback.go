@@ -35,8 +35,8 @@ func (s countryStore) entries(k merkle.Key) (uint64, error) {
 	return c.Count, err
 }
 
-// subject returns what was proved earlier about subject k, so that proof.Verify can reject a rollback. checkpoint
-// belongs to the proof being verified. Counts from before a restore are checked by collectCounts instead.
+// subject returns what was proved earlier about the subject with key k, so that proof.Verify can reject a rollback. The
+// checkpoint is that of the proof being verified. Counts from before a restore are checked by collectCounts instead.
 func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)
@@ -50,9 +50,9 @@ func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subj
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
 
-// collectCounts adds to l.pending the entry counts that the verified answer increases, and stores the repair marks of its records
-// (see marks.go). If a restore has lost a change to a subject, that subject keeps its old count and is added to l.lost. The error
-// is errBehind if a concurrent call has proved a higher count.
+// collectCounts adds to l.pending each entry count that is higher in the verified answer. It also stores the repair marks of the
+// answer's records (see marks.go). If a restore has lost a change to a subject, that subject keeps its old count and is added to
+// l.lost. The error is errBehind if a concurrent call has proved a higher count.
 func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	requested := merkle.RecordKey(string(id))
 	kinds, iats := subjectKinds(l.country, id, a)
@@ -147,8 +147,8 @@ func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.Facts) (pas
 	return false, nil
 }
 
-// raise stores a subject's proved entry count. If the stored count is newer, raise leaves it unchanged and returns the error from
-// merge.
+// raise stores a subject's proved entry count. If the stored count is newer, it stays unchanged, and the error from the merge
+// function is returned.
 func (s countryStore) raise(k merkle.Key, proved rollback.HighWaterMark) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {

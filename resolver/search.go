@@ -20,7 +20,7 @@ import (
 
 const (
 	searchesAtOnce          = 16   // countries that one search queries concurrently
-	searchRequestsPerMinute = 6000 // rate limit over all searches; requests to the hint and the identifier's country are exempt
+	searchRequestsPerMinute = 6000 // rate limit over all searches; the hinted country and the identifier's country are exempt
 )
 
 // Named values for the budgeted argument of search.ask.
@@ -29,12 +29,12 @@ const (
 	exempt      = false
 )
 
-// search returns the country in which a passport lives, or the last one that it was in if it is in transit. It looks up the
-// identifier's hash, first in the hinted country and the identifier's own, and then in all others. It uses cached answers that
-// are younger than ttl.
+// search returns the country in which a passport lives. For a passport in transit, it returns the country that the passport left
+// last. It looks up the identifier's hash, first in the hinted country and the identifier's country, and then in all others. It
+// uses cached answers that are younger than ttl.
 //
-// refusal is the error that the caller got for exMember. search returns refusal if that country is only suspended and has not
-// left, or if all other countries prove that they do not have the passport.
+// The parameter "refusal" is the error that the caller got for exMember. That error is returned if exMember is only suspended and
+// has not left the federation, or if all other countries prove that they do not have the passport.
 func (r *Resolver) search(ctx context.Context, id registry.ID, exMember registry.Country, refusal error, q Query,
 	ttl time.Duration) (registry.Country, error) {
 	others := remaining(r.trust, exMember)
@@ -110,9 +110,9 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 	_ = work.Wait() // ask records failures in s.failure
 }
 
-// ask queries one country, and updates s.best or s.failure. It accepts only an answer whose history shows the move out of
-// s.exMember, with at least as many entries there as were proved before. An answer without a history is ignored: any country
-// could claim that it has erased the passport, or deleted its history after a move.
+// ask queries one country, and updates s.best or s.failure. It accepts an answer only if the history shows the move out of
+// s.exMember, and has at least s.provedEntries entries in that country. An answer without a history is ignored: any country could
+// claim that it has erased the passport, or deleted its history after a move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {
 		s.mu.Lock()
@@ -150,8 +150,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	}
 }
 
-// supersedes reports whether a shows a later state of the passport than other. If both have the same Seq, an arrival supersedes a
-// departure.
+// supersedes reports whether answer a shows a later state of the passport than the other answer. If both have the same Seq, an
+// arrival supersedes a departure.
 func (a *answer) supersedes(other *answer) bool {
 	return a.Seq > other.Seq || a.Seq == other.Seq && a.Status != registry.Moved
 }
@@ -183,7 +183,8 @@ type budget struct {
 	spent  int
 }
 
-// take returns 0 if a request may be sent, and otherwise how long to wait. If costs is false, the request is exempt.
+// take returns 0 if a request may be sent, and otherwise how long to wait. If "costs" is false, the request is exempt from the
+// limit.
 func (b *budget) take(costs bool, now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -27,8 +27,8 @@ func (shrunkFederation) Remaining(registry.Country) []registry.Country {
 	return []registry.Country{"xb", rogue.Country}
 }
 
-// Alice's country has left the federation, so the resolver searches the others. It first queries a country by the hash of her
-// identifier, and requests the record only if the country proves that it has that hash.
+// Alice's country has left the federation, so the resolver searches the other countries. It first queries a country by the hash
+// of her identifier. It requests the record only if the country proves that its log has that hash.
 func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 	t.Parallel()
 	garbage := func(*fixture, *rogue.Registry) http.Handler { return respondWith(wire.TypeJSON, `{"v":1}`) }

@@ -17,7 +17,7 @@ type sharedChecks struct {
 	*proof.Verifier
 	noFork    memo[struct{}]             // checks that there is no evidence of a fork
 	restarted memo[string]               // compares with earlier checkpoints; yields the log that a restore replaced, if any
-	removed   memo[rollback.RemovedKeys] // yields the accreditation keys whose removal a restore has lost
+	removed   memo[rollback.RemovedKeys] // yields the accreditation keys that were removed by a policy that a restore lost
 }
 
 // sealCache caches the sharedChecks of a country's latest seal, so that the log's and witnesses' signatures are verified only
@@ -56,7 +56,8 @@ func (l *lookup) sharedChecksOf(b *proof.Bundle) *sharedChecks {
 	return l.proved.seal.checksOf(b, l.signers, l.store)
 }
 
-// memo caches the result of a successful check, until this process writes a value of the Cache that the check has read.
+// memo caches the result of a successful check. The result becomes invalid when this process overwrites a Cache value that the
+// check read.
 type memo[T any] struct{ last atomic.Pointer[success[T]] }
 
 // success is the result of a check that has passed.

@@ -9,7 +9,7 @@ import (
 )
 
 // Lookups with the same seal share one comparison with the stored checkpoint. A node shows a fork, and then serves the original
-// seal again. The shared result must not hide the fork.
+// seal again. The cached result of that comparison must not hide the fork.
 func TestCachedComparisonDoesNotHideFork(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -51,7 +51,7 @@ func (r *run) idle() {
 	}
 }
 
-// load runs the workload's callers for the given duration, and waits for them. The parameter retry limits how long each caller
+// load runs the workload's callers for the given duration, and waits for them. The second duration limits how long each caller
 // retries.
 func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	const tick = 500 * time.Millisecond

@@ -63,8 +63,8 @@ func (c *capacity) occupy(node string, work time.Duration) time.Duration {
 	return wait
 }
 
-// setQuota rate-limits the URLs of xz to perSecond requests per second in total. Each URL allows a burst of two seconds of its
-// share.
+// setQuota rate-limits the URLs of xz to perSecond requests per second in total. Each URL gets an equal share of that rate, and
+// allows a burst of two seconds' worth.
 func (n *network) setQuota(perSecond float64) {
 	if n.setup.topology == threeURLs {
 		perSecond /= 3

@@ -43,9 +43,9 @@ type fault struct {
 	kind        faultKind
 	servers     string // server name prefix: "xz" is a country, "xz1" one of its nodes, and "" includes the witness
 	from, until time.Time
-	share       float64 // fraction of requests affected; 1 also affects new connections
+	share       float64 // fraction of requests affected; if it is 1, new connections are affected too
 	nth         int     // if not 0, only the nth request is affected
-	retryAfter  int     // of a 429, in seconds; the default is 1
+	retryAfter  int     // Retry-After of a 429 response, in seconds; the default is 1
 
 	seen   int
 	struck string // the first request that the fault affected

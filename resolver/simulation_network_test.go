@@ -42,8 +42,8 @@ const (
 
 var oneURL = []topology{threeAddresses, requestBalancer, connectionBalancer}
 
-// network simulates the nodes xz0, xz1 and xz2 with their load balancer, the same for country xa, and a witness. A server's name
-// is its address.
+// network simulates country xz (the nodes xz0, xz1 and xz2, and their load balancer), country xa with the same layout, and a
+// witness. A server's name is also its address.
 type network struct {
 	t          *testing.T
 	setup      setup
@@ -90,7 +90,7 @@ func newNetwork(t *testing.T, s setup, registries map[string]*busyRegistry) *net
 		}
 	}
 
-	// This listener never accepts its connections, like that of a stopped process.
+	// Like a stopped process, this listener never accepts connections.
 	unaccepted := memnet.Listen()
 	n.listeners[string(frozen)] = unaccepted
 	t.Cleanup(func() { unaccepted.Close() })

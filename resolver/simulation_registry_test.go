@@ -70,7 +70,7 @@ func newBusyRegistry(initial *rogue.Registry, ids []registry.ID, seed uint64) *b
 		versions: map[registry.ID][]version{}, returned: map[registry.ID]uint64{}}
 }
 
-// view returns the state of a node that is lag checkpoints behind.
+// view returns the state of a node that lags by the given number of checkpoints.
 func (b *busyRegistry) view(lag int) rogue.View {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,7 +102,7 @@ func (b *busyRegistry) floor(ids []registry.ID) (seqs []uint64) {
 	return seqs
 }
 
-// check returns an error if got is not a correct result for id, or if its sequence number is below floor.
+// check returns an error if the record is not a correct result for id, or if its sequence number is below the given floor.
 func (b *busyRegistry) check(id registry.ID, got *wire.Record, floor uint64) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -67,7 +67,7 @@ func (l *slowLink) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func gzipped(text []byte) []byte {
 	var out bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&out, gzip.HuffmanOnly) // the proofs of a tiny registry would shrink far more than real ones
+	w, _ := gzip.NewWriterLevel(&out, gzip.HuffmanOnly) // compress weakly: a tiny registry's proofs would otherwise shrink far more than real ones
 	w.Write(text)
 	w.Close()
 	return out.Bytes()
@@ -110,7 +110,8 @@ func (d *distant) passports(n int) (dids []string) {
 	return dids
 }
 
-// At the busy node, most lookups get their first byte long after Options.Silence, because they queue behind other responses.
+// At the busy node, most lookups wait much longer than Options.Silence for their first byte, because they queue behind other
+// responses.
 func TestBreakerOpensForUnresponsiveNodeButNotForBusyNode(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		lookups := d.lookups(20)
@@ -207,8 +208,8 @@ func TestBatchFailsAfterIdleTimeoutIfCountryIsUnresponsive(t *testing.T) {
 	})
 }
 
-// A proxy rejects some requests immediately, and forwards another to a node that hangs. The quick errors must not reset that
-// request's idle timeout.
+// A proxy rejects some requests immediately, and forwards one request to a node that hangs. The quick errors must not reset the
+// hanging request's idle timeout.
 func TestProxyErrorsDoNotResetIdleTimeout(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		d.options.Backoff = false

@@ -27,7 +27,8 @@ type Stamp struct {
 // slotVersion is the version that a Cache value had when it was read. Keys are hashed to slots, so values share versions.
 type slotVersion struct{ slot, version uint32 }
 
-// countryDependency records the trusted keys and the period for which a country's cached answer is valid.
+// countryDependency records the trusted keys under which a country's cached answer was used, and the period for which the answer
+// is valid.
 type countryDependency struct {
 	country   registry.Country
 	signers   *proof.Trust

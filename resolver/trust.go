@@ -69,8 +69,8 @@ func remaining(t Trust, left registry.Country) []registry.Country {
 	return nil
 }
 
-// Pinned returns a Trust that is based on one trust file (C2SP tlog-policy; package proof has an example). nodes are the base
-// URLs to query. If none are given, it uses the URLs in the file's log lines. The error's kind is Invalid.
+// Pinned returns a Trust that is based on one trust file (C2SP tlog-policy; package proof has an example). The nodes are the base
+// URLs to query. If none are given, Pinned uses the URLs in the file's "log" lines. The error's kind is Invalid.
 func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	signers, err := proof.ParseTrust(trustFile)
 	if err != nil {
@@ -115,8 +115,8 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 	return r, nil
 }
 
-// Demanding returns a Trust that overrides t's signers with those of a trust file, for the countries that the file lists.
-// With it, a company can require other witnesses than the root zone does. Everything else comes from t.
+// Demanding returns a Trust that overrides t's signers with those of a trust file, for the countries that the file lists. A
+// company can use it to require different witnesses from those in the root zone. Everything else comes from t.
 func Demanding(t Trust, signers *proof.Trust) Trust {
 	return demanding{t, signers, signers.Logs(), new(sync.Map)}
 }

@@ -23,9 +23,9 @@ type Zone struct {
 	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
 
 	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone. The
-	// parameter key identifies the unknown key or the newer zone, and the parameter have is this zone's version. IsNewest may
-	// refresh the zone. It returns true if the zone was refreshed after key was first seen, and no newer zone was found. Only
-	// then is the node's answer treated as Unverifiable. If IsNewest is nil, the zone is assumed to be the newest.
+	// parameter "key" identifies the unknown key or the newer zone, and "have" is this zone's version. IsNewest may refresh the
+	// zone. It returns true if the zone was refreshed after that key was first seen, and no newer zone was found. Only then is
+	// the node's answer treated as Unverifiable. If IsNewest is nil, the zone is assumed to be the newest.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
@@ -96,8 +96,8 @@ func (l *lookup) recordZone(theirs registry.ZoneVersion) error {
 	return l.proved.compareZones(l.country, l.zone)
 }
 
-// beginZoneCheck starts provePolicyAndZone at most once per DefaultRefresh, or on every call while the zone versions
-// conflict. The check runs in parallel with the lookup's own request, and verify waits for it.
+// beginZoneCheck starts provePolicyAndZone. It does so at most once per DefaultRefresh, unless the zone versions conflict, in
+// which case every call starts it. The check runs in parallel with the lookup's own request, and l.verify waits for it.
 func (l *lookup) beginZoneCheck() {
 	if l.zone == nil {
 		return
@@ -125,8 +125,8 @@ func (l *lookup) awaitZoneCheck(ctx context.Context) error {
 	return err
 }
 
-// compareZones returns an error if a registry follows a newer zone than ours, or a conflicting one. Only that registry's
-// answers are refused. Otherwise one country could block all others by logging a made-up version.
+// compareZones returns an error if a registry follows a newer zone than ours, or a conflicting one. Only that registry's answers
+// are refused, so that one country cannot block all others by logging a made-up version.
 func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 	known := p.zone.Load()
 	if known == nil || ours == nil {

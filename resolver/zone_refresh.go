@@ -119,7 +119,7 @@ func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 		return key
 	}
 
-	// A closing proves that the passport has left a country. Ever returns all keys that this country has ever had.
+	// A closing proves that the passport has left a country. Zone.Ever returns all keys that a country has ever had.
 	for _, c := range b.Record.Closings {
 		if ever := zone.Ever((&proof.Bundle{Log: c.Log}).Country()); key == "" {
 			key = unknownKey(c.Log, cmp.Or(ever, new(proof.Trust)))

@@ -31,8 +31,8 @@ type Overrule struct {
 	Witness string `json:"witness"` // name in the trust file, or OverruleBackups
 }
 
-// OverruleBackups is a special value for Overrule.Witness. It overrides the objection that backup files contain later writes than
-// a voter has.
+// OverruleBackups is a special value for Overrule.Witness. It overrides the objection that the backup files contain writes that
+// are newer than a voter's data.
 const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.
@@ -93,7 +93,7 @@ type Overview struct {
 	// Country is the registry's country.
 	Country string `json:"country,omitempty"`
 
-	// PolicyVersion, AccreditationKeys and ServiceKeys are those of the policy in force on the queried node.
+	// PolicyVersion, AccreditationKeys and ServiceKeys come from the queried node's current policy.
 	PolicyVersion     uint64         `json:"policyVersion,omitzero"`
 	AccreditationKeys []jws.Multikey `json:"accreditationKeys,omitempty"`
 	ServiceKeys       []jws.Multikey `json:"serviceKeys,omitempty"`
@@ -158,20 +158,19 @@ type NodeStatus struct {
 	// ClockOffset is how far the member's clock is ahead of the leader's, in milliseconds.
 	ClockOffset int64 `json:"clockOffsetMillis"`
 
-	// ClockDoubt says why the member's clock is suspect, or is empty. A node with a suspect clock
-	// writes nothing. If it is the leader, it transfers leadership, unless no other voter can take
-	// over.
+	// ClockDoubt says why the member's clock is suspect, or is empty. A node with a suspect clock writes nothing. A leader with a
+	// suspect clock transfers leadership if another voter can take over.
 	ClockDoubt string `json:"clockDoubt,omitempty"`
 
-	// Unreachable says why the leader's calls to the member fail. Without a leader, it describes the queried node's calls.
+	// Unreachable says why calls to the member fail. The caller is the leader, or the queried node if there is no leader.
 	Unreachable string `json:"unreachable,omitempty"`
 
-	// Lacks is the fault that keeps a joining member from becoming a voter although it has caught up.
+	// Lacks is set if a joining member has caught up but cannot become a voter. It is the fault that prevents the promotion.
 	Lacks HealthFault `json:"lacks,omitzero"`
 
 	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that its release supports
 	Version           string `json:"version"`  // version of its software
-	Healthy           bool   `json:"healthy"`  // a leader heard from it recently, it has caught up, and it has no faults
+	Healthy           bool   `json:"healthy"`  // it is caught up, has no faults, and recently contacted a leader
 
 	// Release is the member's release number, such as 0.22.0. In a build from source, Version does not include that number.
 	// Earlier releases omit the field.
@@ -247,8 +246,8 @@ type NodeCertificate struct {
 	Trusted     []string `json:"trusted"` // sorted
 }
 
-// LimitReport lists the clients that have less than a tenth of a rate limit left at one node. Each is a network in CIDR
-// notation, or "unknown" for the clients whose address cannot be read.
+// LimitReport lists the clients that have used more than 90% of a rate limit at one node. A client is given as a network in CIDR
+// notation, or as "unknown" if its address cannot be read.
 type LimitReport struct {
 	Requests  []string `json:"requests"`  // near the requests-per-second limit
 	Creations []string `json:"creations"` // near the creations-per-hour limit

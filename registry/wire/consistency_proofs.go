@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A bundle can come with a consistency proof, which saves the client a round trip for tiles. The request and the proof use
-// headers.
+// A response with a bundle can include a consistency proof, so that the client need not fetch tiles. The client requests the
+// proof in one header, and receives it in another.
 const (
 	// HeaderKnownSize, in a request for bundles, is the size of the largest checkpoint that the client has verified.
 	HeaderKnownSize = "Dcann-Known-Size"
@@ -21,8 +21,8 @@ const (
 	HeaderGrowth = "Dcann-Growth"
 )
 
-// ConsistencyProof shows that the log with this size and root extends a smaller log (RFC 6962). It does not prove who
-// signed either one.
+// ConsistencyProof shows that the log with this size and root extends a smaller log (RFC 6962). It does not prove who signed
+// either log's checkpoint.
 type ConsistencyProof struct {
 	Size int64
 	Root merkle.Hash

@@ -31,7 +31,7 @@ const (
 	// MaxWait limits each wait during a request: for min_index, for a confirmation of leadership, for a
 	// write's outcome, for a published seal, and in a queue.
 	MaxWait = 10 * time.Second
-	// MaxStaleness is how old the data of a bounded read may be.
+	// MaxStaleness is the maximum age of the data that a bounded read returns.
 	MaxStaleness = registry.MaxStaleness
 	// Heartbeat is the longest interval between two writes on an event stream.
 	Heartbeat = 15 * time.Second
@@ -41,7 +41,7 @@ const (
 const (
 	HeaderTimeout = 10 * time.Second         // for the headers of a request
 	BodySilence   = 10 * time.Second         // how long the sender of a body may stall
-	BodyRate      = 2 << 10                  // bytes per second; a slower body uses up BodySilence
+	BodyRate      = 2 << 10                  // bytes per second; time lost below this rate counts towards BodySilence
 	BodyTimeout   = 5 * time.Minute          // for a whole body
 	WriteTimeout  = 30 * time.Second         // for the client to read the next 64 KiB of a response
 	AnswerTimeout = 2*MaxWait + WriteTimeout // from a request to the end of a response of at most 64 KiB
@@ -49,20 +49,19 @@ const (
 	StreamLife    = time.Hour                // the lifetime of an event stream; the client then reconnects
 )
 
-// The concurrency limits. An address that has used its share gets the error kind Quota. An address that
-// has used nothing gets Unavailable if the node has too little capacity left. Both errors say when to
-// retry.
+// The concurrency limits. A client address that has reached its limit gets an error of kind Quota. An address with no request in
+// progress gets Unavailable if the node is short of capacity. Both errors say when to retry.
 const (
 	MaxStreams            = 1000 // event streams on one node
 	MaxStreamsPerAddress  = 32
 	MaxBatchesPerAddress  = 2  // batches of operations
-	MaxPagesPerAddress    = 32 // pages of histories or organisations being rendered or queued
+	MaxPagesPerAddress    = 32 // history or organisation pages being rendered or queued
 	MaxResolvesPerAddress = 8  // batches of identifiers
 	RetryBusy             = 2 * time.Second
 )
 
-// SiteShares is the limit of a whole IPv6 /48, as a multiple of the per-address limit. Each IPv6 /64 counts as one address, and
-// one customer may have a whole /48, which contains 65,536 of them.
+// SiteShares is the limit for a whole IPv6 /48, as a multiple of the per-address limit. It is needed because each /64 counts as
+// one address, and one customer may have a /48, which contains 65,536 such networks.
 const SiteShares = 8
 
 // The extra cost of expensive requests, charged against the limit on requests per second.

@@ -62,9 +62,9 @@ const (
 // The headers that have a meaning in this contract. Their names are in Go's canonical form, so that they can
 // be keys of an http.Header.
 const (
-	// HeaderIndex is a Cursor with a Raft index. The response reflects every entry up to that index. After a write, it is at
-	// least that write's index. To read its own writes, a client sends it back as ParamMinIndex to any node of the country. Its
-	// timeline number also applies to the positions and indexes in the body.
+	// HeaderIndex is a Cursor with a Raft index. The response reflects every entry up to that index. After a write, the index is
+	// at least that of the write. To read its own writes, a client sends the Cursor back as ParamMinIndex to any node of the
+	// country. The Cursor's timeline number also applies to the positions and indexes in the body.
 	HeaderIndex = "Dcann-Index"
 	// HeaderStaleness is the age of a read's response, in whole seconds. The response includes every write
 	// that was acknowledged at least that long before the lookup. The age is 0 if the read was linearizable,
@@ -95,7 +95,7 @@ const StalenessUnknown = "unknown"
 const (
 	ParamConsistency = "consistency" // bounded (default), linearizable or stale
 	ParamMinIndex    = "min_index"   // a Cursor: wait until this node has applied that index
-	ParamAfter       = "after"       // exclusive: a Cursor (events), a seq (history), next (organisations) or Changes.Cursor
+	ParamAfter       = "after"       // resume after this Cursor (events), seq (history), "next" value (organisations) or Changes.Cursor
 	ParamLimit       = "limit"
 	ParamFollow      = "follow"      // for events: true (default) or false
 	ParamWait        = "wait"        // for a resolver's changes: true (default) or false
@@ -105,7 +105,7 @@ const (
 	ParamPolicyFrom  = "policy_from" // for bundles: proof.Query.PolicyFrom
 	ParamVersion     = "versionId"   // for bundles: proof.Query.Version
 	ParamEpoch       = "epoch"       // for tiles: the timeline number, so that caches do not mix logs across a restore
-	ParamPending     = "pending"     // for tiles: true also serves entries that a seal covers but are not yet published
+	ParamPending     = "pending"     // for tiles: true includes unpublished entries that a seal covers
 	ParamHint        = "hint"        // for a resolver: the country that the client expects to host the passport
 	ParamAccredited  = "accredited"  // for a JWK Set: a role in which the organisation must be active
 	ParamRole        = "role"

@@ -59,9 +59,9 @@ func StatusOf(k registry.Kind) int {
 	return http.StatusInternalServerError
 }
 
-// KindOfStatus returns the error kind for a response that has none. Such a response may come from a proxy
-// or the wrong web server, whose 404 says nothing about a record. The result is therefore never a kind that
-// implies a registry's decision, such as NotFound.
+// KindOfStatus derives an error kind from the status of a response that names no kind. Such a response may come from a proxy or
+// the wrong web server, whose 404 says nothing about a record. The result is therefore never a kind that implies a registry's
+// decision, such as NotFound.
 func KindOfStatus(status int) registry.Kind {
 	switch {
 	case status == http.StatusTooManyRequests:
@@ -89,20 +89,20 @@ func kindOfRefusal(status int) registry.Kind {
 
 // Problem is a problem document (RFC 9457). Its extension fields depend on the error kind.
 //
-// A conflict has Head. If the registry's history lacks the request's cursor, as after a restore, a conflict
-// has After or MinIndex. That is the value to send instead, as ParamAfter or ParamMinIndex.
+// A conflict has Head. If the registry's history lacks the request's cursor, as after a restore, a conflict has After or
+// MinIndex. That is the value to send instead, as ParamAfter or ParamMinIndex.
 //
-// The kinds quota and unavailable have RetryAfter, in whole seconds, rounded up. It is also sent as the
-// Retry-After header.
+// Problems of kind "quota" or "unavailable" have RetryAfter, in whole seconds, rounded up. It is also sent as the Retry-After
+// header.
 //
-// The kind misdirected has Country. With status 503, a resolver sets Country to the country that failed. The
-// kind unverifiable can have Lost: see registry.Error.
+// A problem of kind "misdirected" has Country. With status 503, a resolver sets Country to the country that failed. A problem of
+// kind "unverifiable" can have Lost: see registry.Error.
 type Problem struct {
 	Type       string           `json:"type"`
 	Title      string           `json:"title"`
 	Status     int              `json:"status"`
 	Detail     string           `json:"detail,omitzero"`
-	Cause      string           `json:"cause,omitzero"`    // see registry.Error.CauseCode; never with the kind internal
+	Cause      string           `json:"cause,omitzero"`    // see registry.Error.CauseCode; absent if the kind is "internal"
 	Instance   string           `json:"instance,omitzero"` // urn:request: + the request's ID
 	Head       registry.OpID    `json:"head,omitzero"`
 	Country    registry.Country `json:"country,omitzero"`
@@ -113,8 +113,8 @@ type Problem struct {
 	Lost       bool             `json:"lost,omitzero"`
 }
 
-// ProblemOf returns the problem document for err. An error that is neither a registry.Error nor a jws.Error
-// becomes an internal one without detail. The caller must log the cause.
+// ProblemOf returns the problem document for err. If err is neither a registry.Error nor a jws.Error, the problem has the kind
+// "internal" and no detail, so the caller must log the cause.
 func ProblemOf(err error) Problem {
 	var own *registry.Error
 	var form *jws.Error
@@ -210,8 +210,8 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 	return err
 }
 
-// decodeProblem returns the problem document in a response. If there is none, the result unread gives the reason, and p has only
-// the status.
+// decodeProblem returns the problem document in a response. If there is none, p has only the status, and the second result says
+// why.
 func decodeProblem(status int, header http.Header, body []byte) (p Problem, unread string) {
 	if !IsMediaType(header.Get("Content-Type"), TypeProblem) {
 		return Problem{Status: status}, Foreign(status, header, TypeProblem)

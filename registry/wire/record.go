@@ -18,19 +18,19 @@ type Record struct {
 	Seq      uint64              `json:"seq"`         // the head's seq
 	Created  Time                `json:"created"`
 	Updated  Time                `json:"updated"`          // registry time of the head
-	FinalAt  Time                `json:"finalAt,omitzero"` // until then, a stronger key can undo the head
+	FinalAt  Time                `json:"finalAt,omitzero"` // a stronger key can undo the head until this time
 	Position uint64              `json:"position"`         // log position of the record's last change
 	Record   jsontext.Value      `json:"record,omitzero"`  // as signed
 	Strands  []Strand            `json:"strands,omitzero"` // the public ones; passports only
 
 	Organisation *AccreditationStatus `json:"organisation,omitzero"` // organisations only
-	Proof        *Proof               `json:"proof,omitzero"`        // only from a resolver, which leaves Position out
+	Proof        *Proof               `json:"proof,omitzero"`        // sent only by a resolver, which omits Position
 
 	// AccreditedUses are the uses in Record that the accreditation covers. It is empty unless the organisation is active.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
-	// LastEndpoints are a deactivated organisation's last endpoints, where a company can still ask for a grant's
-	// successor. Only a resolver sends them.
+	// LastEndpoints are a deactivated organisation's last endpoints. A company can still query them for the grant that replaces
+	// its old one. Only a resolver sends this field.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 }
 
@@ -44,8 +44,8 @@ type Proof struct {
 	// Stale says that the response comes from the cache, because a country was unreachable. AsOf gives its age.
 	Stale bool `json:"stale,omitzero"`
 
-	// Restarted is the origin of an earlier log of the same registry that this resolver has seen. The
-	// registry was restored since, and may have lost changes that this resolver never saw.
+	// Restarted is set if the registry was restored after this resolver had seen its log. It is the origin of that earlier log.
+	// The restore may have lost changes that this resolver never saw.
 	Restarted string `json:"restarted,omitzero"`
 
 	// ZoneStale says that the root zone has not been confirmed for over a day. Its board may have changed it since.
@@ -62,7 +62,7 @@ type Strand struct {
 	Visibility registry.Visibility `json:"visibility"`
 	Class      []string            `json:"class,omitempty"`
 	Tags       []string            `json:"tags,omitempty"`
-	Accepted   bool                `json:"accepted"` // the provider's latest statement; false if it has made none
+	Accepted   bool                `json:"accepted"` // whether the provider's latest statement is an acceptance; false if it has made none
 	Endpoint   Endpoints           `json:"endpoints,omitempty"`
 	Withheld   registry.Withheld   `json:"withheld,omitzero"` // why there is no endpoint
 
@@ -124,8 +124,9 @@ type HistoryEntry struct {
 	Undone    bool          `json:"undone"`
 	Operation string        `json:"operation,omitzero"`
 
-	// Closed, Arrived and Arrival are set only for a transfer that completed a move to another country. They are the move's two
-	// registry times and the holder's arrival statement.
+	// Closed, Arrived and Arrival are set only for a transfer that completed a move to another country. Closed is when the source
+	// registry closed the passport, and Arrived is when the passport arrived at the destination. Each is in that registry's time.
+	// Arrival is the holder's arrival statement.
 	Closed  Time   `json:"closed,omitzero"`
 	Arrived Time   `json:"arrived,omitzero"`
 	Arrival string `json:"arrival,omitzero"`
@@ -150,8 +151,9 @@ type OrganisationPage struct {
 	Next          string   `json:"next,omitzero"`
 }
 
-// Submitted is the response to an operation or statement. The status is 201, or 200 if the registry already had it. Position is
-// the position of its log entry. The Dcann-Index header gives the Raft index from which it is visible on every node.
+// Submitted is the response to a submitted operation or statement. The status is 201, or 200 if the registry already had the
+// object. Position is the position of the object's log entry. Every node that has reached the Raft index in the Dcann-Index
+// header shows the write.
 type Submitted struct {
 	ID       registry.ID   `json:"id"` // the affected record
 	Op       registry.OpID `json:"op"` // the ID of the operation or statement
@@ -178,7 +180,7 @@ type Registry struct {
 	Version           string           `json:"version"`                     // software version
 	LogOrigin         string           `json:"logOrigin,omitzero"`          // absent while no log is published
 	CheckpointKey     string           `json:"checkpointKey,omitzero"`      // note verifier key
-	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // checkpoints of the logs that restores ended
+	FormerCheckpoints []string         `json:"formerCheckpoints,omitempty"` // checkpoints of earlier logs, each ended by a restore
 	AccreditationKeys []string         `json:"accreditationKeys"`
 	ServiceKeys       []string         `json:"serviceKeys"`
 	Timeline          *Timeline        `json:"incarnation,omitzero"` // absent at cluster version 1
@@ -187,8 +189,8 @@ type Registry struct {
 	Limits            Limits           `json:"limits"`
 	Withheld          []Withholding    `json:"withheld,omitempty"` // organisations that the responding node withholds
 
-	// RestorePending is true from this node's restore or recovery until a leader starts the new log. Meanwhile,
-	// LogOrigin and CheckpointKey describe the old log. It is nil if the node cannot tell.
+	// RestorePending is true if this node has been restored or recovered, and no leader has started the new log yet. Meanwhile,
+	// LogOrigin and CheckpointKey describe the old log. The field is nil if the node cannot tell.
 	RestorePending *bool `json:"restorePending,omitzero"`
 
 	// NextCheckpointKey is the key with which this node would sign the new log after a restore or recovery. It is empty once that

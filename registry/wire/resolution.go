@@ -32,12 +32,12 @@ type DocumentMetadata struct {
 	NextVersionID registry.OpID `json:"nextVersionId,omitzero"`
 	NextUpdate    string        `json:"nextUpdate,omitzero"`
 	Undone        bool          `json:"undone,omitzero"`  // extension: a recovery undid this version
-	FinalAt       string        `json:"finalAt,omitzero"` // extension: until then the head can be undone
+	FinalAt       string        `json:"finalAt,omitzero"` // extension: the head can be undone until this time
 	Proved        *Proof        `json:"proved,omitzero"`  // extension: only from a resolver
 
 	// Incomplete is an extension. It says that the document lacks a service, because there is no proof from the provider's
-	// country. Its value is registry.ProviderForeign. A resolver can also send CountryUnreachable, CountrySuspended or
-	// CountryUnverifiable.
+	// country. A registry sets it to registry.ProviderForeign. A resolver can send that value, CountryUnreachable,
+	// CountrySuspended or CountryUnverifiable.
 	Incomplete registry.Withheld `json:"incomplete,omitzero"`
 
 	// Accreditation is an extension. Only the newest version of an organisation's document has it.
@@ -188,8 +188,8 @@ type Document struct {
 	Service            []Service            `json:"service,omitempty"`
 }
 
-// VerificationMethod is a key in a DID document. A retired key is listed neither under authentication nor
-// under assertionMethod. A key that its organisation has declared stolen is not in the document at all.
+// VerificationMethod is a key in a DID document. A retired key is not listed under "authentication" or "assertionMethod". A key
+// that its organisation has declared stolen is not in the document at all.
 type VerificationMethod struct {
 	Context            jsontext.Value `json:"@context,omitzero"` // only outside a document
 	ID                 string         `json:"id"`

@@ -15,8 +15,8 @@ const (
 	PathAcceptances = "/v1/acceptances"
 )
 
-// These paths accept an arrival statement with a bundle attached (proof.Attach), as TypeJSON. PathAcceptances accepts the
-// statement of a provider from another country in the same form.
+// These paths accept an arrival statement with a bundle attached (proof.Attach), as TypeJSON. A foreign provider sends its
+// statements to PathAcceptances in the same form.
 const (
 	PathArrivals   = "/v1/arrivals"   // at the destination registry, with the source registry's bundle
 	PathDepartures = "/v1/departures" // at the source registry, with the destination registry's bundle

@@ -2,11 +2,11 @@ package wire
 
 import "github.com/dcann/dcann/registry"
 
-// Withholding names an organisation that a registry omits from searches and explorers, for example under a court order. It
-// applies only while the organisation is suspended or revoked. The record, its history and its bundle are still served.
+// Withholding names an organisation that a registry omits from searches and explorers, for example under a court order. The
+// organisation is omitted only while it is suspended or revoked. Its record, history and bundle are still served.
 type Withholding struct {
 	ID        registry.ID `json:"id"`
-	Reference string      `json:"reference"` // identifies the order to withhold
+	Reference string      `json:"reference"` // identifies the court order or other order
 }
 
 // MayWithhold reports whether a Withholding applies to an organisation with this status.

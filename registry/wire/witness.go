@@ -61,8 +61,8 @@ func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 	return a, nil
 }
 
-// WitnessSize is the error from a witness whose last cosigned size differs from AddCheckpoint.Old. Its
-// value is that size.
+// WitnessSize is the error from a witness whose last cosigned size differs from AddCheckpoint.Old. Its value is the last cosigned
+// size.
 type WitnessSize int64
 
 func (s WitnessSize) Error() string { return fmt.Sprintf("it has cosigned size %d", int64(s)) }
