@@ -183,8 +183,8 @@ func keySource(key jws.PrivateKey) KeySource {
 	}
 }
 
-// restoreWith prepares a restore that trusts key. Its backup ends at the first checkpoint, and its change files end at the given
-// Raft indexes and at the last entry.
+// restoreWith prepares a restore that trusts key. The backup ends at the first checkpoint. One change file ends at each Raft
+// index in ends, and a final one at the last entry.
 func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixture {
 	files := "0-4"
 	after := uint64(4)

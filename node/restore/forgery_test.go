@@ -53,7 +53,7 @@ func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string)
 	for i, entry := range honest.entries {
 		batch, err := state.DecodeBatch(entry.Data)
 		check(t, err)
-		forged.now = batch.Time - 1000*registry.Millis(1+random.IntN(3)) // so an added entry may be backdated
+		forged.now = batch.Time - 1000*registry.Millis(1+random.IntN(3)) // an added entry may get an earlier time than its predecessor
 
 		switch {
 		case i != target:

@@ -58,8 +58,8 @@ func TestRestoreSplitsRaftEntryAtSeal(t *testing.T) {
 	}
 }
 
-// The old operator's policy was rejected, because its successor's policy came first. It must stay rejected when the restore omits
-// the successor's policy.
+// The registry accepted a policy from its new operator, and therefore rejected a later policy from the old operator. That policy
+// must stay rejected even if the restore omits the new operator's policy.
 func TestOmittingWriteDoesNotReviveRejectedWrite(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	late := c.policy(c.accreditation, func(p *registry.Policy) { p.PerDay++ })
@@ -134,7 +134,7 @@ func (h *outageHistory) changeLeader() {
 	h.add(late)
 }
 
-// write adds one entry that has a random write, at a random position among the given commands.
+// write adds one entry with the given commands, plus a random write at a random position among them.
 func (h *outageHistory) write(with ...state.Command) {
 	var command state.Command
 	var emigrant *passport
@@ -250,7 +250,7 @@ func (h *outageHistory) expectOtherVotersReach(t *testing.T, hash string) {
 	}
 }
 
-// expectSharedPrefix checks the prefix that the old and new timelines share, which decides whether a follower of the log must
+// expectSharedPrefix checks how much of the log the old and new timelines share. A client that has read beyond that prefix must
 // rewind.
 func (h *outageHistory) expectSharedPrefix(t *testing.T, f *restoreFixture, lost []modelWrite) {
 	shared := f.store.SharedPrefix
@@ -285,8 +285,8 @@ func (h *outageHistory) expectMovesCanBeRepeated(t *testing.T, f *restoreFixture
 	}
 }
 
-// expectAlteredFilesAreRefused checks that tampering is detected even in entries that follow an omission, although the final
-// restored state matches no file's hash.
+// expectAlteredFilesAreRefused checks that the restore detects tampering with entries that follow an omitted write. The omission
+// alone already makes the restored state differ from the hashes in the files.
 func (h *outageHistory) expectAlteredFilesAreRefused(t *testing.T) {
 	h.add(h.acceptance(h.createWithStrand()))
 	index := h.add(h.operation(nil))

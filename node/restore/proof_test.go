@@ -122,7 +122,7 @@ func TestRestoreRejectsForgedEntryAfterLastTrustedSeal(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newChronicle(t, 7) // cluster version 7 stores a bad signature
+			c := newChronicle(t, 7) // cluster version 7 does not reject bad signatures
 			c.add(c.operation(nil))
 			c.add(seal())
 			forge(c)
@@ -146,8 +146,8 @@ func TestRestoreRejectsForgedEntryAfterLastTrustedSeal(t *testing.T) {
 	}
 }
 
-// An honest registry below cluster version 8 may have stored a bad signature. A trusted checkpoint proves that the files were not
-// tampered with.
+// Before cluster version 8, even an honest registry could store a bad signature. The restore accepts it if a trusted checkpoint
+// proves that the files were not tampered with.
 func TestRestoreAcceptsBadSignatureUnderTrustedCheckpoint(t *testing.T) {
 	c := newChronicle(t, 7)
 	c.add(withBadSignature(c.operation(nil)))

@@ -22,14 +22,14 @@ type Restore struct {
 	Changes []string         // additional directories or buckets with change files
 	Trust   Trust
 
-	// NoChanges skips the change files beside a backup that the operator has named.
+	// NoChanges makes the restore of a named backup ignore the change files in the same directory.
 	NoChanges bool
 
 	// Unpack installs a backup, and returns the header of the final state. It calls prepare on the unpacked state, and leaves
 	// nothing behind if either fails.
 	Unpack func(backup *backups.Reader, prepare func(*fsm.Draft, archive.Header) error) (archive.Header, error)
 
-	// Progress is called with the number of change files applied, and the fraction of the Raft entries that they cover.
+	// Progress reports how many change files have been applied, and what fraction of the Raft entries has been replayed.
 	Progress func(done int, share float64)
 }
 
@@ -41,7 +41,7 @@ func (r *Restore) Run(ctx context.Context) (Result, error) {
 	return r.restoreChosen(ctx)
 }
 
-// install unpacks a backup, and replays the files that changesFor returns for its state.
+// install unpacks a backup, calls changesFor with the unpacked state, and replays the change files that it returns.
 func (r *Restore) install(ctx context.Context, in *backups.Reader,
 	changesFor func(*state.Store, archive.Header) ([]backups.ChangeFile, error)) (done Result, err error) {
 	done.State, err = r.Unpack(in, func(st *fsm.Draft, h archive.Header) error {
@@ -84,9 +84,9 @@ func (r *Restore) plan(ctx context.Context) (backups.Plan, error) {
 	return plan, nil
 }
 
-// rankStaleBackups reads the Raft index from the header of each recent stale backup, whose name lacks the index. A stale backup
-// comes from a node that could not confirm that it was up to date. It is either far behind, or comes from the last surviving node
-// and has more entries than any other file.
+// rankStaleBackups sorts the recent stale backups among the others. Their file names lack a Raft index, so it reads their
+// headers. A backup is stale if its node could not confirm that it was up to date. Such a node may have been far behind, or it
+// may have been the last survivor, with more entries than any other node.
 func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) error {
 	best := plan.Backups[0]
 	for i, b := range plan.Backups {
@@ -94,7 +94,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.Plan) erro
 			continue
 		}
 
-		// If the same node wrote later change files, those show how far it got, so this backup is not essential.
+		// This backup is not essential if its node wrote change files afterwards, because they show how far the node got.
 		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if wentOn {
 			b.File = b.WithSubstitutes([]backups.File{best.File})
@@ -200,7 +200,7 @@ func (r *Restore) firstOpened(ctx context.Context, files []backups.ChangeFile) (
 	return backups.ChangeFile{}, firstErr
 }
 
-// restoreChosen restores the best usable backup. It substitutes other files for a failed one only if no data is lost.
+// restoreChosen restores the best usable backup. If a file fails, it uses other files instead, provided that no data is lost.
 func (r *Restore) restoreChosen(ctx context.Context) (Result, error) {
 	plan, err := r.plan(ctx)
 	if err != nil {

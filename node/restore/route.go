@@ -36,7 +36,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 		case backups.IsSkippedForSubstitute(err):
 			r.postponed[f.Path()] = true
 		case errors.Is(err, registry.Unavailable) && len(r.substitutes(failed)) > 0:
-			return nil // no substitute was readable during the retry period either
+			return nil // the substitutes were unavailable too, throughout the retry period
 		default:
 			files = slices.DeleteFunc(files, func(other backups.ChangeFile) bool {
 				return other.Name == f.Name && other.Path() == f.Path()

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxIdleTapeBytes is how large a tape of recorded entries may grow while it holds no unproved command. Starting a new tape costs
-// a flush of the state, while keeping an old one costs disk space and time. Tests lower it.
+// maxIdleTapeBytes is the size at which a new tape is started, if all commands on the current one are proved. A new tape requires
+// a flush of the state, while a long tape costs disk space and time. Tests lower the limit.
 var maxIdleTapeBytes = 64 << 20
 
 // tape lets a restore rewind and reapply entries. It consists of a snapshot of the state, and a file with the entries applied

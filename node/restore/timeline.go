@@ -33,8 +33,8 @@ func TimelineIDs(timelines state.Timelines) (ids []string) {
 	return ids
 }
 
-// TimelineConflict explains why one of the stored timelines, rather than the state's own, may be the production timeline. It
-// returns "" if the state's timeline descends from all of them.
+// TimelineConflict returns "" if the state's timeline descends from all the stored timelines. Otherwise one of the stored
+// timelines may be the one in production, and the result explains why.
 func TimelineConflict(timelines state.Timelines, stored []backups.Timeline) string {
 	if len(timelines) == 0 { // cluster version 1 has no timelines
 		return ""

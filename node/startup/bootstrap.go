@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file gets a node without data into a cluster. Either the founding members (Config.Nodes) bootstrap a new cluster
-// together, or the leader of an existing cluster admits the node as a non-voter. To find out which, the node sends each
-// peer a hello, a call that returns the peer's status. HelloReply.HasRun means that the peer's cluster has run.
+// This file gets a node without data into a cluster. Either the founding members (Config.Nodes) bootstrap a new cluster together,
+// or the leader of an existing cluster admits the node as a non-voter. To find out which case applies, the node sends each peer a
+// hello, a call that returns the peer's status. HelloReply.HasRun shows whether the peer belongs to a cluster that has run.
 
 // PollInterval is the longest interval at which a waiting node polls its peers. A node without data polls at least every
 // quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
@@ -194,8 +194,9 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 	mismatch := ""        // describes a node with a different list of founding members
 	for _, reply := range replies {
 		switch {
-		// ErrDuplicateNode means that another process runs under this node's name. If this node's data are rolled back, they are
-		// a copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
+		// ErrDuplicateNode means that another process runs under this node's name. That is fatal if this node's data are rolled
+		// back, because they are then a copy of the other process's data. An empty node keeps waiting, as it may be meant to
+		// replace that process.
 		case errors.Is(reply.Err, peerrpc.ErrDuplicateNode) && b.data.own.RolledBack:
 			return nil, false, b.data.DuplicateNodeError()
 		case errors.Is(reply.Err, peerrpc.ErrDuplicateNode):
@@ -271,12 +272,12 @@ func (b *startup) lostMajority(replies []PollResult) (names []string) {
 	return names
 }
 
-// bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty.
-// Unlike raft.BootstrapCluster, it can be repeated after a crash between its steps.
+// bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty. Unlike
+// raft.BootstrapCluster, it can be repeated after a crash between its steps.
 //
-// A node that bootstraps alone continues in a random, high term. Other nodes may join it later. If it then loses its data
-// while they are down, it bootstraps a second cluster. Raft takes entries with the same index and term to be equal, so the
-// two clusters must not share terms.
+// A node that bootstraps alone then jumps to a random, high term. Suppose other nodes join it, and it loses its data while they
+// are down: it would bootstrap a second cluster. Raft assumes that entries with the same index and term are equal, so the two
+// clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	index, _ := st.Applied()
 	last, err := log.LastIndex()
@@ -301,8 +302,8 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	if len(servers) > 1 {
 		return nil
 	}
-	// The high term is written last. If a crash left it without the log entry, the check for term > 1 above would skip the
-	// bootstrap at the next start.
+	// Write the high term after the log entry. In the opposite order, a crash between the two writes would make the next start
+	// skip the bootstrap, because of the check for term > 1 above.
 	return log.SetUint64(raftlog.KeyCurrentTerm, distantTerm(1))
 }
 
@@ -321,8 +322,8 @@ func (b *startup) requestAdmission(ctx context.Context, p peerrpc.Peer) PollResu
 // quietTimer measures for how long the founding members have been ready to bootstrap without interruption.
 type quietTimer struct{ since time.Time }
 
-// observe records whether the cluster is ready to bootstrap, and returns how long it has been ready. The timer restarts if a
-// founding member was unreachable, because members of an existing cluster may have contacted that node.
+// observe records whether the cluster is ready to bootstrap, and returns how long it has been ready. An unreachable founding
+// member restarts the timer, because an existing cluster may have contacted that member in the meantime.
 func (s *quietTimer) observe(ready bool, now time.Time) time.Duration {
 	switch {
 	case !ready:

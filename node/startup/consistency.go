@@ -27,7 +27,7 @@ func (d *Data) alignLogWithSnapshot() error {
 	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledIndexAndTerm()
 	index, term := d.State.Applied()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
-		return nil // the state was not installed, or the node has applied entries since
+		return nil // not from a snapshot or backup, or entries were applied since
 	}
 	return d.Log.AlignWithSnapshot(index, term)
 }

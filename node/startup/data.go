@@ -29,7 +29,7 @@ type Data struct {
 
 	node     string        // name of the node
 	dir      string        // directory of the Raft log
-	own      identity      // the stored record of which node owns these data; does not change while Raft runs
+	own      identity      // which node owns these data; does not change while Raft runs
 	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
 
@@ -70,7 +70,8 @@ func (d *Data) empty() (bool, error) {
 	return index == 0 && last == 0, err
 }
 
-// HasEntriesAfterBootstrap reports whether this node holds any entry after the bootstrap entry, which means that its cluster has run.
+// HasEntriesAfterBootstrap reports whether this node holds any entry after the bootstrap entry. If so, its cluster has already
+// been in operation.
 func (d *Data) HasEntriesAfterBootstrap() (bool, error) {
 	index, _ := d.State.Applied()
 	last, err := d.Log.LastIndex()
@@ -119,9 +120,9 @@ func (d *Data) IsNonvoter(name string) bool {
 	return i >= 0 && servers[i].Suffrage != raft.Voter
 }
 
-// IsRemovedInLocalConfig reports whether the configuration in the node's own state excludes the node. Use the result only while
-// the node has no leader. A new member that catches up from a leader replays configurations from before it joined, and
-// would seem removed.
+// IsRemovedInLocalConfig reports whether this node is missing from the configuration in its own state. Use the result only while
+// the node has no leader: a new member would seem removed while it catches up, because it replays configurations from before it
+// joined.
 func (d *Data) IsRemovedInLocalConfig() bool {
 	members := d.Members()
 	return len(members.Servers) > 0 && !IsMember(members, d.node)
@@ -220,7 +221,7 @@ func (d *Data) DuplicateNodeError() error {
 		peerrpc.ErrDuplicateNode, d.node, d.dir)
 }
 
-// readRecord reads and decodes the record under key in Raft's stable store. It returns nil if there is none. what
+// readRecord reads and decodes a record from Raft's stable store. It returns nil if the key is missing. The parameter "what"
 // names the record in error messages.
 func readRecord[T any](d *Data, key []byte, what string) (*T, error) {
 	data, err := d.Log.Get(key)

@@ -29,8 +29,8 @@ type HelloReply struct {
 
 	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if the node was not restored from a backup
 
-	// Voters lists the voters that the node knows, because the caller's settings may not name the leader. If HasRun is
-	// false, it lists the peers that the node has learned of from others.
+	// Voters lists the voters known to the responding node. The caller needs them because its own settings may not name the
+	// leader. If HasRun is false, Voters lists the peers that the responding node has learned of from other nodes.
 	Voters []peerrpc.Peer `cbor:"5,keyasint,omitempty"`
 
 	ClusterVersion    uint32 `cbor:"6,keyasint,omitempty"` // cluster version of the node's state
@@ -53,7 +53,7 @@ type HelloReply struct {
 	Term uint64 `cbor:"17,keyasint,omitempty"` // the node's Raft term; 0 unless Restored is set
 }
 
-// BuildHelloReply builds the reply to a hello from the node named from.
+// BuildHelloReply builds the reply to a hello call. The parameter "from" is the caller's node name.
 func (o *Peers) BuildHelloReply(from string) (HelloReply, error) {
 	hasRun, err := o.data.HasEntriesAfterBootstrap()
 	if err != nil {
@@ -88,9 +88,9 @@ type AdmitRequest struct {
 
 // AdmitReply is the leader's response when it admits a node without data, which may then start Raft.
 type AdmitReply struct {
-	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms. That matters after a
-	// recovery, in which an operator makes one survivor of a lost majority the only member: the dropped members may still
-	// be running, with an old configuration that includes the admitted node.
+	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms. This matters after a recovery
+	// from quorum loss, which drops all members but one survivor. The dropped members may still be running, with an old
+	// configuration that includes the admitted node.
 	Term uint64 `cbor:"1,keyasint"`
 
 	// Recovered lists the members that a recovery dropped and that have not rejoined. The admitted node ignores their Raft

@@ -22,7 +22,7 @@ type HighWaterMark struct {
 	Term       uint64 `cbor:"3,keyasint"` // term of the entry at Index
 }
 
-// Before reports whether r precedes later: it has an older generation, or the same generation and a lower index.
+// Before reports whether r precedes the given mark: r has an older generation, or the same generation and a lower index.
 func (r HighWaterMark) Before(later HighWaterMark) bool {
 	return r.Generation < later.Generation || r.Generation == later.Generation && r.Index < later.Index
 }
@@ -119,7 +119,7 @@ func (d *Data) OwnHighWaterMark() HighWaterMark {
 func (d *Data) CoversHighWaterMark(known HighWaterMark) bool {
 	switch index, _ := d.State.Applied(); {
 	case d.own.Generation != known.Generation:
-		return d.own.Generation > known.Generation // a newer generation supersedes the mark; an older one is a rollback
+		return d.own.Generation > known.Generation // data of a newer generation are fine; older ones were rolled back
 	case known.Index <= index:
 		return true
 	}

@@ -32,7 +32,7 @@ func (d *Data) identity() (*identity, error) {
 	return readRecord[identity](d, keyIdentity, "whose data these are")
 }
 
-// setIdentity records that the data belong to this node, and begins a new generation at the Raft term since.
+// setIdentity records that the data belong to this node, and begins a new generation at the given Raft term.
 func (d *Data) setIdentity(since uint64) error {
 	d.own = identity{Node: d.node, Generation: since}
 	return d.writeIdentity(d.own)
@@ -86,7 +86,7 @@ func (d *Data) setIdentityIfMissing() error {
 	return d.setIdentity(term)
 }
 
-// errForeignData returns the error for data that belong to the node named other.
+// errForeignData returns the error for data that belong to another node.
 func (d *Data) errForeignData(other string) error {
 	registryOf := ""
 	if p := d.State.Policy(); p != nil {

@@ -40,8 +40,8 @@ type phase struct {
 	answer  peerrpc.Handler
 }
 
-// SetHandlers replaces the functions that change when Raft starts. From then on, answer serves incoming calls, and members supplies
-// the newest Raft configuration.
+// SetHandlers replaces the two functions that change when Raft starts: the source of the newest Raft configuration, and the
+// handler of incoming calls.
 func (o *Peers) SetHandlers(members func() raft.Configuration, answer peerrpc.Handler) {
 	o.phase.Store(&phase{members, answer})
 }
@@ -101,9 +101,9 @@ func (o *Peers) Call(ctx context.Context, name, method string, request, reply an
 	return err
 }
 
-// Outage returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil if the
-// last call got a response, or is older than outageTTL. Callers of Call may therefore drop its error: the cause still reaches the
-// operator through Outage.
+// Outage returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil if that
+// call got a response, or is older than outageTTL. Outage makes the cause available to the operator, so code that uses Call may
+// ignore Call's error.
 func (o *Peers) Outage(name string) (time.Duration, error) { return o.outages.of(name) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
@@ -149,9 +149,9 @@ func (o *Peers) voters() (voters []peerrpc.Peer) {
 	return voters
 }
 
-// learnedPeers holds the addresses of peers that this node's settings and Raft configuration may lack. A new node, for
-// example, may not know the current leader. It learns of a peer when another node names that peer, or when the peer calls
-// it before Raft has started. The list is cleared once this node has caught up with a leader.
+// learnedPeers holds the addresses of peers that this node's settings and Raft configuration may lack. A new node, for example,
+// may not know the current leader. A peer is added when another node names it, or when it calls this node before Raft has
+// started. The list is cleared once this node has caught up with a leader.
 type learnedPeers struct {
 	mu        sync.Mutex
 	addresses map[string]string // node name -> address

@@ -54,8 +54,8 @@ func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, hasRun bool) PollResu
 	return answer
 }
 
-// RequestAdmission asks the named node to admit this node to its cluster. It succeeds only if the named node is the leader, and
-// only after this node has lost any vote that it had.
+// RequestAdmission asks the named node to admit this node to its cluster. Only the leader can do so. If this node was a voter, it
+// is demoted before the call succeeds.
 func (o *Peers) RequestAdmission(ctx context.Context, name string) (reply AdmitReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -89,9 +89,9 @@ func (o *Peers) PollKnown(ctx context.Context, greet HelloFunc) []PollResult {
 	})
 }
 
-// pollNodes calls ask for all peers in parallel, and then for the further nodes that their replies name. When every node has
-// responded or timed out, it returns the results sorted by name. If a peer admits this node, pollNodes returns at once, with the
-// results unsorted.
+// pollNodes calls the ask function for all peers in parallel, and then for any further nodes that their replies name. When every
+// node has responded or timed out, it returns the results sorted by name. If a peer admits this node, pollNodes returns at once,
+// with the results unsorted.
 func (o *Peers) pollNodes(ctx context.Context, peers []peerrpc.Peer,
 	ask func(context.Context, peerrpc.Peer) PollResult) (replies []PollResult) {
 	var asking sync.WaitGroup
@@ -156,7 +156,7 @@ func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, greet Hello
 		go func() { answers <- o.fetchView(ctx, greet(ctx, p)) }()
 	}
 
-	for range len(asked) - 1 { // asked includes this node, which was not called
+	for range len(asked) - 1 { // the list includes this node, which was not called
 		all = append(all, <-answers)
 	}
 	return all

@@ -23,8 +23,8 @@ type RecoverOptions struct {
 	// Force skips the poll of the other nodes, which confirms that the majority is lost.
 	Force bool
 
-	// Check, if not nil, is called after all other checks and before anything is changed, also with Force. If it returns an
-	// error, the recovery ends with that error.
+	// Check, if not nil, is called after all other checks and before anything is changed. Force does not skip it. If it returns
+	// an error, the recovery ends with that error.
 	Check func(SurvivorInfo) error
 }
 
@@ -77,7 +77,7 @@ func (d *Data) checkRecoverable() error {
 		return err
 	}
 
-	// After a crash, the state can be older than the node's admission. Then only the Raft log shows that the node is a member.
+	// Check the Raft log too: after a crash, the state may predate the node's admission, and so not list it as a member.
 	newest, err := d.newestConfiguration()
 	if err != nil {
 		return err

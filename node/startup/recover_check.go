@@ -28,7 +28,7 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	}
 
 	peers := slices.Concat(b.cfg.Nodes, peersOf(conf))
-	b.others.learned.add(peers) // AddressOf prefers the addresses in the settings
+	b.others.learned.add(peers) // addresses in the settings still take precedence (see AddressOf)
 	if err := b.others.connect(); err != nil {
 		return err
 	}

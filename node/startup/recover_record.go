@@ -35,7 +35,7 @@ type RecoveryRecord struct {
 	Term  uint64 `cbor:"3,keyasint"`
 
 	// Position is the next position in the registry's log at the time of the recovery, and Applied is the state's applied Raft
-	// index. Everything up to there was committed. Later Raft entries may have been overwritten on the lost nodes.
+	// index. The history before these two points was committed. Later Raft entries may have been overwritten on the lost nodes.
 	Position uint64 `cbor:"4,keyasint,omitempty"`
 	Applied  uint64 `cbor:"5,keyasint,omitempty"`
 }
@@ -59,8 +59,8 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 	if earlier != nil {
 		r.FormerMembers = earlier.FormerMembers
 
-		// If no timeline has begun since the earlier recovery, clients do not know of that recovery yet. So keep the earlier
-		// point of divergence.
+		// Clients learn of a recovery only when a new timeline begins. If none has begun since the earlier recovery, keep that
+		// recovery's point of divergence.
 		if d.State.Timelines().Current().StartIndex <= earlier.Index {
 			r.Position = min(r.Position, earlier.Position)
 			r.Applied = min(r.Applied, earlier.Applied)
@@ -85,13 +85,11 @@ func (d *Data) recordRecovery(index, term uint64, known []peerrpc.Peer) error {
 	return d.saveRecoveryRecord(r)
 }
 
-// storeReceivedRecovery stores the record that the admitting node sent. received is nil if that node knows of no
-// recovery, and then nothing changes.
+// storeReceivedRecovery stores the RecoveryRecord that the admitting node sent. It does nothing if received is nil.
 //
-// If this node already has a record, that record is from an earlier admission that did not complete. It may list former
-// members that have rejoined since, and this node would wrongly ignore them. So the received record replaces it. The
-// exception is a stored record with a higher term: then the sender knows only an older recovery, so the sender was itself
-// dropped by the later one.
+// If this node already has a record, that record is from an earlier admission that did not complete. It may list former members
+// that have rejoined since, and this node would wrongly ignore them. So the received record replaces it, unless the stored record
+// has a higher term. In that case the sender missed a later recovery, which must have dropped the sender.
 func (d *Data) storeReceivedRecovery(received *RecoveryRecord) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil || received == nil {
@@ -146,8 +144,9 @@ func distantTerm(last uint64) uint64 {
 	return last + elections + uint64(binary.BigEndian.Uint32(b[:]))%elections
 }
 
-// DivergencePoint returns the position in the registry's log, and the Raft index, from which the current history may differ from what
-// clients saw before a restore or a recovery. diverged is false if neither has happened since the current timeline began.
+// DivergencePoint returns where the current history may begin to differ from what clients saw before a restore or a recovery. The
+// point is given both as a position in the registry's log and as a Raft index. diverged is false if there has been no restore or
+// recovery since the current timeline began.
 func (d *Data) DivergencePoint() (position, index uint64, diverged bool, err error) {
 	began := d.State.Timelines().Current().StartIndex
 	position = d.State.NextPosition()

@@ -26,8 +26,8 @@ import (
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
 	if NeverJoined(cfg, dir) {
-		// Create RestoringFile first, so that clearInterrupted deletes the empty Raft log and state. If it crashes halfway, the
-		// next restore deletes the rest.
+		// Create RestoringFile first, so that clearInterrupted deletes the empty Raft log and state. If the process crashes
+		// during the deletion, the next restore deletes the rest.
 		if err := vfsutil.Replace(filepath.Join(dir, RestoringFile), nil, 0o600); err != nil {
 			return archive.Header{}, err
 		}
@@ -72,7 +72,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 		err = confirmClock(cfg)
 	}
 
-	// After a failure that installed nothing, the directory is still clean, so RestoringFile is removed as on success.
+	// If the restore failed before it installed anything, the directory is still clean, so RestoringFile can be removed.
 	if installed && err != nil {
 		return h, err // RestoringFile stays, so the next restore removes the incomplete data
 	}
@@ -166,7 +166,7 @@ func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared 
 		return err
 	}
 
-	// The term is written last. A node does not start on a Raft log without a term, so it cannot start on a half-written one.
+	// Write the term last. A node refuses to start if its Raft log has no term, so a half-written log is never used.
 	return db.SetUint64(raftlog.KeyCurrentTerm, term)
 }
 

@@ -12,8 +12,8 @@ import (
 
 // This file makes nodes that were restored from a backup start together. A restored node has lost the writes that it acknowledged
 // after the backup, so it must not vote among nodes that kept running. Each restored node has a restoreRecord with the backup's
-// index and hash, and a random RestoreID. The field StartedWith is nil while the node waits. When the node starts, it stores
-// there the restore IDs of all nodes that start with it.
+// index and hash, and a random RestoreID. The field StartedWith is nil while the node waits. When the node starts, it sets
+// StartedWith to the restore IDs of all nodes that start with it.
 
 // awaitRestored blocks a node that was restored from a backup until it may start Raft: all other members must have
 // been restored from the same backup (see restoreRecord). On any other node it returns at once.
@@ -44,9 +44,9 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 }
 
 // highestTerm returns the highest term among the peers that were restored from the same backup. Each restore picks a random term,
-// but all nodes must start in the same term. The reason is that a hashicorp/raft leader which sees a higher term steps down
-// without adopting it. A distant voter with the highest term, whose votes always arrive too late, would therefore depose every
-// leader.
+// but all nodes must start in the same one, because of how hashicorp/raft works: a leader that sees a higher term steps down
+// without adopting that term. If a distant voter had the highest term and its votes always arrived too late, it would depose
+// every leader.
 func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 	for _, reply := range replies {
 		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {
@@ -62,8 +62,8 @@ func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult) (with map[string][]byte, waitingFor, err error) {
 	with = map[string][]byte{b.cfg.Name: local.RestoreID}
 
-	// If a peer has already started and lists this node's restore ID, that peer has checked all members, so this node may
-	// start too. Checking them again could block forever: a member may have lost its data and its record since then.
+	// This node may start if a running peer lists this node's restore ID, because that peer has already checked all members.
+	// Repeating the check could block forever: a member may have lost its data and its record since then.
 	for _, reply := range replies {
 		remote := reply.Hello.Restored
 		sameBackup := reply.Err == nil && reply.Hello.HasRun && local.sameBackup(remote)
@@ -103,7 +103,8 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult)
 	return with, nil, nil
 }
 
-// errRestoredAlone returns the error for a restored node (name) whose peer (other) is running and was not restored with it.
+// errRestoredAlone returns the error for a restored node that finds a running peer which was not restored with it. The first
+// argument names the peer.
 func errRestoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is running, and was not restored from the same backup as node %s: "+

@@ -56,16 +56,16 @@ type PreparedNode struct {
 	MayParticipate bool
 }
 
-// Prepare gets a node ready for Raft. If data is empty, the node bootstraps a new cluster or is admitted to an
-// existing one. Prepare waits as long as that takes, and reports to cfg.OnWait what it is waiting for. ctx cancels
-// the wait. lifetime must end when the node closes.
+// Prepare gets a node ready for Raft. A node without data bootstraps a new cluster or is admitted to an existing one. Prepare
+// waits as long as that takes, and reports to cfg.OnWait what it is waiting for. Cancelling ctx ends the wait. The caller must
+// cancel the lifetime context when the node closes.
 func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (PreparedNode, error) {
 	process := uint64(time.Now().UnixNano())
 	return newStartup(lifetime, cfg, data, process).run(ctx)
 }
 
-// newStartup returns a startup for the node. process distinguishes this process from others with the same node name. lifetime
-// ends when the node closes.
+// newStartup returns a startup for the node. The process argument distinguishes two processes with the same node name. The
+// lifetime context ends when the node closes.
 func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64) *startup {
 	others := &Peers{cfg: cfg, data: data, ctx: lifetime, ProcessID: process}
 	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.RolledBack}

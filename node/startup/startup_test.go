@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// While a founding member is unreachable, a member of an existing cluster may send it a hello, and it may then lose its data. So
-// the wait before the bootstrap must start over.
+// A founding member that is unreachable might receive a hello from an existing cluster, and then lose its data. So the wait
+// before the bootstrap must start over.
 func TestUnreachableFounderResetsBootstrapTimer(t *testing.T) {
 	t.Parallel()
 	began := time.Now()

@@ -29,10 +29,10 @@ func (o *Peers) Trusts(name string) bool {
 	return reported && o.isCurrent(index)
 }
 
-// TrustsHelloReply reports whether this node acts on the named node's reply to a hello. Such a reply can name further voters, and
-// can make this node stop.
+// TrustsHelloReply reports whether this node may act on a hello reply from the named node. Trust matters, because a reply can
+// name further voters, and can make this node stop.
 //
-// Until a starting node has caught up, it also trusts the replies of the nodes in its settings, because its data may be so old
+// Until this node has caught up after a start, it trusts not only members but every node in its settings. Its data may be so old
 // that they name no current member.
 func (o *Peers) TrustsHelloReply(name string) bool {
 	return o.Trusts(name) || !o.caughtUp.Load() && o.isConfigured(name)

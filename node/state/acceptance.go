@@ -68,8 +68,8 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
 
-	// Look for a duplicate only if the signature is valid (env.Signature is the verification error). Otherwise anyone could send
-	// an unsigned guess at a provider's statement, and a "duplicate" response would confirm that the passport has this private
+	// Look for a duplicate only if the signature is valid (env.Signature is the verification error). Otherwise anyone could guess
+	// a provider's statement and send it unsigned. A "duplicate" response would then confirm that the passport has this private
 	// strand.
 	if env.Signature == nil {
 		if known, err := knownStatement(in, acc.Name); known != nil || err != nil {
@@ -123,8 +123,8 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 	count := next.Count - 1
 	if a.preservesAcceptances() {
 		// The statements about a strand are numbered, and the number is part of the key. Cluster version 1 could reset a strand's
-		// count, so count may be in use already: skip to a free number. A cluster that is still at version 1 overwrites the old
-		// row instead, because all its nodes must write the same rows.
+		// counter, so the next number may be in use already. If so, skip to a free one. A cluster that is still at version 1
+		// overwrites the old row instead, because all its nodes must write the same rows.
 		var err error
 		count, err = a.firstUnused(count, key)
 		if err != nil {

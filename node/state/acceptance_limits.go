@@ -9,7 +9,8 @@ import (
 )
 
 // This file keeps a provider from filling the log with statements about one strand. Only the leader enforces these limits, before
-// it proposes a statement. So they need no cluster version, and concurrent statements can exceed the limit.
+// it proposes a statement. As a result, the limits do not depend on the cluster version, and concurrent statements can exceed
+// them.
 
 // A strand may receive at most strandStatements acceptances and withdrawals in any strandPeriod.
 const (
@@ -42,7 +43,8 @@ func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider accepti
 		return nil
 	}
 
-	// If someone used up the limit with the provider's stolen key, the provider must still be able to accept the strand again.
+	// Enforce the limit only if the last statement is still valid. Otherwise a thief could use up the limit with the provider's
+	// stolen key, and keep the provider from accepting the strand again.
 	ring, err := provider.keyring()
 	if err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// strandScenario is a passport in country xa with one strand, whose provider is registered in home.
+// strandScenario is a passport in country xa with one strand. The strand's provider is registered in the "home" registry.
 type strandScenario struct {
 	*network
 	home   *fixture
@@ -60,8 +60,8 @@ func TestAcceptancesAreRateLimitedPerStrand(t *testing.T) {
 			t.Errorf("a statement with a wrong key: got %v, want a refusal that does not reveal the limit", err)
 		}
 
-		// At the limit, the provider may still withdraw once. It may also replace, once, a statement that a key change has
-		// invalidated.
+		// At the limit, the provider may still withdraw once. If a key change invalidates its last statement, it may also send
+		// one replacement.
 		s.xa.mustSucceed(s.send(false))
 		s.wantRefused(registry.Quota, "", errorOf(s.send(false)))
 		s.wantRefused(registry.Quota, "", errorOf(s.send(true)))

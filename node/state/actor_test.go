@@ -65,8 +65,8 @@ func (a *actor) openReplica(fs vfs.FS) *Store {
 }
 
 // send applies op to the store and to the model, and compares the results. Half of the time, op is checked first, as a leader
-// does. Otherwise it is applied directly, as if it came from a leader with a different state. Its Raft entry may then also have a
-// seal before or after it.
+// does. Otherwise it is applied unchecked, as if it came from a leader with a different state. An unchecked op may share its Raft
+// entry with a seal, before or after it.
 func (a *actor) send(p *person, op *registry.Operation) {
 	a.rt.Helper()
 	at := a.m.nextTime(a.now)
@@ -83,7 +83,7 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	if checked {
 		r, err = a.submitOp(op)
 		if known || want != nil {
-			r.Err = err // no entry was made, so nothing was swept
+			r.Err = err // no Raft entry was applied, so no sweep ran
 		} else {
 			a.m.sweep(at)
 		}
@@ -254,7 +254,8 @@ func (a *actor) expireDisclosures() {
 	}
 }
 
-// sendAgain updates a passport with strands that were accepted or withdrawn earlier, and resends their disclosures.
+// sendAgain updates a passport to include strands that their provider accepted or withdrew earlier, and resends their
+// disclosures.
 func (a *actor) sendAgain() {
 	if len(a.people) == 0 {
 		return

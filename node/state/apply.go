@@ -13,9 +13,9 @@ import (
 
 // This file is the core of the state machine: it applies committed Raft entries and commits their writes to Pebble.
 //
-// An entry holds a batch of commands. Each accepted command writes rows, and most also append to the registry's log. The sweep
-// runs before and after the commands: a bounded amount of scheduled work, such as deleting expired data. All of it uses registry
-// time, which is the leader's clock as recorded in the entry.
+// An entry holds a batch of commands. Each accepted command writes rows, and most also append to the registry's log. A sweep runs
+// before and after the commands. It does a bounded amount of scheduled work, such as deleting expired data. Commands and sweeps
+// use registry time, which is the leader's clock as recorded in the entry.
 
 // ApplyBatch applies committed entries in order. It returns one list of results per entry, with one result per
 // command. The list of a configuration entry is empty.
@@ -93,8 +93,8 @@ func (a *applier) applyEntry(e *Entry, batch *Batch) ([]Result, error) {
 	}
 
 	a.batch = batch
-	// All commands of a Raft entry share one registry time. With one time per command,
-	// registry time would run ahead of the clock at more than a thousand commands a second.
+	// All commands of a Raft entry share one registry time. If each command took its own millisecond, registry time would run
+	// ahead of the clock under a load of more than a thousand commands a second.
 	a.now = max(batch.Time, a.counters.LastTime+1)
 	a.budget = a.w.sweeps
 	before := a.counters
@@ -152,8 +152,8 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
-		// The entry is damaged. The command cannot come from a newer release, which would first have raised the cluster version
-		// and so stopped this node.
+		// The entry is damaged. The command cannot come from a newer release: that release would first have raised the cluster
+		// version, which would have stopped this node.
 		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 
@@ -272,7 +272,7 @@ func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
 // markChanged marks a record as changed, so that the next commit invalidates its cached responses.
 func (a *applier) markChanged(r ref) { a.w.changed = append(a.w.changed, r) }
 
-// resultOf dereferences known. It returns the zero Result for nil.
+// resultOf dereferences its argument. It returns the zero Result for nil.
 func resultOf(known *Result) Result {
 	if known == nil {
 		return Result{}
@@ -285,9 +285,9 @@ func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.ba
 
 // commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
 //
-// Readers cache responses, and tag each with the version counters of the records that it was built from (a Stamp). So the order
-// matters: first write the rows, then increment the counters, then publish the applied index. A reader that has waited for an
-// index then never mistakes an older cached response for a current one.
+// Readers cache responses. Each response is tagged with a Stamp: the version counters of the records that it was built from. So
+// the order matters: first write the rows, then increment the counters, then publish the applied index. This way, a reader that
+// has waited for an index never mistakes an outdated cached response for a current one.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed
@@ -304,7 +304,7 @@ func (a *applier) commit() error {
 		a.versions.bump(slotOf(r))
 	}
 
-	// Bump the policy's version before the new state is visible, so that a reader that has waited for this index does not use a
+	// Bump the policy's version before the new state is visible. Otherwise a reader that has waited for this index could use a
 	// response that was cached under the old policy.
 	if policies {
 		a.versions.bump(policySlot)
@@ -328,8 +328,8 @@ func (a *applier) commit() error {
 	next.firstDue = a.w.firstDue
 	a.Store.visible.Store(&next)
 
-	// Bump the policy's version once more. A reader that ran between the first bump and the line above has tagged its response
-	// with the new version, although it still saw the old policy.
+	// Bump the policy's version once more. A reader that ran after the first bump, but before the new state became visible, has
+	// tagged its response with the new version although it saw the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}

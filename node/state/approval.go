@@ -82,8 +82,8 @@ func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Resu
 // ApprovalCommands validates an approval. It returns exactly one of three things: the approval's two commands, the status
 // statement's original result if the approval is a duplicate, or an error like those of Check.
 //
-// ApplyBatch accepts both commands if they form a batch whose Time equals the argument now, and if no operation, status or policy
-// is applied between this call and that batch. The caller must ensure both.
+// The caller must put both commands in one batch, with Batch.Time set to the "now" argument. It must also ensure that no
+// operation, status or policy is applied between this call and that batch. ApplyBatch then accepts both commands.
 func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *Result, error) {
 	cur := s.visible.Load()
 	if cur.policy == nil {

@@ -40,7 +40,7 @@ type arrivalPage struct {
 	ID    registry.ID
 	Name  registry.OpID // name of the arrival statement
 	Move  int           // number of the passport's earlier moves
-	Chain merkle.Hash   // the source's hash chain; distinguishes two histories of one passport
+	Chain merkle.Hash   // hash chain from the source registry; distinguishes two histories of one passport
 	From  uint64        // number of items in earlier pages
 	Items []historyItem
 	Last  *lastPage
@@ -74,8 +74,9 @@ type importedStrand struct {
 	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// checkAllowed checks that the passport may arrive with this move. rec is the record left from an earlier stay in this registry,
-// or nil. away holds the staging progress. If this arrival is already complete, known is its original result.
+// checkAllowed checks that the passport may arrive with this move. It returns three values besides the error: the record left
+// from an earlier stay in this registry (or nil), the staging progress, and the original result if this arrival is already
+// complete.
 func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
@@ -90,8 +91,8 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	case rec.lineage.Status == registry.Erased:
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
 	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
-		// The passport resides here, or has left again after this move. That is an error, unless the request is a retry of its
-		// arrival.
+		// The passport already resides here, or it has completed this move and left again. Both are errors, unless the request is
+		// a retry of the arrival.
 		known, err = knownArrival(in, rec, c.Name)
 		if known == nil && err == nil {
 			err = registry.Errorf(registry.Conflict, "the passport %s has arrived at this registry already, "+
@@ -188,7 +189,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 		return nil, known, err
 	}
 
-	// If the passport was registered here before, its history must extend the history that it left with.
+	// If the passport was registered here before, the arriving history must extend the one that this registry has stored.
 	if rec != nil && (rec.lineage.Seq > l.Seq || s.History().Operations()[rec.lineage.Seq].Operation.Name != rec.lineage.Head) {
 		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that this registry had when the "+
 			"passport moved abroad", l.ID)
@@ -290,8 +291,8 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 	return all, nil
 }
 
-// fill skips the items that are already staged, and adds as many of the rest as fit into the page. If all of them fit and there
-// is still room, it also sets c.Last to last.
+// fill skips the items that are already staged, and adds as many of the rest as fit into the page. If all of them fit with room
+// to spare, it sets c.Last, which makes this the last page.
 func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0

@@ -12,9 +12,9 @@ import (
 // These tests cover edge cases of an arrival, the last step of a passport's move between countries. See move_test.go
 // for the steps.
 
-// A copy of registry xa that has never seen the passport must reject its return from xb. Otherwise the arrival would stage
-// history pages, the same identifier could then be created in that registry, and purging the staged pages would destroy the new
-// record.
+// A copy of registry xa that has never seen the passport must reject the passport's return from xb. Otherwise the arrival would
+// stage history pages under an identifier that could still be created in that registry. Purging the staged pages would then
+// destroy the new record.
 func TestReturningPassportIsRejectedIfItNeverLeft(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)
@@ -35,7 +35,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 	n.xa.mustApply(alice, n.xa.signTransfer(alice, "xb"))
 	n.advance(registry.DefaultRecoveryWindow - time.Minute)
 
-	// Just before the move is final, the provider signs an acceptance, and then logs a withdrawal.
+	// Just before the move is final, the provider signs an acceptance, and then submits a withdrawal.
 	old := n.xa.signAcceptance(vault, alice.id, d.Digest, true)
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false)) // false withdraws
 	n.advance(2 * time.Minute)
@@ -89,8 +89,8 @@ func TestOldAcceptanceIsIgnoredAfterPassportMovesBack(t *testing.T) {
 	}
 }
 
-// A provider's statement must not be older than its previous one. A passport's old country must not be able to abuse that rule to
-// block a withdrawal.
+// A provider's statement must not be older than its previous one. A passport's old country could abuse that rule to block a
+// withdrawal, by storing an acceptance that is dated in the future.
 func TestPostdatedAcceptanceCannotPreventWithdrawal(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xc.createProvider("Dritter")

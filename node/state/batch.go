@@ -38,7 +38,7 @@ type Command struct {
 	Bytes []byte
 	Pins  []HeadPrecondition
 
-	object   registry.Signed // parsed from Bytes; nil unless this node has checked the command
+	object   registry.Signed // parsed from Bytes; set only if this node has validated the command
 	received *receivedObject // set by ApplyBatch for a signed object that another node has proposed
 }
 
@@ -79,10 +79,10 @@ type Result struct {
 	// Duplicate means that the object was already stored. ID, Op, Seq and Position then describe the original.
 	Duplicate bool
 
-	// If either of these is true, Err is set, and the leader must check the request and propose it again.
+	// PinChanged means that a HeadPrecondition failed, so nothing was applied. MorePages means that the command stored one page
+	// of an arriving passport's history, and that other pages remain.
 	//
-	// PinChanged means that a Pin failed, so nothing was applied. MorePages means that the command stored one page of the history
-	// of a passport that arrives from another country, and that other pages remain.
+	// In both cases Err is set, and the leader must check the request and propose it again.
 	PinChanged bool
 	MorePages  bool
 
@@ -142,7 +142,7 @@ func (e *UnknownVersionError) Error() string {
 // have applied the command, and rejecting it here would fork the state.
 type UnreadableError struct {
 	What   CommandType
-	Why    string // the parser's message; not wrapped, because its kind would make this look like a rejected command
+	Why    string // the parser's message; wrapping the error would make this look like a rejected command
 	Intact bool   // the object's signature is valid, so it was not damaged
 }
 

@@ -88,7 +88,8 @@ func (g *createGenerator) create() []byte {
 	return []byte(jws.FromParts([]byte(header), []byte(payload), signature).Compact() + "~" + text + "~")
 }
 
-// fill creates 50 providers and n synthetic passports, in batches of 256. It returns every step-th identifier.
+// fill creates 50 providers and n synthetic passports, in batches of 256. It returns a sample of the identifiers, one in every
+// "step" passports.
 func (fx *fixture) fill(n, step int, seed byte) (ids []registry.ID) {
 	g := &createGenerator{rng: rand.NewChaCha8([32]byte{seed}), iat: fx.now.Unix()}
 	for i := range 50 {
@@ -270,7 +271,8 @@ func BenchmarkOpenAndBundle(b *testing.B) {
 	})
 }
 
-// BenchmarkRecord measures reads among 1,000 passports and among all, and the check that a cached view is still current.
+// BenchmarkRecord measures reads from a set of 1,000 passports, and reads from all passports. It also measures the check that a
+// cached view is still current.
 func BenchmarkRecord(b *testing.B) {
 	s, err := Open(filepath.Join(b.TempDir(), "state"), Options{})
 	must(b, err)

@@ -16,10 +16,10 @@ import (
 // This file builds proof bundles. A bundle proves a record to a client that does not trust this node. It contains the record's
 // signed history, and Merkle proofs that tie the history to the published checkpoint.
 //
-// Each accepted change is a log entry, and a leaf of the log's Merkle tree. The Merkle map has one value for each subject (a
-// record, a strand of a passport's data, or the policy). That value, the opening, holds the number of the subject's leaves and a
-// hash chain over them. A seal is a leaf with the root of the map, and a checkpoint is the signed root of a log that ends in a
-// seal. So a proof leads from the checkpoint to the seal, to the opening, to the history.
+// Each accepted change is a log entry, and a leaf of the log's Merkle tree. A subject is a record, a strand or the policy. For
+// each subject, the Merkle map stores an "opening": the number of the subject's leaves, and a hash chain over them. A seal is a
+// leaf with the root of the map, and a checkpoint is the signed root of a log that ends in a seal. So a proof leads from the
+// checkpoint to the seal, to the opening, to the history.
 
 // ErrUnpublished means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
@@ -44,9 +44,9 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 
 // SubjectBundle returns the proof of the published map's entry for any subject. The error's kind is Unavailable.
 //
-// The bundle contains no signed objects, because anyone can read subjects from the log, and a provider's statement about a strand
-// would reveal which passport has the strand. There are two exceptions, both public: the policy's bundle includes its history,
-// and the root zone's bundle includes its last entry.
+// Anyone can read subjects from the log, so the bundle contains no signed objects. A provider's statement about a strand, for
+// example, would reveal which passport has the strand. There are two exceptions, both public: the policy's bundle includes its
+// history, and the root zone's bundle includes its last entry.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
@@ -64,7 +64,8 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 }
 
 // prover builds one bundle. It reads the current rows, which may be newer than the published seal, so it limits each history to
-// the entry count in the published map. Keeping a database snapshot from the time of the seal instead would delay erasure.
+// the entry count in the published map. The alternative, to keep a database snapshot from the time of the seal, would delay
+// erasure.
 type prover struct {
 	committed
 	country registry.Country
@@ -146,7 +147,7 @@ func (p *prover) readLogRow(position uint64) (row logEntryRow, err error) {
 	return row, err
 }
 
-// entry pairs a signed object (compact) with the time and the salt of its log entry at position.
+// entry pairs a signed object, in compact JWS form, with the time and the salt of the log entry at the given position.
 func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
 	row, err := p.readLogRow(position)
 	if err == nil && row.entry.Salt == nil {
@@ -375,7 +376,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 		case err != nil:
 			return err
 		case n > 0 && (!found || row.Time < rec.lineage.Moves[n-1].Arrived):
-			// The statement was made before the passport moved abroad and returned. It is no longer valid, so omit it.
+			// The statement dates from before the passport moved abroad and came back. It is invalid, so omit it.
 		case !found || row.Position >= uint64(p.pub.Size):
 			// Cluster version 1 could reset a strand's statement count. A verifier would reject the leaf numbers of such a
 			// strand, so omit the strand.

@@ -12,11 +12,11 @@ type historyCursor struct{ operations, orgStatuses uint64 }
 
 func (w *historyCursor) leaves() uint64 { return w.operations + w.orgStatuses }
 
-// seek returns a cursor that has skipped a record's first leaves; from is their number.
+// seek returns a cursor that has skipped the given number of leaves in a record's history.
 //
-// A passport has one leaf per operation, so its cursor can jump. An organisation also has a leaf for each change of its effective
-// status, so its cursor walks from the nearer end. A client that has cached the history asks for a position near the newest
-// entry.
+// A passport has one leaf per operation, so its cursor can jump. An organisation has extra leaves for the changes of its
+// effective status, so its cursor must walk. It starts at the nearer end of the history, because a client that has cached the
+// history asks for a position near the newest entry.
 func (p *prover) seek(rec *record, from uint64) (w historyCursor, err error) {
 	if rec.lineage.Kind == registry.Passport {
 		return historyCursor{operations: from}, nil

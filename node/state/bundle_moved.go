@@ -22,7 +22,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 
 	// Find the last step that the seal covers.
 	var last registry.Step
-	var stepsAnywhere, stepsHere uint64 // up to and including last
+	var stepsAnywhere, stepsHere uint64 // step counts, up to and including the last covered step
 	for step := range l.Steps() {
 		last = step
 		stepsAnywhere++
@@ -56,8 +56,8 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 		if err := p.steps(rec, q.From, stepsAnywhere); err != nil || h.More {
 			return err
 		}
-		// For each complete move, the bundle needs the old registry's proof of the closing. last.Move counts from
-		// 0, so it is the number of complete moves, unless the last step itself completes one.
+		// For each complete move, the bundle needs the old registry's proof of the closing. last.Move counts from 0, so it equals
+		// the number of moves that were complete before the last step. Add one if that step is an arrival.
 		if last.Type == registry.EntryArrived {
 			last.Move++
 		}

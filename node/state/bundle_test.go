@@ -65,8 +65,8 @@ func (fx *fixture) bundle(id registry.ID, q proof.Query) (*proof.Bundle, error) 
 // provedSubjects caches the subjects that a verifying client has proved so far.
 type provedSubjects map[merkle.Key]*proof.Subject
 
-// fetchAndVerify fetches the part of a record's proof that m lacks, verifies it, and adds the result to m. version names an
-// earlier version of the record to prove as well, or is empty.
+// fetchAndVerify fetches the part of a record's proof that m lacks, verifies it, and adds the result to m. If the version
+// argument is not empty, that earlier version of the record is proved as well.
 func (fx *fixture) fetchAndVerify(id registry.ID, m provedSubjects, version registry.OpID) *proof.Answer {
 	fx.t.Helper()
 	own := merkle.RecordKey(string(id))
@@ -283,7 +283,7 @@ func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	}
 }
 
-// A restore from a backup begins a new timeline. Its log has a new origin, and a checkpoint from before it is refused.
+// A restore from a backup begins a new timeline. The log gets a new origin, and a checkpoint from the old timeline is refused.
 func TestNewTimelineStartsNewLog(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -373,8 +373,8 @@ func TestLongHistoriesArePaginated(t *testing.T) {
 	}
 }
 
-// A page of an organisation's history is the same whether the cursor seeks from the start or from the end. A page near the end
-// reads only the last entries.
+// A page of an organisation's history is the same whether the cursor seeks from the start or from the end. Building a page near
+// the end reads only the last entries.
 func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -393,7 +393,7 @@ func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 		fx.mustSucceed(fx.submitStatus(vault.id, vault.head, registry.OrgActive, 1))
 	}
 	fx.publish()
-	change("Not sealed") // the stored history is longer than the proved one
+	change("Not sealed") // so that the stored history is longer than the published one
 
 	whole, err := fx.bundle(vault.id, proof.Query{})
 	must(t, err)
@@ -422,7 +422,7 @@ func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 	}
 }
 
-// A passport can be proved whatever records its strands name as providers. Private strands are omitted from its bundle.
+// A passport can be proved no matter which records its strands name as providers. Private strands are omitted from its bundle.
 func TestBundleProvesPassportWithAnyProvider(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

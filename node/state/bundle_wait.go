@@ -5,10 +5,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// RequiredPublishedSize returns the size that the published log must reach before Bundle reflects every write that this node has applied.
-// It considers only the entries that the bundle depends on: the policy, the record, and the acceptances and local providers of
-// the strands shown. It considers a private strand only if q discloses it, because otherwise the wait for publication would
-// reveal the strand's changes.
+// RequiredPublishedSize returns the size that the published log must reach before Bundle reflects every write that this node has
+// applied. It considers only the entries that the bundle depends on: those of the policy, of the record, and of each shown
+// strand's acceptance and local provider. A private strand counts only if q discloses it. Otherwise the wait for publication
+// would reveal that the strand has changed.
 func (l Log) RequiredPublishedSize(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()

@@ -11,19 +11,19 @@ import (
 // This file looks up how each type of Raft command is handled, and applies the two commands that maintain the cluster:
 // raising the cluster version, and the tick.
 
-// commandSpec describes how the state machine handles one type of command. The table commands (version.go) has one
-// spec for each type.
+// commandSpec describes how the state machine handles one type of command. The "commands" table in version.go has one spec for
+// each type.
 type commandSpec struct {
 	command        CommandType
 	name           string // what the command carries, for error messages
-	clusterVersion uint32 // the lowest cluster version that allows the command; below it, applying it stops the node
+	clusterVersion uint32 // the lowest cluster version that allows the command; at a lower one, the command stops the node
 	apply          func(*applier, *Command) (Result, error)
 
 	// The remaining fields are set only for commands that carry a signed object.
 
 	typ      string // the typ header of the object's JWS
 	parse    func([]byte) (registry.Signed, error)
-	replay   func([]byte) (registry.Signed, error) // for a committed object; if it is set, ApplyBatch verifies the signature
+	replay   func([]byte) (registry.Signed, error) // parses a committed object; if set, ApplyBatch verifies the signature
 	validate func(inputs, registry.Signed) (outcome, error)
 
 	// space is the first byte of the database keys of statements of this type. A key is space ‖ ref ‖ … ‖ count
@@ -81,8 +81,8 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	before := a.counters.ClusterVersion
 	a.counters.ClusterVersion = clusterVersion
 
-	// From cluster version 2 on, the log has timelines: each restore from a backup begins a new one, at the point where the
-	// histories diverge. The first timeline has no predecessor, and simply begins here.
+	// From cluster version 2 on, the log has timelines. Each restore from a backup begins a new one, at the point where the
+	// histories diverge. The first timeline has no predecessor, so it begins with this command.
 	if before < 2 {
 		if _, err := a.beginTimeline(a.counters.NextPosition, a.w.applied.Index); err != nil {
 			return Result{}, err

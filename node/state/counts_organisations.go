@@ -25,11 +25,11 @@ type organisationCounter struct {
 	published atomic.Pointer[RecordCounts] // nil until each organisation was read once
 
 	mu      sync.Mutex
-	changed map[ref]struct{} // organisations written since queue was filled; nil before the first update
+	changed map[ref]struct{} // organisations written since the queue was last filled; nil before the first update
 
 	// Store.counting guards the rest.
 	queue   []ref                   // organisations that are still to be read
-	status  map[ref]string          // each organisation's key in totals; nil until list has run
+	status  map[ref]string          // each organisation's key in totals; nil until the list method has run
 	totals  map[string]int64        // see RecordCounts.Organisations
 	waiting map[ref]registry.Millis // when each undecided application was made
 }
@@ -61,7 +61,7 @@ func (c *organisationCounter) takeChanged() []ref {
 // update reads the next few organisations in the queue, and publishes the counts once the queue is empty.
 func (c *organisationCounter) update(db pebble.Reader) (more bool, err error) {
 	if len(c.queue) == 0 {
-		c.queue = c.takeChanged() // also before the first call of list, so that no write is missed
+		c.queue = c.takeChanged() // start tracking before the initial listing, so that no write is missed
 	}
 	if c.status == nil {
 		if err := c.list(db); err != nil {

@@ -13,13 +13,13 @@ import (
 
 // There are too many passports to count at each start. So each commit adjusts a running tally, and stores it in a node-local row.
 //
-// Earlier releases change records without updating that row. The row therefore records the content hash for which it is valid. If
-// the state has another hash, the passports are recounted, in short scans that run concurrently with ApplyBatch.
+// Earlier releases change records without updating that row. To detect this, the row includes the state's content hash. If the
+// hash does not match, the passports are recounted, in short scans that run concurrently with ApplyBatch.
 
 // recordsPerScan is how many records one scan reads.
 const recordsPerScan = 1024
 
-// passportTally counts the passports whose keys sort before the cursor next. The zero value has counted nothing.
+// passportTally counts the passports whose keys sort before a cursor (the "next" field). The zero value has counted nothing.
 type passportTally struct {
 	counts   [5]int64 // indexed like statusCodes
 	next     ref      // the first record that is not counted, unless complete is set
@@ -98,7 +98,7 @@ func loadPassportTally(r reader, applied appliedRow) (t passportTally, err error
 	return t, err
 }
 
-// passportScan collects the writes that the iterator of a running scan does not see.
+// passportScan collects the writes that are made during a scan, which the scan's iterator does not see.
 type passportScan struct{ missed []recordWrite }
 
 // tallyPassports updates the passport tally for the pending writes, and adds the tally's row to the same commit.

@@ -74,7 +74,7 @@ func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 		return bytes.Compare(first[:], second[:])
 	})
 
-	// Each scan reads four records. Meanwhile, passports change before, within and beyond its range.
+	// Each scan reads four records. While it runs, the test changes passports before, within and beyond the scanned range.
 	for scan := range 3 {
 		restart()
 		if got := fx.store.Counts().Passports; got != nil {
@@ -89,7 +89,7 @@ func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 		must(t, fx.store.finishPassportScan(it, 4))
 	}
 
-	// The three rounds have deactivated 3 passports each. That leaves 3 of the 12 active, and this one makes 4.
+	// The three rounds have deactivated 9 of the 12 passports. Creating one more makes 4 active.
 	fx.createPassport()
 	restart()
 	if got := fx.store.Counts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
@@ -169,5 +169,5 @@ func TestPendingApplicationsAreCounted(t *testing.T) {
 	for range organisationsPerStep + 1 {
 		fx.createOrganisation("Another")
 	}
-	expect(organisationsPerStep+2, oldest) // the new organisations plus first
+	expect(organisationsPerStep+2, oldest) // the new organisations, plus "First"
 }

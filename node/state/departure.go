@@ -24,8 +24,8 @@ import (
 // keptAfterArrival is how long the source keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
-// moveRow is the stored data of one move. The log leaves of its closing and its arrival contain only salted hashes, so this row
-// holds the salts and texts that a proof also needs. At the source, only MovedSalt is set.
+// moveRow is the stored data of one move. A proof of the move needs the salts and texts in this row, because the log leaves of
+// the closing and the arrival contain only salted hashes. At the source, only MovedSalt is set.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
@@ -50,7 +50,7 @@ func loadAway(r reader, of ref) (row awayRow, err error) {
 	return row, err
 }
 
-// setAway replaces the awayRow old by next, and reschedules the purge. A zero next deletes the row.
+// setAway replaces a passport's awayRow, and reschedules the purge. If the new row is zero, the row is deleted.
 func (a *applier) setAway(of ref, old, next awayRow) error {
 	if err := a.w.del(dueKey(old.Until, purgeAway, of, nil)); err != nil {
 		return err
@@ -74,8 +74,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 		return err
 	}
 
-	// The destination needs the source's proof of the closing, and limits its size. That proof contains all versions of
-	// the source's policy. They may fill half of the limit; the other half is reserved for the log's signed checkpoint.
+	// The destination needs the source's proof of the closing, and limits the size of that proof. The proof contains all versions
+	// of the source's policy, which may use up to half of the limit. The other half is reserved for the log's signed checkpoint.
 	policyBytes := 0
 	for version := uint64(1); version <= in.counters.Policy; version++ {
 		m, err := policyMessage(in, version)
@@ -183,8 +183,8 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 		return nil, nil, err
 	}
 
-	// The passport may have been registered in the destination before. It has arrived only if the destination's log has more
-	// leaves for it than those earlier periods account for.
+	// The destination's log may already have leaves for this passport from an earlier stay there. Only additional leaves show
+	// that the passport has arrived.
 	to := rec.lineage.LastMove().To
 	before := uint64(0)
 	for step := range rec.lineage.Steps() {
@@ -229,9 +229,9 @@ func (a *applier) tombstoneMoved(rec *record) error {
 	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
-// purgeAway runs a scheduled purge; due is the task's key. It removes up to budget rows of a passport that does not reside here,
-// and returns the budget used. It keeps spaceStrand, which counts each provider's statements about the passport, because the log
-// continues these counts if the passport returns.
+// purgeAway runs the scheduled purge of a passport that does not reside here. due is the task's key. It removes at most "budget"
+// rows, and returns the budget used. It keeps the spaceStrand rows, which count each provider's statements about the passport,
+// because the log continues these counts if the passport returns.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 // These tests inject write errors below Pebble.
 
-// fullDisk makes every write fail for lack of space, while full is set.
+// fullDisk makes every write fail for lack of space, while its "full" flag is set.
 type fullDisk struct{ full atomic.Bool }
 
 func (f *fullDisk) MaybeError(op errorfs.Op) error {

@@ -187,8 +187,8 @@ func TestLongHistoryIsErasedInBoundedSteps(t *testing.T) {
 	fx.checkReplay()
 }
 
-// After CompactErased, no file of the store holds an erased or dropped disclosure, salt or operation, either in its wire form or
-// in an SSTable row. That holds even if a snapshot was open during the erasure.
+// After CompactErased, no file of the store holds a disclosure, salt or operation that was erased or dropped. The test searches
+// both for wire forms and for SSTable rows. A snapshot that was open during the erasure must make no difference.
 func TestErasureScrubWipesErasedDataFromDisk(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
@@ -258,8 +258,8 @@ func TestErasureScrubWipesErasedDataFromDisk(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// The erasure scrub also wipes a disclosure that expired without the passport being erased, and the old versions of its record's
-// row.
+// The erasure scrub is not limited to erased passports. It also wipes an expired disclosure, and the old versions of the record
+// row that contained it.
 func TestErasureScrubWipesExpiredDisclosuresFromDisk(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)

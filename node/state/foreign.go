@@ -49,8 +49,8 @@ func (o *bundledStatement) Bytes() []byte { return o.raw }
 
 // bundleCommand completes the spec of a command whose statement comes with a proof bundle.
 //
-// check runs on the leader. It returns the content to propose, or the original result if the statement is a
-// duplicate. apply runs on every node and receives that content.
+// The check function runs on the leader. It returns the content to propose, or the original result if the statement is a
+// duplicate. The apply function runs on every node and receives that content.
 func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte) (T, error),
 	check func(inputs, T, *bundledStatement) (*C, *Result, error), apply func(*applier, *C) (Result, error)) commandSpec {
 	spec.parse = func(raw []byte) (registry.Signed, error) {
@@ -164,8 +164,8 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 	return checkProvedAcceptance(in, acc, provider)
 }
 
-// cachedSigner returns the cached foreign provider of a statement, if a recent bundle has proved the key that signed the
-// statement. Otherwise it returns nil. That is not an error, because the key may be newer than the bundle, and because outsiders
+// cachedSigner returns a statement's foreign provider from the cache, if a recent bundle has proved the key that signed the
+// statement. Otherwise it returns nil rather than an error, for two reasons: the key may be newer than the bundle, and outsiders
 // must not learn which providers have sent a bundle.
 func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
 	trust, err := in.zone(acc.Iss.Country())

@@ -56,7 +56,7 @@ const (
 	deletedRow = 0
 )
 
-// chained returns the hash chain extended by one write. what is wroteRow or deletedRow, and row is the rowHash.
+// chained returns the hash chain extended by one write. The "what" argument is wroteRow or deletedRow, and row is the rowHash.
 func chained(chain [32]byte, what byte, row [32]byte) [32]byte {
 	var b [65]byte
 	copy(b[:], chain[:])
@@ -84,8 +84,8 @@ type hashedEntry struct {
 	content contentHash
 }
 
-// hashRing is a ring buffer of the newest entries, each at its index modulo the size. Raft's internal entries never
-// reach the state machine, so their slots keep older entries, and a lookup must compare the index.
+// hashRing is a ring buffer of the newest entries. An entry's slot is its Raft index modulo the ring's size. Raft's internal
+// entries never reach the state machine, so their slots keep older entries. A lookup must therefore compare the index.
 type hashRing struct {
 	mu      sync.Mutex
 	entries [hashedEntries]hashedEntry

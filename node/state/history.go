@@ -30,9 +30,9 @@ type HistoryEntry struct {
 	Arrival string // the signed arrival statement
 }
 
-// History returns up to limit operations of a record, in order. It begins after the operation number *after,
-// or with the first operation if after is nil. more reports whether others follow. The error's kind is
-// Misdirected, NotFound, or Gone for an erased record.
+// History returns up to limit operations of a record, in order. If the "after" argument is not nil, it skips the operations up to
+// and including that number. The "more" result reports whether further operations follow. The error's kind is Misdirected,
+// NotFound, or Gone for an erased record.
 func (s *Store) History(id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool, err error) {
 	snap := s.snapshot()
 	defer snap.close()
@@ -80,8 +80,8 @@ func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit in
 // publicStrands returns all public strands of rec whose disclosures are stored, including those of earlier versions that a
 // recovery could restore.
 //
-// It reads all disclosures in one scan. Looking up each digest would take longer for a record with private strands, and the
-// timing would reveal them.
+// It reads all disclosures in one scan. With a separate lookup for each digest, private strands would make the call slower, and
+// so reveal their existence.
 func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, error) {
 	strands := make(map[registry.Digest]*strandRow)
 	for i := range rec.Strands {
@@ -119,7 +119,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	return kept, nil
 }
 
-// historyEntry reads operation seq of rec, and attaches its disclosures from strands.
+// historyEntry reads operation seq of rec, and attaches its disclosures, which it takes from the given map.
 func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest]*strandRow) (HistoryEntry, error) {
 	row, err := operationAt(r, rec, seq)
 	if err != nil {

@@ -19,9 +19,9 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil avoids most signature checks. It is 0 if the provider never had a key stolen or an operation undone. Otherwise
-	// it is the time of the provider's newest operation. A statement stored after that time was already checked against the
-	// current keys, so only older statements need another check against ring.
+	// recheckUntil lets most signature checks be skipped. It is 0 if the provider never had a key stolen or an operation undone.
+	// Otherwise it is the time of the provider's newest operation. A statement stored after that time was already checked against
+	// the current keys, so only older statements must be rechecked against the keyring.
 	recheckUntil registry.Millis
 }
 
@@ -120,9 +120,9 @@ func lastStatementIsValid(r reader, here registry.Country, passport *record, str
 	return ring.Counts(a, passport.lineage.Logged(a, here, last.Time)), nil
 }
 
-// validAfterImport reports whether a local provider's statement may be imported with a passport that moves here. logged says when
-// the old registry stored the statement. The signing key must have been valid at that time, and must also be valid for the entry
-// that this registry will write now.
+// validAfterImport reports whether a local provider's statement may be imported with a passport that moves here. The signing key
+// must be valid at two times: when the old registry stored the statement (the "logged" argument), and now, when this registry
+// writes its own entry.
 func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged) (bool, error) {
 	rec, err := loadRecord(in, a.Iss)
 	if err != nil {

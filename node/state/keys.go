@@ -19,14 +19,14 @@ const (
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
 	spaceLog        = 'j' // position 8: an entry of the registry's log
-	spaceStatement  = 'k' // hash 32: the result of an accepted statement (see 'a' and 's'), to detect duplicates
+	spaceStatement  = 'k' // hash 32: the result of a stored acceptance or status statement, to detect duplicates
 	spaceLocal      = 'l' // local to this node, and left out when nodes compare their states; also used by package trees
 	spaceMeta       = 'm' // a name: counters, policies, checkpoints and other registry-wide rows
 	spaceOperation  = 'o' // ref ‖ seq 8: an operation (signed change), except the one that holds the current record
 	spaceRecord     = 'r' // ref: a record
 	spaceStatus     = 's' // ref ‖ count 8: a statement about the status of an organisation
 	spaceDue        = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this time
-	spaceVersion    = 'v' // ref ‖ hash 32: seq of the operation in 'o' that has this hash
+	spaceVersion    = 'v' // ref ‖ hash 32: seq of the spaceOperation row whose operation has this hash
 	spaceAway       = 'w' // ref: the purge time of a passport that resides in another registry
 	spaceIndex      = 'x' // indexes of organisations: see organisation_index.go
 	spaceScrub      = 'y' // index 8 ‖ key: a key whose old values await the erasure scrub; local to this node
@@ -104,12 +104,13 @@ func statementKey(name registry.OpID) []byte {
 const (
 	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
 	purgeErased    = 2 // remove the rows of an erased record; at time 0, so due at once
-	refoldNames    = 3 // rewrite the index of organisation names from ref on; at time 0, so due at once
+	refoldNames    = 3 // rewrite the index of organisation names, starting at ref; at time 0, so due at once
 	closeMoved     = 4 // freeze a passport whose transfer to another country can no longer be undone
 	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )
 
-// dueKey returns the key of a task that is due at t. what is the kind of task. strand is set only for dropDisclosure.
+// dueKey returns the key of a task that is due at t. The "what" argument is the kind of task. strand is set only for
+// dropDisclosure.
 func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
 	k := binary.BigEndian.AppendUint64([]byte{spaceDue}, uint64(t))
 	k = append(append(k, what), r[:]...)

@@ -16,7 +16,7 @@ import (
 )
 
 // This file maintains two Merkle trees over the registry's log. The log's tree has one leaf for each entry. The map has one value
-// for each subject, such as a record, that summarises its entries.
+// for each subject, such as a record. That value summarises the subject's entries.
 //
 // Both trees are updated only when the leader proposes a seal. A seal is a log entry that records the root of the map. Entries
 // after the newest seal are called unsealed.
@@ -34,9 +34,9 @@ const (
 // logChunk is the number of log entries per Pebble batch while the Merkle trees catch up with the log.
 const logChunk = 4096
 
-// NextSealTime returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
-// sealEntries entries are unsealed, or there has been no seal since the cluster was bootstrapped or last restored. ok is false if
-// no seal is possible, because the log is empty or the cluster version is too low.
+// NextSealTime returns the time, by the leader's clock, at which the next seal is due. The zero time means that a seal is due
+// immediately. That is the case if at least sealEntries entries are unsealed, or if there has been no seal since the last
+// bootstrap or restore. ok is false if no seal is possible, because the log is empty or the cluster version is too low.
 func (s *Store) NextSealTime() (due time.Time, ok bool) {
 	cur := s.visible.Load()
 	sealed := uint64(cur.trees.Log.Size())
@@ -117,8 +117,8 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	return leaves, err
 }
 
-// BackfillTrees adds the next chunk of log entries to the Merkle trees. It does nothing once the cluster version supports seals.
-// Call it again as long as more is true. A million entries take half a minute.
+// BackfillTrees adds the next chunk of log entries to the Merkle trees, and reports whether it must be called again. It does
+// nothing once the cluster version supports seals. A million entries take half a minute.
 func (s *Store) BackfillTrees() (more bool, err error) {
 	return s.backfillFrom(s.visible.Load())
 }
@@ -167,7 +167,8 @@ func (s *Store) treesChanged(cur *visibleState) bool {
 	return s.visible.Load().trees != cur.trees
 }
 
-// extendTrees returns t extended by up to s.chunk log entries before position end. It adds the changed rows to batch.
+// extendTrees returns t extended by up to s.chunk log entries, stopping before the end position. It adds the changed rows to
+// batch.
 func (s *Store) extendTrees(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.Trees, error) {
 	from := uint64(t.Log.Size())
 	leaves, err := readLeaves(s.db, from, min(end, from+s.chunk))

@@ -56,9 +56,8 @@ func (e *LogEntry) Leaf() (merkle.Leaf, error) {
 	return merkle.NewLeaf(merkle.Type(e.Type), merkle.Key(e.Subject), e.Seq, int64(e.Time), e.Commitment)
 }
 
-// objectRef says where the signed object of a public entry is stored. For an organisation, it is either operation
-// number seq or, if statement is set, status statement number seq. For a policy, ref has only the country, and seq is
-// the version.
+// objectRef says where the signed object of a public entry is stored. For an organisation, seq is the number of an operation, or
+// of a status statement if the "statement" field is set. For a policy, ref has only the country, and seq is the version.
 type objectRef struct {
 	ref       ref
 	statement bool
@@ -78,7 +77,7 @@ type objectRef struct {
 //	32     subject, or a seal's map root; only without flagOrganisation
 //	34+8   ref and seq of the signed object; only with flagOrganisation
 type logEntryRow struct {
-	entry  LogEntry   // without ID and Object, and without Subject if object is set
+	entry  LogEntry   // ID and Object are empty; so is Subject if the object field is set
 	object *objectRef // set for an organisation or a policy
 }
 

@@ -19,14 +19,14 @@ import (
 // the policy and the root zone (the list of all registries) are public ones. The log also has seals: periodic entries with the
 // root of the Merkle map, which change no record.
 
-// LogEntries returns up to limit entries of the registry's log, beginning at position from. It returns fewer only at the end of
-// the log.
+// LogEntries returns up to limit entries of the registry's log, beginning at the given position. It returns fewer only at the end
+// of the log.
 //
 // Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies contain the
 // signed object, which costs one or two more reads each.
 //
-// The entries and their TimelineNumber come from the same commit. Otherwise an entry could be labelled with a timeline that has a
-// different entry at that position.
+// The entries and their TimelineNumber are read from the same commit. Otherwise an entry could get the number of another
+// timeline, in which that position holds a different entry.
 func (s *Store) LogEntries(from uint64, limit int) ([]LogEntry, error) {
 	cur := s.visible.Load() // loaded before the snapshot, so that the snapshot is at least as new
 	if from >= cur.counters.NextPosition {
@@ -63,7 +63,7 @@ func (s *Store) LogEntries(from uint64, limit int) ([]LogEntry, error) {
 	return entries, nil
 }
 
-// checkLogEnd checks that next is the position after the last log entry, so that appending overwrites nothing.
+// checkLogEnd checks that the given position directly follows the last log entry, so that appending overwrites nothing.
 func checkLogEnd(r pebble.Reader, next uint64) error {
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: []byte{spaceLog}, UpperBound: prefixEnd([]byte{spaceLog})})
 	if err != nil {
@@ -179,8 +179,8 @@ func renew(c *chan struct{}) {
 	*c = make(chan struct{})
 }
 
-// NextAppendSignal returns a channel that is closed when an entry is appended to the log. A new seal closes it only if seals is true,
-// because most readers need not wake up for seals. To miss no entry, get the channel first, then read the log, then wait.
+// NextAppendSignal returns a channel that is closed when an entry is appended to the log. Seals are ignored unless the argument
+// is true, because most readers need not wake up for them. To miss no entry, get the channel first, then read the log, then wait.
 func (s *Store) NextAppendSignal(seals bool) <-chan struct{} {
 	s.notifier.mu.Lock()
 	defer s.notifier.mu.Unlock()

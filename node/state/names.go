@@ -75,12 +75,12 @@ func indexForms(clusterVersion uint32, name string) []string {
 	if clusterVersion < versionWithNames {
 		return []string{foldName(name)}
 	}
-	return slices.Compact([]string{names.Fold(name), foldName(name)}) // the old form remains until refold reaches it
+	return slices.Compact([]string{names.Fold(name), foldName(name)}) // a name keeps its old form until the refold task migrates it
 }
 
-// refold is the scheduled task that migrates the name index to names.Fold; due is the task's key. One Raft entry may do only
-// limited work, so refold rewrites up to budget names, beginning with organisation r, and schedules itself again if more remain.
-// It returns how much of the budget it used.
+// refold is the scheduled task that migrates the name index to names.Fold. due is the task's key. One Raft entry may do only
+// limited work, so refold rewrites at most "budget" names, beginning with organisation r. It schedules itself again if more
+// remain, and returns how much of the budget it used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
 	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)
@@ -136,8 +136,8 @@ func foldRune(c rune) rune {
 		return c + 0x50
 	case c == 0x178: // Ÿ
 		return 0xff
-		// In Latin Extended-A, each lower-case letter directly follows its upper-case letter. Upper-case code points are even in
-		// the ranges on this line, and odd in those of the next case.
+		// In Latin Extended-A, each lower-case letter directly follows its upper-case letter. The upper-case code points are even
+		// in the three ranges below, and odd in the ranges after those.
 	case c >= 0x100 && c <= 0x12f, c >= 0x132 && c <= 0x137, c >= 0x14a && c <= 0x177:
 		return c | 1
 	case c >= 0x139 && c <= 0x148, c >= 0x179 && c <= 0x17e:

@@ -8,10 +8,9 @@ import (
 
 // This file applies operations, the signed changes of a record, after validate.go has validated them.
 //
-// A passport's record lists its strands (the parts of the holder's data) as digests. A disclosure is the clear text
-// behind a digest, and is stored with the strand's acceptance: the provider's statement that it stores the strand.
-// A disclosure that leaves the record is "kept" in a row of its own for as long as a recovery, which undoes recent
-// operations, could bring it back. After that it is dropped.
+// A passport's record lists its strands only as digests. A disclosure is the clear text behind a digest. It is stored with the
+// strand's acceptance, the provider's statement that it stores the strand. When a strand is removed from the record, a recovery
+// could still undo the removal. While that is possible, the disclosure is "kept" in a row of its own. After that it is dropped.
 
 // applyOperation appends the operation's log entry and writes the new version of the record.
 func (a *applier) applyOperation(valid validatedOp) (Result, error) {
@@ -102,7 +101,7 @@ func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) err
 		return err
 	}
 	if seq == 0 {
-		return nil // a create needs no index: the record's identifier contains its name
+		return nil // a create operation needs no index row: its name is part of the record's identifier
 	}
 	name := registry.OpID(row.Message.message().Name())
 	return a.w.addRow(rec.ref.version(name), &seq)
@@ -165,7 +164,7 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 			return nil, err
 		}
 
-		// An expired disclosure is treated as deleted, unless the operation has sent it again. Reusing its row then preserves the
+		// An expired disclosure is treated as deleted. But if the operation has sent it again, reuse its row, which preserves the
 		// strand's acceptance.
 		resent := i >= 0 && a.preservesAcceptances()
 		if kept != nil && (kept.Until >= a.now || resent) {
@@ -180,8 +179,8 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 	return a.newDisclosure(before, sent[i])
 }
 
-// newDisclosure returns the row for a disclosure that is not stored. If the disclosure was stored and dropped earlier,
-// the row gets the acceptance state from that time. rec is nil for a new record.
+// newDisclosure returns the row for a disclosure that is not stored. If the same disclosure was dropped earlier, the row inherits
+// the acceptance state that it had then. rec is nil for a new record.
 func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow, error) {
 	s, err := newStrandRow(d)
 	if err != nil || rec == nil {

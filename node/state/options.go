@@ -33,8 +33,8 @@ type Options struct {
 	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.
 	CacheBytes int64
 
-	// MemTableBytes is the size of a memtable. Usually there are two, and up to memTables while a flush is
-	// slow. 0 means DefaultMemTableBytes.
+	// MemTableBytes is the size of a memtable. 0 means DefaultMemTableBytes. There are usually two memtables. While a flush is
+	// slow, their number can rise to the memTables limit.
 	MemTableBytes uint64
 
 	// OpenFiles is how many files of the state are kept open. 0 means DefaultOpenFiles.
@@ -43,8 +43,8 @@ type Options struct {
 	// ReadOnly opens the state only for reading, for example to inspect a snapshot. ApplyBatch then fails.
 	ReadOnly bool
 
-	// OnBackgroundError is called when disk writes begin to fail. It may be nil; DiskError returns the error in any case. It is
-	// called from any goroutine, and must neither block nor call the Store.
+	// OnBackgroundError is called when disk writes begin to fail. It may run on any goroutine, and must neither block nor call
+	// the Store. It may be nil: the error is also available from DiskError.
 	OnBackgroundError func(error)
 
 	// OnBadSignature is called by ApplyBatch for each command whose signature does not verify. It may be nil, and must neither

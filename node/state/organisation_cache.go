@@ -14,18 +14,16 @@ const (
 	organisationWays = 8
 )
 
-// organisationCache is a lock-free, set-associative cache of organisations. It serves lookups of passports, which need
-// the organisations that store the holder's data (providers), and searches by role or status, which examine thousands
-// of organisations.
+// organisationCache is a lock-free, set-associative cache of organisations. It has two uses: a passport lookup needs the
+// passport's providers, and a search by role or status examines thousands of organisations.
 //
-// Each record has a version counter in Store.versions, which every change of the record increments. A cache entry is
-// valid while that counter is unchanged, so writes need not touch the cache. When a set is full, a random entry is
-// evicted.
+// Each record has a version counter in Store.versions, which every change of the record increments. A cache entry is valid while
+// that counter is unchanged, so writes need not touch the cache. When a set is full, a random entry is evicted.
 type organisationCache [organisationSets][organisationWays]atomic.Pointer[organisation]
 
 func newOrganisationCache() *organisationCache { return new(organisationCache) }
 
-// organisation is an entry of the cache. Goroutines share it, so it is immutable, except that the field keys is
+// organisation is an entry of the cache. Goroutines share it, so it is immutable. The exception is the "keys" field, which is
 // loaded lazily under its own lock.
 type organisation struct {
 	registry.ProviderView

@@ -7,8 +7,8 @@ import "github.com/dcann/dcann/registry"
 //
 // For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new version.
 
-// organisationChanged carries the accreditation over to next, the organisation's new record, and updates the indexes. If the
-// operation changes the status, it appends a second log entry.
+// organisationChanged carries the accreditation over to the organisation's new record, and updates the indexes. If the operation
+// changes the status, organisationChanged appends a second log entry.
 func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	status := orgStatusRow{}
@@ -68,8 +68,7 @@ func indexPrefix(by byte, value string) []byte {
 
 func indexKey(by byte, value string, r ref) []byte { return append(indexPrefix(by, value), r[:]...) }
 
-// index updates the indexes for an organisation whose record changes from old to updated. old is nil for a new
-// organisation.
+// index updates the indexes after an organisation's record has changed. The old record is nil for a new organisation.
 func (a *applier) index(r ref, old, updated *registry.Record) error {
 	if old == nil {
 		old = new(registry.Record)

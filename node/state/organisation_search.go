@@ -44,11 +44,12 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.ClusterVersion, name)[0] }, nil
 }
 
-// Organisations returns one page of the organisations that match q. They are sorted by name if q sets Name or ByName, and neither
-// LEI nor Domain. Otherwise they are sorted by the digests in their identifiers.
+// Organisations returns one page of the organisations that match q. They are normally sorted by the digests in their identifiers.
+// They are sorted by name if q sets Name or ByName, unless it also sets LEI or Domain.
 //
-// next is the cursor for q.After of the next call; it is empty at the end. A page may be shorter than q.Limit although next is
-// set, because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a bad q.After.
+// The "next" result is the cursor to pass as q.After in the following call. It is empty on the last page. Other pages may be
+// shorter than q.Limit too, because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a
+// bad q.After.
 func (s *Store) Organisations(q OrganisationQuery) (views []*view.Record, next string, err error) {
 	if q.Limit <= 0 {
 		q.Limit = DefaultOrganisationPageSize

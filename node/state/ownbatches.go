@@ -42,7 +42,7 @@ func (s *Store) EncodeAndCache(b *Batch) ([]byte, error) {
 }
 
 // take removes and returns the cached batch for data, or returns nil. intact is false if the bytes have changed since they were
-// encoded, for example in faulty memory. The other nodes then apply different content from the cached batch.
+// encoded, for example in faulty memory. The cached batch then differs from what the other nodes apply.
 func (o *ownBatches) take(data []byte) (b *Batch, intact bool) {
 	own := o.remove(data)
 	return own.batch, own.batch != nil && own.sum == crc32.ChecksumIEEE(data)

@@ -72,7 +72,7 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 // appendPolicyEntry appends an accepted policy to the registry's log.
 //
 // Policies have entries only once the cluster version has reached VersionWithLog, and the entries are numbered (seq) from 0. For
-// example, if version 3 was in force at that time, it has seq 0, and version 4 has seq 1.
+// example, if policy version 3 was in force at that time, it has seq 0, and policy version 4 has seq 1.
 func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	first := version
 	found, err := a.w.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })

@@ -13,11 +13,11 @@ import (
 // maxEarlier limits the length of view.Record.Earlier. It is eight times the maximum number of strands in a passport.
 const maxEarlier = 512
 
-// PrivateView returns the holder's own view of their record. ask is the holder's signed request, which PrivateView verifies. now
-// is the node's clock.
+// PrivateView verifies a holder's signed request, and returns the holder's own view of their record. The "now" argument is the
+// node's clock.
 //
-// Unlike Record, it includes the private strands. It also works for a passport that has moved and is not purged yet, and for a
-// deactivated one. The view must not be cached or shown to anyone else.
+// Unlike Record, PrivateView includes the private strands. It also works for a deactivated passport, and for one that has moved
+// and is not purged yet. The view must not be cached or shown to anyone else.
 //
 // The error's kind is NotFound, Misdirected, Gone, or a kind that Ask.Check lists.
 func (s *Store) PrivateView(ask *registry.Ask, now registry.Millis) (*view.Record, error) {
@@ -48,7 +48,7 @@ func (s *Store) PrivateView(ask *registry.Ask, now registry.Millis) (*view.Recor
 		}
 	}
 
-	// Add the disclosures of recently removed strands, which undoing the removal would restore.
+	// Add the disclosures of recently removed strands, since their removal can still be undone.
 	kept, err := keptStrands(committed{s.db}, rec)
 	if err != nil {
 		return nil, err

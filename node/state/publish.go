@@ -29,11 +29,11 @@ type Publication struct {
 	// The parts that all proof bundles for this checkpoint share.
 	seal      proof.Seal
 	sealProof string
-	subjects  *merkle.Map // the map as of the seal; nil if the seal was more than maxRewind entries old at startup
+	subjects  *merkle.Map // the map as of the seal; nil if, at startup, more than maxRewind entries followed the seal
 }
 
 // maxRewind limits how many log entries a node reads at startup to roll the newest map back to the published one. The published
-// seal lags by more than that only if the registry has stopped publishing.
+// seal is further behind only if the registry has stopped publishing.
 const maxRewind = 1 << 16
 
 // checkpointRow holds the bytes of the last CheckpointCommand of a timeline.
@@ -100,7 +100,7 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	if err := a.addSealProof(p); err != nil {
 		return Result{}, err
 	}
-	t.PublishedSize = p.Size // later seals must preserve the map of this size, because proofs are built against it
+	t.PublishedSize = p.Size // proofs use the map as of this log size, so later seals must preserve that map
 	p.subjects = &t.Map
 	a.pending.trees = &t
 	a.pending.publication = p
@@ -170,8 +170,8 @@ func (s *Store) loadPublications(into *visibleState) error {
 	return nil
 }
 
-// endPublication retires the published checkpoint when its timeline ends. The checkpoint is then not used for proofs, because
-// readers may have seen later checkpoints that the registry has lost.
+// endPublication retires the published checkpoint when its timeline ends. A retired checkpoint is not used for proofs, because
+// clients may have seen later checkpoints that the registry has lost.
 func (cur *visibleState) endPublication() {
 	if cur.publication != nil {
 		cur.former = append(slices.Clip(cur.former), cur.publication.Note)
@@ -247,8 +247,8 @@ func (l Log) UnpublishedCheckpoint(host string) (c proof.Checkpoint, ok bool) {
 		return c, false
 	}
 
-	// The origin ends in the timeline number, unless the registry was certainly never restored. That is certain only if the first
-	// timeline began with an empty log, because cluster version 1 did not record restores.
+	// The origin ends in the timeline number, unless the registry is known never to have been restored. Cluster version 1 did not
+	// record restores, so this is known only if the first timeline began with an empty log.
 	suffix := present.Number
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0
@@ -259,9 +259,9 @@ func (l Log) UnpublishedCheckpoint(host string) (c proof.Checkpoint, ok bool) {
 	}, true
 }
 
-// CheckRoot checks that the stored log has this root at this size, and that its last leaf at that size is a seal.
+// CheckRoot checks that the stored log had this root at this size, and that it then ended in a seal.
 //
-// The error wraps proof.ErrOtherRoot only if the head of the log proves a different root. A failed read or a damaged tile never
+// The error wraps proof.ErrOtherRoot only if the stored log provably had a different root. A failed read or a damaged tile never
 // causes that error.
 func (l Log) CheckRoot(size int64, root merkle.Hash) error {
 	_, _, err := l.proveSeal(size, root)

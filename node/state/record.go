@@ -13,8 +13,8 @@ import (
 
 // This file converts between the stored rows of a record (rows.go) and the types of package registry.
 
-// The numeric codes that rows use for a record's kind and status, and for the type ("act") of an operation, which is a signed
-// change of a record. The meaning of a code must never change.
+// The numeric codes that rows use for a record's kind and status, and for an operation's type (its "act"). The meaning of a code
+// must never change.
 var (
 	kindCodes   = []registry.RecordKind{1: registry.Passport, 2: registry.Organisation}
 	statusCodes = []registry.Status{1: registry.Active, 2: registry.Deactivated, 3: registry.Erased, 4: registry.Moved}
@@ -47,8 +47,8 @@ func opIDOf(b []byte) (registry.OpID, error) {
 	return registry.OpIDOf([32]byte(b)), nil
 }
 
-// lineageToRow converts a lineage to its stored form. A lineage summarises a record's operations, with what the rules need to
-// check the next one. Its Head is the newest operation.
+// lineageToRow converts a lineage to its stored form. A lineage is a summary of a record's operations, and holds the data needed
+// to validate the next operation. Its Head is the newest operation.
 func lineageToRow(l registry.Lineage) lineageRow {
 	row := lineageRow{
 		Kind: codeOf(kindCodes, l.Kind), Status: codeOf(statusCodes, l.Status), Head: []byte{},
@@ -228,8 +228,8 @@ func (o *operationRow) operation() (*registry.Operation, error) {
 	return op, nil
 }
 
-// opName returns the name of the operation that holds the current record. The name is a hash, and is computed only if the
-// operation is neither the create nor the head.
+// opName returns the name (hash) of the operation that holds the current record. The names of the first and the newest operation
+// are already known, so only other operations are hashed.
 func (rec *record) opName() registry.OpID {
 	switch rec.lineage.RecordSeq {
 	case 0:
@@ -325,7 +325,7 @@ func (s *orgStatusRow) accreditation() registry.Accreditation {
 	return registry.Accreditation{Status: s.Status, Epoch: s.Epoch, Iat: s.Iat, Reason: s.Reason, Seq: s.Seq}
 }
 
-// accredit stores a in the row. It is the inverse of accreditation.
+// accredit stores an accreditation in the row. It is the inverse of the accreditation method.
 func (s *orgStatusRow) accredit(a registry.Accreditation) {
 	s.Status = a.Status
 	s.Epoch = a.Epoch

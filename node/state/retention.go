@@ -6,18 +6,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file decides how long disclosures are kept. A disclosure is the clear text of a strand, a part of a passport's data; the
-// signed record has only its digest.
+// This file decides how long disclosures are kept. A disclosure is the clear text of a strand; the signed record has only its
+// digest.
 //
-// For some time after an operation (the recovery window), the holder can undo it with a stronger key. This is called a recovery.
-// It restores the version before the operation, called the operation's base. So a disclosure must be kept while the current
-// record refers to it, or the base of an undoable operation does.
+// During the recovery window, the holder can undo an operation with a stronger key. This is called a recovery. It restores the
+// version before the operation, called the operation's base. So a disclosure must be kept while either the current record or the
+// base of an undoable operation refers to it.
 //
 // For example, with a window of three days, an update on Monday removes a strand. Its disclosure is kept until Thursday. If the
 // bases of several undoable operations refer to a disclosure, the newest operation sets the expiry.
 //
-// Such disclosures are stored in spaceDisclosure, and each has a task in spaceDue that drops it when it expires. A later policy
-// with a longer window does not by itself change these times.
+// Disclosures that only a base needs are stored in spaceDisclosure. Each has a task in spaceDue that drops it when it expires. A
+// later policy with a longer window does not by itself change these times.
 
 // retention computes when disclosures expire, as of one operation that is being applied.
 type retention struct {
@@ -49,9 +49,9 @@ func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 	return 0, nil
 }
 
-// noLongerUndoable returns the operations that were undoable before the current one and are not afterwards. There are
-// three causes: a recovery undid them, their window has ended, or the holder's strongest key has since signed an
-// operation, which no key can overrule.
+// noLongerUndoable returns the operations that stop being undoable with the current operation. There are three causes: a recovery
+// undid them, their window has ended, or the holder has since signed an operation with the strongest key, which cannot be
+// overruled.
 func (ret *retention) noLongerUndoable() (ended []registry.EffectiveOperation) {
 	before := ret.before.lineage
 	for _, s := range before.Undoable(before.Updated, ret.a.pending.policy.Window()) {
@@ -111,8 +111,8 @@ func (a *applier) keepStrands(valid validatedOp, next *record) error {
 
 // reviseKept recomputes the expiry of the disclosures that were kept for operations that are no longer undoable.
 //
-// An expiry can also become later. If recovery R undoes update U, then R can itself be undone, and takes over the base
-// of U. The disclosures of that base are then kept until the window of R ends.
+// This can also extend an expiry. If recovery R undoes update U, then R can itself be undone, and takes over the base of U. The
+// disclosures of that base are then kept until the window of R ends.
 func (a *applier) reviseKept(ret *retention, next *record) error {
 	var affected []registry.Digest
 	for _, s := range ret.noLongerUndoable() {
@@ -170,8 +170,8 @@ func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 
 // drop finishes the removal of a disclosure whose row is gone: it queues the old bytes to be wiped from the files.
 //
-// It preserves the state of the provider's statements about the strand (Accepted). These statements are numbered in the
-// public log, and the numbers must continue if the disclosure is sent again.
+// It preserves the strand's acceptance state (Accepted). The provider's statements about a strand are numbered in the public log,
+// and the numbers must continue if the disclosure is sent again.
 func (a *applier) drop(r ref, digest registry.Digest, s *strandRow) error {
 	d := digest.Bytes()
 	a.queueScrub(r.disclosure(d))

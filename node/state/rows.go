@@ -18,8 +18,8 @@ import (
 
 const rowVersion = 1
 
-// maxRow limits the size of a row to decode. It is far above the largest legal row, a passport with 64 strands and one day of
-// quota counts.
+// maxRow limits the size of a row to decode. It is far above the largest legal row, which is a passport that has 64 strands and a
+// full day of operations recorded for the quotas.
 const maxRow = 4 << 20
 
 // recordRow is a row of spaceRecord. A lookup needs only this row and the rows of the organisations that it names. The
@@ -42,7 +42,7 @@ type lineageRow struct {
 	_         struct{} `cbor:",toarray"`
 	Kind      uint8
 	Status    uint8
-	Head      []byte // hash of the newest operation; empty if that is the one that created the record
+	Head      []byte // hash of the newest operation; empty while the create operation is the newest
 	Seq       uint64
 	Created   registry.Millis
 	Updated   registry.Millis
@@ -139,8 +139,8 @@ type strandValue struct {
 	Tags       []string
 }
 
-// acceptedRow is a stored registry.AcceptanceState: whether a strand's provider has accepted it, by a signed statement that it
-// stores the strand. If the last statement was made before the passport moved abroad and returned, only Count is set.
+// acceptedRow is a stored registry.AcceptanceState, which records whether a strand's provider has accepted the strand. If the
+// provider's last statement dates from before the passport moved abroad and came back, only Count is set.
 type acceptedRow struct {
 	_        struct{} `cbor:",toarray"`
 	Accepted bool

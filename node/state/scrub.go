@@ -25,7 +25,7 @@ import (
 type scrubRow struct {
 	_         struct{}        `cbor:",toarray"`
 	Clean     uint64          // data erased up to this Raft index is gone from all tables
-	Through   uint64          // the value of Clean once the pass completes
+	Through   uint64          // the value that Clean will have once the pass completes
 	Began     registry.Millis // start time of the pass, by the caller's clock
 	Rewritten uint64          // the keys queued up to this Raft index have been rewritten
 	Fence     uint64          // Pebble's sequence number after the last rewrite; 0 during the first phase
@@ -54,7 +54,7 @@ type ScrubStatus struct {
 	Began         registry.Millis // when the latest pass began; 0 if there was none
 	Progress      float64         // approximate completed fraction of the running pass; 1 if none is running
 
-	// These fields cover the compactions that ended during a scrub step, since the store was opened.
+	// These fields cover the period since the store was opened, and count only compactions that ended during a scrub step.
 	CompactedBytes    uint64 // total bytes written
 	LargestCompaction uint64 // bytes read by the largest compaction
 }
@@ -100,8 +100,8 @@ func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
 	return s.savePass(scrubPass{scrubRow: row})
 }
 
-// ScrubStep does the next step of the running pass, if there is one. The work of a step does not grow with the state. Reads and
-// ApplyBatch continue meanwhile. After an error, the next call repeats the step.
+// ScrubStep does the next step of the running pass, if there is one. The cost of a step is independent of the state's size. Reads
+// and ApplyBatch continue meanwhile. After an error, the next call repeats the step.
 func (s *Store) ScrubStep(ctx context.Context) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err
@@ -207,7 +207,8 @@ func (s *Store) loadPass() error {
 		return fmt.Errorf("row %s: %w", keyScrub, err)
 	}
 
-	// Earlier releases store no pass, but dequeue the erasures that they have wiped. So an empty queue means that all are wiped.
+	// Earlier releases store no pass, but they dequeue each erasure once its data is wiped. So an empty queue means that all
+	// erased data is wiped.
 	if oldest, _, err := s.OldestErasure(); err == nil && oldest == 0 {
 		erasure := s.ErasureIndex()
 		pass.scrubRow = scrubRow{Clean: erasure, Through: erasure, Rewritten: erasure, Began: pass.Began}

@@ -22,8 +22,8 @@ func (a *applier) queueScrub(key []byte) {
 	a.w.applied.Erasure = a.w.applied.Index
 }
 
-// OldestErasure returns the Raft index of the first erasure that is still queued, or 0 if there is none. at is its time by the
-// leader's clock, or 0 if an earlier release has queued it.
+// OldestErasure returns the Raft index of the first erasure that is still queued, or 0 if there is none. It also returns the
+// erasure's time by the leader's clock. That time is 0 if an earlier release queued the erasure.
 func (s *Store) OldestErasure() (index uint64, at registry.Millis, err error) {
 	it, err := s.queueBetween(0, s.ErasureIndex())
 	if err != nil {
@@ -40,8 +40,8 @@ func (s *Store) OldestErasure() (index uint64, at registry.Millis, err error) {
 	return scrubIndex(it.Key()), at, nil
 }
 
-// DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. The queue's
-// rows contain the erased keys, so it also wipes those rows from the files.
+// DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. It then
+// wipes the removed queue rows from the files, because they contain the erased keys.
 func (s *Store) DequeueErasures(ctx context.Context, through uint64) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err
@@ -84,8 +84,8 @@ func (s *Store) queueBetween(after, through uint64) (*pebble.Iterator, error) {
 	return it, nil
 }
 
-// queuedKeys returns the distinct keys queued by the Raft entries in (after, through], sorted. Once it has read limit rows, it
-// stops at the end of the current entry. reached is the Raft index up to which it has read all rows.
+// queuedKeys returns the distinct keys queued by the Raft entries in (after, through], sorted. Once it has read "limit" rows, it
+// stops at the end of the current entry. It also returns the Raft index up to which it has read all rows.
 func (s *Store) queuedKeys(after, through uint64, limit int) (keys [][]byte, reached uint64, err error) {
 	it, err := s.queueBetween(after, through)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 
 // This file selects, compacts and deletes the SSTables in a pass of the erasure scrub.
 
-// maxSelectiveRows is the longest queue for which a pass compacts only the tables that cover queued keys. Keys are random, so a
+// maxSelectiveRows is the queue length up to which a pass compacts only the tables that cover queued keys. Keys are random, so a
 // longer queue touches most tables anyway.
 const maxSelectiveRows = 4096
 

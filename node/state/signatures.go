@@ -15,8 +15,9 @@ import (
 
 // This file verifies the signatures in the Raft entries that this node did not propose.
 //
-// From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same result. It depends
-// only on the command's bytes and on the record that the command pins. testdata/signatures.json has the edge cases.
+// From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same result. The
+// verification therefore depends only on the command's bytes and on the record that the command pins. testdata/signatures.json
+// has the edge cases.
 
 // receivedObject is the signed object of a command that this node has decoded.
 type receivedObject struct {
@@ -63,8 +64,8 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	}
 	s.receiveAll(unchecked)
 
-	// If an entry was damaged after this node encoded it, it can stop all other nodes. This node then applies the batch that it
-	// proposed, so that one node survives for a recovery.
+	// An entry that was damaged after this node encoded it can stop all other nodes. In that case this node applies its cached,
+	// undamaged batch, so that one node survives for a recovery.
 	for i, own := range changed {
 		if own != nil && s.isFatalToApply(batches[i]) {
 			batches[i] = own
@@ -101,8 +102,8 @@ func (s *Store) receiveAll(commands []*Command) {
 	workers.Wait()
 }
 
-// receive parses a command's object, and verifies its signature with the key currently stored in r. Commands that are applied
-// earlier may still change that key, so checkSignature looks it up again.
+// receive parses a command's object, and verifies its signature with the key currently stored in r. An earlier command may still
+// change that key before this one is applied, so checkSignature looks the key up again.
 func receive(r reader, c *Command) *receivedObject {
 	o := new(receivedObject)
 	o.object, o.parseErr = specOf(c.Type).replay(c.Bytes)

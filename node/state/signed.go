@@ -12,8 +12,8 @@ import (
 
 // signedCommand completes the spec of a command that carries a signed object.
 //
-// parse parses an object from a client. replay parses a committed object, and may skip the checks that do not depend
-// on the state. validate runs all other checks.
+// The parse function is for an object from a client. The replay function parses a committed object, and may skip the checks that
+// do not depend on the state. The validate function runs all other checks.
 func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byte) (T, error),
 	validate func(inputs, T) (outcome, error)) commandSpec {
 	spec.parse = asSigned(parse)
@@ -44,7 +44,8 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 	return spec
 }
 
-// parsed returns the command's signed object. It calls replay only if neither Store.Check nor decodeEntries has parsed it.
+// parsed returns the command's signed object. It calls the replay function only if neither Store.Check nor decodeEntries has
+// already parsed the object.
 func (c *Command) parsed(replay func([]byte) (registry.Signed, error)) (registry.Signed, error) {
 	switch {
 	case c.received != nil:
@@ -78,9 +79,9 @@ type inputs struct {
 	// or if the record is not stored here.
 	issuer *record
 
-	// proposing is true in Store.Check, and false in ApplyBatch. Some rules, such as those for names, apply only when proposing.
-	// Validation also checks the signature against the issuer's key only then; ApplyBatch has a separate check (signatures.go).
-	// The leader pins the issuer's record: the command is rejected if the record has changed when the command is applied.
+	// proposing is true in Store.Check, and false in ApplyBatch. Some checks run only when it is true, such as those for names
+	// and the signature check against the issuer's key. ApplyBatch checks signatures separately (signatures.go). The leader pins
+	// the issuer's record, so the command is rejected if that record changes before the command is applied.
 	proposing      bool
 	zone           TrustFunc // the keys of other countries' registries; set only when proposing
 	timelineNumber uint64    // the current Timeline.Number; set only when proposing
@@ -95,7 +96,7 @@ func (a *applier) inputs() inputs {
 	return inputs{reader: a.w, checkTimes: a.times(), policy: a.pending.policy, counters: a.counters}
 }
 
-// env converts the inputs for the rules of package registry. inForce is the current version of the record.
+// env converts the inputs to the registry.Env that the validation rules need. inForce is the current version of the record.
 func (in inputs) env(inForce *registry.Record) registry.Env {
 	return registry.Env{Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
 		CountUndone: in.counters.ClusterVersion < versionWithGrants} // at older cluster versions, undone operations still use up quota

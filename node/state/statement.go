@@ -28,8 +28,8 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 	return &Result{Duplicate: true, ID: row.ID.id(), Op: name, Seq: row.Seq, Position: row.Position}, nil
 }
 
-// addStatement stores an accepted statement at key, and appends its log entry e. It also stores the result for knownStatement.
-// key must not exist yet; callers ensure that by numbering the statements in their keys.
+// addStatement stores an accepted statement under the given key, and appends its log entry e. It also stores the result, so that
+// knownStatement can return it. The key must not exist yet, which callers ensure by including the statement's number in it.
 func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e entrySpec) (Result, error) {
 	e.message = s.Message()
 	position, now := a.appendEntry(e)
@@ -41,8 +41,8 @@ func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e e
 	return res, a.w.setRow(statementKey(s.Name), &knownRow{ID: about, Seq: e.seq, Position: position})
 }
 
-// firstUnused returns the lowest number n, at least count, for which key(n) has no row. The used numbers have no gaps,
-// so an exponential search followed by a binary search finds it in a few reads.
+// firstUnused returns the lowest n >= count for which key(n) has no row. The used numbers have no gaps, so an exponential search
+// followed by a binary search finds n in a few reads.
 func (a *applier) firstUnused(count uint64, key func(count uint64) []byte) (uint64, error) {
 	var failed error
 	used := func(i int) bool {
@@ -69,8 +69,8 @@ func spaceOfEntry(t registry.EntryType) (space byte, ok bool) {
 	return 0, false
 }
 
-// erasedSpaces returns the key spaces (first bytes of keys) from which an erased record's rows are purged, in order.
-// Nodes compare a hash over their writes, so changing this order needs a new cluster version.
+// erasedSpaces returns the key spaces (first bytes of keys) that hold an erased record's rows, in the order in which they are
+// purged. The state hash covers the order of writes, so changing this order needs a new cluster version.
 func erasedSpaces() []byte {
 	spaces := []byte{spaceDisclosure, spaceStrand}
 	for i := range commands {

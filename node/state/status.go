@@ -56,8 +56,8 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
 }
 
-// checkRestrictedStatus rejects an irreversible decision that a restricted key has signed. Only the leader applies this rule,
-// so that nodes of all releases apply and replay the same entries.
+// checkRestrictedStatus rejects an irreversible decision that a restricted key has signed. Only the leader enforces this rule. It
+// is not part of applying an entry, where all releases must reach the same result.
 func checkRestrictedStatus(policy *registry.Policy, st *registry.StatusStatement, present registry.Accreditation) error {
 	switch {
 	case !policy.Restricts(st.Signer):
@@ -93,7 +93,7 @@ func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Rec
 	return seq, rec, err
 }
 
-// applyStatus stores a valid status statement and updates the organisation's row. next is its new accreditation.
+// applyStatus stores a valid status statement and updates the organisation's row with its new accreditation.
 func (a *applier) applyStatus(st *registry.StatusStatement, org *record, next registry.Accreditation) (Result, error) {
 	row := org.OrgStatus
 	count := row.Count

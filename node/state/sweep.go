@@ -23,9 +23,8 @@ const maxSweep = 256
 
 // preservesAcceptances reports whether the cluster version is at least 2.
 //
-// It matters for a disclosure that has expired, and is sent again before the sweep has dropped it. From cluster version 2 on, the
-// strand keeps its acceptances, the provider's numbered statements that it stores the strand. At cluster version 1 the strand
-// loses them, and their numbers start again.
+// This matters when an expired disclosure is sent again before the sweep has dropped it. From cluster version 2 on, the strand
+// then keeps its provider's acceptances. At cluster version 1 it loses them, and their numbering starts again.
 func (a *applier) preservesAcceptances() bool { return a.counters.ClusterVersion >= 2 }
 
 // erase replaces a record with a tombstone, and schedules the purge of the record's other rows. The purge usually runs at the end
@@ -41,7 +40,7 @@ func (a *applier) erase(before, tombstone *record) error {
 	return a.w.setRow(tombstone.ref.key(), &tombstone.recordRow)
 }
 
-// schedule adds a task for a record. what is the kind of task, which becomes due once registry time is later than t.
+// schedule adds a task of the given kind for a record. The task becomes due once registry time is later than t.
 func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
 	a.w.due(t)
 	return a.w.set(dueKey(t, what, of, nil), []byte{})
@@ -109,8 +108,8 @@ func (a *applier) runTask(key []byte, budget int) (int, error) {
 	return a.dropExpired(key, ref, registry.DigestOf([32]byte(strand)), until)
 }
 
-// dropExpired drops a kept disclosure. due is the key of the task, and until is the expiry for which the task was
-// scheduled. It returns the budget used.
+// dropExpired runs the task that drops a kept disclosure, and returns the budget used. The "due" argument is the task's key, and
+// "until" is the expiry for which the task was scheduled.
 func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until registry.Millis) (int, error) {
 	kept, err := loadKept(a.w, ref, digest)
 	if err != nil {
@@ -128,7 +127,7 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 		return 1, err
 	}
 	if rec == nil || rec.lineage.Status == registry.Erased {
-		return 1, nil // purge removes the disclosure
+		return 1, nil // the record's purge task removes the disclosure
 	}
 
 	if err := a.unkeep(ref, digest, until); err != nil {
@@ -144,8 +143,8 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 	return 1, a.w.setRow(ref.key(), &rec.recordRow)
 }
 
-// purge removes up to budget rows of a record from the given key spaces, and returns the budget used. Once no rows remain, it
-// also deletes its own task (the key due), and reports done.
+// purge removes at most "budget" rows of a record from the given key spaces, and returns the budget used. Once no rows remain, it
+// deletes its own task, whose key is the "due" argument, and reports that it is done.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
 		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)
@@ -211,7 +210,7 @@ func (a *applier) purgeDependents(r ref, key []byte) error {
 // due lowers firstDue to t, the time of a newly scheduled task.
 func (w *writer) due(t registry.Millis) { w.firstDue = min(w.firstDue, t) }
 
-// dueBefore returns the keys of up to limit tasks that are due at now, in order. It also updates firstDue.
+// dueBefore returns the keys of up to limit tasks that are due at the given time, in order. It also updates firstDue.
 func (w *writer) dueBefore(now registry.Millis, limit int) ([][]byte, error) {
 	keys, err := w.keysWithPrefix([]byte{spaceDue}, limit)
 	if err != nil {

@@ -70,8 +70,8 @@ func (s *Store) RegistryID() (name [16]byte, ok bool) {
 	return l[0].Name, true
 }
 
-// TimelineProposal returns a proposal to begin a new timeline. The new timeline shares the log entries before position, and the
-// Raft entries up to index, with the current one. It needs cluster version 2.
+// TimelineProposal returns a proposal to begin a new timeline, which needs cluster version 2. The new and the current timeline
+// share the log entries before the given position, and the Raft entries up to the given index.
 func TimelineProposal(position, index uint64) Proposal {
 	return Proposal{Command{Type: TimelineCommand, Bytes: append(be64(position), be64(index)...)}}
 }
@@ -95,8 +95,8 @@ func (a *applier) applyTimeline(c *Command) (Result, error) {
 	return a.beginTimeline(position, index)
 }
 
-// beginTimeline adds a timeline. Its number is at least the current time in milliseconds, rather than a simple count. So two
-// registries that were restored from the same backup get different numbers, as does a registry that was bootstrapped again.
+// beginTimeline adds a timeline. Its number is not a simple count, but at least the current time in milliseconds. So two restores
+// of the same backup get different numbers, and a registry that is bootstrapped again does not reuse its old numbers.
 func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 	salt := a.salt(0) // random bytes that are the same on all nodes
 	i := Timeline{
@@ -104,9 +104,9 @@ func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 		Position: position, Index: index, StartIndex: a.w.applied.Index,
 	}
 
-	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. The number
-	// is part of the name under which the Merkle log is signed, so two restores of that backup would sign different
-	// logs under one name. A random offset prevents that.
+	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. Two restores of that
+	// backup would then get the same number. The number is part of the log's origin, so they would sign different logs under one
+	// origin. A random offset prevents that.
 	if a.counters.ClusterVersion >= VersionWithLog && len(a.pending.timelines) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}

@@ -4,11 +4,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file validates operations, the signed changes of a record. The leader's Check and ApplyBatch run the same code
-// with different readers. An error without a kind of package registry is a failure of the store, not a rejection.
+// This file validates operations, the signed changes of a record. The leader's Check and ApplyBatch run the same code with
+// different readers. An error that wraps no registry.Kind is a failure of the store, not a rejection.
 //
-// Operations are numbered by seq, and an operation's name is its hash. Package registry has the rules; this file gives
-// them the stored data, mostly the record's lineage, which is a summary of its history.
+// Operations are numbered by seq, and an operation's name is its hash. Package registry has the rules, and this file supplies the
+// stored data that they need. That is mostly the record's lineage, a summary of its history.
 
 // validatedOp is an operation that has passed validation, together with the record that it changes.
 type validatedOp struct {
@@ -78,7 +78,8 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 }
 
 // checkRevoked rejects an operation that gives a revoked organisation a new identity. Nobody will check that identity, so it
-// could only mislead. A recovery may return to the identity from before the operations that it undoes.
+// could only mislead. The exception is a recovery, which may restore the identity that the organisation had before the undone
+// operations.
 func checkRevoked(r reader, valid validatedOp, inForce *registry.Record) error {
 	org := valid.before
 	if org == nil || org.OrgStatus == nil || org.OrgStatus.Status != registry.OrgRevoked {
@@ -123,7 +124,7 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 		return nil, err
 	}
 	if op.Act != registry.Create && registry.OpID(row.Message.message().Name()) != op.Name {
-		return nil, nil // a different operation has this seq; a create needs no comparison, as the ID contains its name
+		return nil, nil // another operation has this seq; a create always matches, as its name is part of the ID
 	}
 	known.Position = row.Position
 	return known, nil

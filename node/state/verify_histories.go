@@ -58,12 +58,12 @@ type historyChecker struct {
 	log    Log
 	result wire.HistoryCheck
 
-	published *Publication // the checkpoint from which trust was built
+	published *Publication // the checkpoint from which c.trust was built
 	trust     *proof.Trust
 	known     map[merkle.Key]*proof.Subject // the policy and the providers; nil for a provider that does not verify
 
 	sealed   proof.Sealed
-	verifier *proof.Verifier // the verifier for the checkpoint in sealed
+	verifier *proof.Verifier // the verifier for the checkpoint in c.sealed
 }
 
 func (c *historyChecker) verifyFrom(ctx context.Context, after registry.ID, proceed func() bool) error {
@@ -96,7 +96,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 	snap := s.snapshot()
 	defer snap.close()
 
-	last, _ := refOf(after) // the zero ref if after is empty
+	last, _ := refOf(after) // an empty ID gives the zero ref
 	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: append(last.key(), 0), UpperBound: prefixEnd([]byte{spaceRecord})})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the records: %w", err)
@@ -107,7 +107,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 	for ok := it.First(); ok && len(records) < recordsPerRead; ok = it.Next() {
 		rec, err := decodeRecord(ref(it.Key()[1:]), slices.Clone(it.Value()))
 		if err != nil {
-			return nil, errors.New("a record's row is damaged: run the check on another node") // err contains the record's ID
+			return nil, errors.New("a record's row is damaged: run the check on another node") // omit err, which names the record
 		}
 		records = append(records, rec)
 	}
@@ -196,7 +196,8 @@ func (c *historyChecker) count(ctx context.Context, rec *record) error {
 
 // verifyRecord verifies a record's history, and the last statement about each of its strands, private ones included.
 func (c *historyChecker) verifyRecord(ctx context.Context, rec *record) error {
-	// Load the providers first. The verifier would mistake a bundle that is older than their proofs for a rollback.
+	// Load the providers first. If their proofs were newer than the record's bundle, the verifier would mistake that for a
+	// rollback.
 	var strands []registry.Disclosure
 	for i := range rec.Strands {
 		d := rec.Strands[i].disclosure()

@@ -38,7 +38,7 @@ const (
 // CommandType says what a command does.
 type CommandType uint8
 
-// The command types. The variable commands defines how each is handled.
+// The command types. The "commands" table defines how each is handled.
 const (
 	OperationCommand      CommandType = 1 // Bytes: the SD-JWT
 	StatusCommand         CommandType = 2 // Bytes: the compact JWS
@@ -102,7 +102,7 @@ type addition struct {
 	clusterVersion uint32
 	name           string // for error messages, such as "record.uses[].max"
 
-	// in reports whether object, a registry.Signed, contains the addition.
+	// The "in" function reports whether object, a registry.Signed, contains the addition.
 	in func(object any) bool
 }
 

@@ -52,8 +52,8 @@ func (s *Store) view(rec *record, stamp view.Stamp) (*view.Record, error) {
 		ID: rec.id, Kind: l.Kind, Status: l.Status, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
 		Position: rec.Position, Stamp: stamp,
 	}
-	// Set v.To only for a move that has not arrived in this registry. For a passport that has never moved, LastMove is zero, so
-	// v.To stays empty.
+	// Set v.To only if the last move did not end with an arrival in this registry. For a passport that has never moved, LastMove
+	// is zero, so v.To stays empty.
 	if move := l.LastMove(); move.Arrived == 0 {
 		v.To = move.To
 	}
@@ -93,8 +93,9 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 		OrgStatus: st.Effective, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
-	// Only an active organisation has accredited uses, and only among the uses that its current version declares. So skip the
-	// reads below if row is the current version and declares no uses. An older row says nothing about the current uses.
+	// Only an active organisation has accredited uses, and they are a subset of the uses that its current version declares. So
+	// skip the reads below if row is the current version and declares no uses. If row is an older version, the current uses are
+	// not known yet.
 	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {
@@ -104,8 +105,8 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 	// A use is accredited if two versions of the record both declare it: the current one, and the one that the registry's
 	// operator examined when accrediting the organisation (st.Seq).
 	//
-	// r may read the live database, which can have changed since rec was loaded. It still returns the same version st.Seq,
-	// because an organisation's stored operations never change.
+	// r may read the live database, which can have changed since rec was loaded. That does not affect version st.Seq, because an
+	// organisation's stored operations never change.
 	inForce, err := rec.inForce()
 	if err != nil {
 		return err
@@ -178,7 +179,7 @@ func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*view.Record, e
 	})
 }
 
-// viewOfVersion returns the view of a record as of one operation. find returns that operation's seq.
+// viewOfVersion returns the view of a record as of one operation. The find function returns that operation's seq.
 func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64, error)) (*view.Record, error) {
 	ref, ok := refOf(id)
 	if !ok {
@@ -260,8 +261,9 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.Stamp) (
 	return v, nil
 }
 
-// carrierOf returns the operation that holds the record's content at the time of row. That is usually row itself. A deactivation
-// holds no record, but the operation before it does, because only an active record can be deactivated.
+// carrierOf returns the operation that contains the record's content as of the given operation. That is usually the given
+// operation itself. For a deactivation, which contains no record, it is the previous operation. That one always contains a
+// record, because only an active record can be deactivated.
 func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) {
 	if row.recordJSON() != nil {
 		return row, nil

@@ -16,11 +16,11 @@ import (
 // between Raft entries, so that each commit has its own applied index. One large entry can therefore exceed the limit.
 const maxOverlay = 8 << 20
 
-// writer buffers the writes of one or more Raft entries in an in-memory overlay. Reads through the writer see the
-// buffered writes. Only ApplyBatch uses it.
+// writer buffers the writes of one or more Raft entries in an in-memory overlay. Reads through the writer see the buffered
+// writes. Only ApplyBatch uses it.
 //
-// Each write also updates the state hash, which nodes compare to detect divergence. It has two parts: chain is a running
-// hash over all writes, and content is the sum of the hashes of all current rows.
+// Each write also updates the state hash, which nodes compare to detect divergence. The state hash has two parts. The chain is a
+// running hash over all writes, and the content hash is the sum of the hashes of all current rows.
 type writer struct {
 	db     *bloomReader                    // for point reads
 	scan   pebble.Reader                   // for range scans
@@ -140,8 +140,8 @@ func (w *writer) write(key []byte, o *overlayRow, value []byte) {
 	o.dirty = true
 }
 
-// updateHashes updates both parts of the state hash for a row whose value changes from before to now. nil means that
-// the row does not exist.
+// updateHashes updates both parts of the state hash, given a row's old and new value. A nil value means that the row does not
+// exist.
 func (w *writer) updateHashes(key, before, now []byte) {
 	var h [32]byte
 	if before != nil {
@@ -183,7 +183,7 @@ func (w *writer) keysWithPrefix(prefix []byte, limit int) ([][]byte, error) {
 	return w.keysFrom(prefix, prefix, limit)
 }
 
-// keysFrom is like keysWithPrefix, but begins at the key start.
+// keysFrom is like keysWithPrefix, but begins at the given start key.
 func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 	// Collect the matching keys that the overlay has written.
 	var written []string
@@ -208,7 +208,7 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 	for len(keys) < limit && (valid || len(written) > 0) {
 		switch {
 		case valid && space[string(it.Key())] != nil && space[string(it.Key())].dirty:
-			valid = it.Next() // the overlay has deleted this key, or it is in written
+			valid = it.Next() // the overlay has deleted this key, or has rewritten it
 		case valid && (len(written) == 0 || string(it.Key()) < written[0]):
 			keys = append(keys, bytes.Clone(it.Key()))
 			valid = it.Next()
@@ -278,7 +278,7 @@ func (w *writer) reset() {
 
 // mustCommit reports whether the writes so far must be committed before the next Raft entry is applied.
 func (w *writer) mustCommit() bool {
-	// A seal reads the trees from Pebble, so the previous seal's changes must be committed first. A seal also discards
-	// the version of the map that belongs to any checkpoint but the newest, so a new checkpoint must be committed too.
+	// A seal reads the trees from Pebble, so the previous seal's changes must be committed first. A new checkpoint must be
+	// committed first too, because a seal discards the map versions of all older checkpoints.
 	return w.size > w.limit || w.trees != nil || w.published
 }
