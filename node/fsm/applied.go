@@ -14,7 +14,7 @@ var ErrClosed = errors.New("the node closes")
 // Raft's own applied index is not suitable: it advances when an entry is handed to the FSM, before the entry is applied.
 type appliedIndex struct {
 	index   atomic.Uint64
-	waiting atomic.Int64 // number of goroutines in wait; advance skips the lock if it is 0
+	waiting atomic.Int64 // number of goroutines inside wait(); if 0, advance() skips the lock
 
 	mu      sync.Mutex
 	waiters map[chan struct{}]uint64 // each channel is closed once its index is applied
@@ -40,8 +40,8 @@ func (a *appliedIndex) advance(index uint64) {
 	}
 }
 
-// wait returns nil once index is applied, ctx.Err() once ctx is done, and ErrClosed once quit is closed. quit is needed
-// because a closing node applies no more entries, but waits for all callers to return.
+// wait returns nil once index is applied, ctx.Err() once ctx is done, and ErrClosed once the quit channel is closed. That channel
+// is needed because a closing node applies no more entries, but waits for all callers to return.
 func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	if a.load() >= index {
 		return nil
@@ -51,7 +51,7 @@ func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uin
 	defer a.waiting.Add(-1)
 	ch := make(chan struct{})
 	a.mu.Lock()
-	if a.load() >= index { // advance may have run before waiting was incremented
+	if a.load() >= index { // advance() may have run before a.waiting was incremented
 		a.mu.Unlock()
 		return nil
 	}

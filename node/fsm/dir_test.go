@@ -64,8 +64,8 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	}
 }
 
-// OpenDir and RemoveAll leave an operator's files alone, even if their names resemble the node's own. Matching only the
-// prefixes state and checkpoint- would delete backups and the checkpoint key.
+// OpenDir and RemoveAll leave an operator's files alone, even if their names resemble the node's own. Matching only the prefixes
+// "state" and "checkpoint-" would delete backups and the checkpoint key.
 func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -13,8 +13,8 @@ import (
 type Draft struct {
 	*state.Store // replaced by Rewind
 
-	// SharedPrefix is the part of the history that matches the original registry's. The caller sets it when it applies entries
-	// that differ from the original. It is nil if nothing differs.
+	// SharedPrefix is the history that this state shares with the original registry. The caller sets it on applying entries that
+	// differ from the original's. It is nil if nothing differs.
 	SharedPrefix *HistoryPrefix
 
 	dir     string

@@ -52,8 +52,8 @@ func (m *Machine) Snapshots() *Snapshots { return m.snaps }
 // Applied returns the index of the last entry whose effects are visible in the state.
 func (m *Machine) Applied() uint64 { return m.applied.load() }
 
-// Wait returns nil once the entry at index is visible in the state, ctx.Err() once ctx is done, and ErrClosed once quit
-// is closed.
+// Wait returns nil once the entry at index is visible in the state, ctx.Err() once ctx is done, and ErrClosed once the quit
+// channel is closed.
 func (m *Machine) Wait(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	return m.applied.wait(ctx, quit, index)
 }
@@ -145,9 +145,9 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	return &flushSnapshot{st: m.st, index: index}, nil
 }
 
-// Restore implements raft.FSM. The snapshot store has already unpacked the received snapshot beside the current state, and r only
-// identifies it. Restore durably records the snapshot as the state to open next. The current state accepts no more entries, and
-// the node stops, so that it can be reopened on the new state.
+// Restore implements raft.FSM. The snapshot store has already unpacked the received snapshot beside the current state, so r only
+// identifies the snapshot. Restore durably records the snapshot as the state to open next. The current state accepts no more
+// entries, and the node stops, so that it can be reopened on the new state.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	err := m.snaps.install(unwrap(r))
 	err = errors.Join(err, r.Close())

@@ -58,10 +58,10 @@ func (s *sink) startReceiving() error {
 			"but this node has applied %d already", s.index, index)
 	}
 
-	// Raft has raised this node's term to the term in the sender's request, so the snapshot's term is normally no higher.
-	// The exception is a deposed leader that still sends under its old term, but had applied its successor's entries when
-	// it took the snapshot. Installing that snapshot would put the state's term above Raft's, and at its next start the
-	// node would conclude that its Raft log was rolled back.
+	// The snapshot's term is normally no higher than this node's, because Raft has adopted the term in the sender's request. But
+	// a deposed leader may apply its successor's entries, take a snapshot, and still send it under its old term. Installing that
+	// snapshot would put the state's term above Raft's. At its next start, the node would conclude that its Raft log was rolled
+	// back.
 	if term, err := s.snaps.node.Term(); err != nil || s.term > term {
 		return errors.Join(err, fmt.Errorf("refused a snapshot: a former leader, of term %d or earlier, "+
 			"sent a snapshot from the later term %d: "+
@@ -115,7 +115,7 @@ func (s *sink) Close() error {
 func (s *sink) finishReceiving() error {
 	d := s.snaps.dir
 	h, err := s.receiver.Finish()
-	_ = d.removeSnapshot(s.partial) // ExpireSnapshots retries and reports a failed removal
+	_ = d.removeSnapshot(s.partial) // if this fails, ExpireSnapshots retries it and reports the error
 	if err != nil {
 		return err
 	}

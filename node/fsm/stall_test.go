@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// slowFS blocks the creation of a received state's files until the channel open is closed.
+// slowFS blocks the creation of a received state's files until the test closes the channel slowFS.open.
 type slowFS struct {
 	vfs.FS
 	once          sync.Once

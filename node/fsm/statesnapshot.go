@@ -46,9 +46,9 @@ type StateSnapshot struct {
 // Close removes the snapshot from the disk.
 func (s *StateSnapshot) Close() error { return s.cleanup() }
 
-// OpenStateSnapshot takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it
-// costs only a flush. If check is not nil, it is called with the snapshot. If it returns an error, OpenStateSnapshot removes
-// the snapshot and returns that error.
+// OpenStateSnapshot takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it costs
+// only a flush. The optional check callback is called with the snapshot. If the callback fails, OpenStateSnapshot removes the
+// snapshot and returns the error.
 func OpenStateSnapshot(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*StateSnapshot, error) {
 	return OpenStateSnapshotContext(context.Background(), st, d, h, func(_ context.Context, snapshot *state.Store) error {
 		if check == nil {
@@ -58,8 +58,8 @@ func OpenStateSnapshot(st *state.Store, d *Dir, h archive.Header, check func(*st
 	})
 }
 
-// OpenStateSnapshotContext is like OpenStateSnapshot. check must not be nil. Its context ends with ctx, or when the snapshot
-// expires (Dir.ExpireSnapshots).
+// OpenStateSnapshotContext is like OpenStateSnapshot, but requires the check callback. The callback's context ends with ctx, or
+// when the snapshot expires (Dir.ExpireSnapshots).
 func OpenStateSnapshotContext(
 	ctx context.Context, st *state.Store, d *Dir, h archive.Header, check func(context.Context, *state.Store) error,
 ) (*StateSnapshot, error) {
@@ -86,7 +86,7 @@ func OpenStateSnapshotContext(
 		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
 
-	// The consumer may hang, so remove the files on expiry without waiting for it. It then fails to open the next file.
+	// The snapshot's reader may hang, so remove the files on expiry without waiting. The reader then fails to open the next file.
 	stop := context.AfterFunc(expiry, func() { _ = d.removeSnapshot(snapshot) })
 	reader := source.Reader()
 	cleanup := func() error {
@@ -126,7 +126,7 @@ func (d *Dir) VerifyStateOnDisk(ctx context.Context, st *state.Store) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = d.removeSnapshot(snapshot) }() // ExpireSnapshots retries and reports a failed removal
+	defer func() { _ = d.removeSnapshot(snapshot) }() // if this fails, ExpireSnapshots retries it and reports the error
 
 	return d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
 		err := copied.VerifyContent(ctx)

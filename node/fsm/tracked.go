@@ -103,8 +103,8 @@ func (d *Dir) Snapshots() (all []SnapshotInfo) {
 	return all
 }
 
-// ExpireSnapshots expires each snapshot that is older than maxAge and may hold data erased at or before the Raft index erasure.
-// The snapshot's reader gets an error, and its files are removed soon after. ExpireSnapshots returns the expired snapshots.
+// ExpireSnapshots expires each snapshot that is older than maxAge and may hold data erased at or before the given Raft index. The
+// snapshot's reader gets an error, and the files are removed soon after. ExpireSnapshots returns the expired snapshots.
 //
 // It also retries failed removals, and returns their errors. d may be nil.
 func (d *Dir) ExpireSnapshots(erasure uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {
@@ -138,7 +138,7 @@ func (d *Dir) selectSnapshots(matches func(*trackedSnapshot) bool) (selected []*
 	return selected
 }
 
-// inspect opens a snapshot as a database, and calls read with it. The context passed to read is cancelled when ctx or expiry is.
+// inspect opens a snapshot as a database, and passes it to the read callback. The callback's context ends with ctx or expiry.
 func (d *Dir) inspect(ctx, expiry context.Context, snapshot *trackedSnapshot, read func(context.Context, *state.Store) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -28,23 +28,23 @@ type LogConfirmationRequest struct {
 	Log           Log
 
 	// Empty is the signed checkpoint of size 0 (Signer.SignEmpty). A witness reports its size only in response to a checkpoint
-	// whose signature it accepts. Consult sends Empty if Published is empty, or if the witness rejects Published's key.
+	// whose signature it accepts. Empty is sent if Published is "", or if the witness rejects Published's key.
 	Empty string
 
-	// EndsInSeal reports whether the first size leaves of the log end in a seal. If they do not, no checkpoint of that size was
-	// ever signed. EndsInSeal can be nil.
+	// EndsInSeal reports whether the log ended in a seal when it had the given size. If not, no checkpoint of that size was ever
+	// signed. EndsInSeal can be nil.
 	EndsInSeal func(size int64) bool
 }
 
 // ErrWitnessAhead means that a witness holds a checkpoint, signed with the log's key, which this node's log does not contain.
 var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks")
 
-// ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That detects a
-// registry whose disks were all rolled back, before it signs a fork.
+// ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log. That
+// detects a registry whose disks were all rolled back, before it signs a fork.
 //
-// If the trust file has two quorums, Consult always requires the first: if either were enough, two signers could each satisfy a
-// different one. The first quorum's witnesses may have been rolled back together with the registry, so Consult also waits for the
-// second quorum as long as responsive witnesses can complete it. Any witness can object.
+// If the trust file has two quorums, the first is always required: if either were enough, two signers could each satisfy a
+// different one. The first quorum's witnesses may have been rolled back together with the registry, so the call also waits for
+// the second quorum as long as responsive witnesses can complete it. Any witness can object.
 //
 // If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrWitnessAhead, in this and later
 // calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are added to
@@ -105,7 +105,7 @@ func (ws *Witnesses) ConfirmLogIsCurrent(ctx context.Context, q LogConfirmationR
 }
 
 // CopyStateFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
-// presented, and the Retry-After pauses. before is the client that ws replaces, and can be nil.
+// presented, and the Retry-After pauses. The argument is the client that ws replaces, and can be nil.
 func (ws *Witnesses) CopyStateFrom(before *Witnesses) {
 	if before == nil {
 		return
@@ -131,7 +131,7 @@ func (ws *Witnesses) InitFromCheckpoint(published proof.Checkpoint) {
 	}
 }
 
-// objectionGrace is how long Consult waits for the other witnesses once it has a quorum.
+// objectionGrace is how long ConfirmLogIsCurrent waits for the other witnesses once it has a quorum.
 const objectionGrace = time.Second
 
 // lacks reports whether the checkpoint c is missing from the log. If there is an error, the result is meaningless.
@@ -270,9 +270,9 @@ func (ws *Witnesses) Objections() []Objection {
 	return slices.Clone(ws.objections)
 }
 
-// ExpireOverruledObjections marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores a witness
-// while its objection is overruled. Once the objection has ended, a new one stops signing again. kept is the node's objection
-// store, and any error comes from Objections.Add.
+// ExpireOverruledObjections marks each overruled objection as ended if its witness has cosigned the log again. The leader ignores
+// a witness while its objection is overruled. Once the objection has ended, a new one stops signing again. The first argument is
+// the node's objection store. Any error comes from Objections.Add.
 func (ws *Witnesses) ExpireOverruledObjections(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -35,7 +35,8 @@ type Objection struct {
 	Proved bool `json:"proved,omitzero"`
 	// Overruled is true if the operator has declared the witness wrong. It is never set together with Proved.
 	Overruled bool `json:"overruled,omitzero"`
-	// Ended is true if the witness has cosigned the log since it was overruled. A new objection from it stops signing again.
+	// Ended is true if the witness has cosigned the log since the objection was overruled. Its next objection stops signing
+	// again.
 	Ended bool `json:"ended,omitzero"`
 	// Generation is the number of this witness's earlier objections that were overruled and have ended.
 	Generation uint64 `json:"earlier,omitzero"`
@@ -57,7 +58,7 @@ func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge adds the objections in more to a copy of known, and returns the copy. For each log, witness and value of Proved, it keeps
+// merge returns the union of two lists of objections, and modifies neither. For each log, witness and value of Proved, it keeps
 // only the objection with the latest generation and stage. So nodes that exchange their lists in any order converge on the same
 // objections.
 func merge(known []Objection, more ...Objection) []Objection {
@@ -85,7 +86,7 @@ type Objections struct {
 	mu      sync.Mutex // also held while the file is written, which is rare
 	all     []Objection
 	readErr error // why the file could not be read; such a file is never overwritten
-	dirty   bool  // the field all has unsaved changes
+	dirty   bool  // Objections.all has unsaved changes
 }
 
 const objectionsVersion = 1 // file format version
@@ -144,7 +145,8 @@ func (s *Objections) Active(origin string, received ...Objection) []Objection {
 	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
 }
 
-// Add stores objections that Active returned or that another node sent. If it returns nil, all objections ever added are on disk.
+// Add stores objections, which come from Objections.Active or from another node. If it returns nil, all objections added so far
+// are on disk.
 func (s *Objections) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,7 @@ type CosigningRound struct {
 	trust      *proof.Trust
 	began      time.Time
 	awaited    map[string]bool          // witnesses that were fast last time, and have not responded yet
-	working    map[string]time.Duration // how long after began to wait for each witness for the second quorum; 0 if it is down
+	working    map[string]time.Duration // each witness's timeout for the second quorum, from the round's start; 0 if it is down
 	answers    chan cosignature
 }
 
@@ -70,8 +70,8 @@ func (r *CosigningRound) Wait(ctx context.Context) (cosigned string, signers map
 	}
 }
 
-// waitForSecondQuorum returns how much longer to wait for the second quorum, which is until the next working witness times out.
-// It returns 0 if signers already satisfy all quorums, or if the working witnesses cannot complete them.
+// waitForSecondQuorum returns how much longer to wait for the second quorum: the time until the next working witness times out.
+// It returns 0 if the given signers already satisfy all quorums, or if the working witnesses cannot complete the quorums.
 func (r *CosigningRound) waitForSecondQuorum(signers map[string]bool) time.Duration {
 	expected := maps.Clone(signers)
 	wait := QuorumWait

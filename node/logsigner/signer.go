@@ -39,10 +39,10 @@ type Signer struct {
 
 // Log is the node's stored copy of the transparency log.
 type Log interface {
-	// CheckRoot returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have a different root. After any
-	// other error, the root is unknown.
+	// CheckRoot returns nil if the log had this root at the given size, and proof.ErrOtherRoot if it had a different root. After
+	// any other error, the root is unknown.
 	CheckRoot(size int64, root merkle.Hash) error
-	// ProveConsistency returns the consistency proof from the first size leaves to the checkpoint c.
+	// ProveConsistency returns the consistency proof from the log at the given size to the checkpoint c.
 	ProveConsistency(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
 }
 

@@ -65,12 +65,12 @@ type Witnesses struct {
 // witnessState is this node's record of one witness.
 type witnessState struct {
 	prompt              atomic.Bool               // the witness cosigned the last request within stragglerWait
-	secondQuorumTimeout atomic.Int64              // second-quorum timeout, a time.Duration; 0 unless the last request succeeded
+	secondQuorumTimeout atomic.Int64              // a time.Duration; 0 unless the last request succeeded
 	pauseEnd            atomic.Pointer[time.Time] // end of the witness's Retry-After pause
 
 	lock   chan struct{} // held during requests to the witness; guards the fields below
 	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
-	ours   bool          // this node obtained the cosignature for size, so the witness is on this history
+	ours   bool          // this node got the cosignature at that size, so the witness follows this log's history
 	failed bool          // the last request failed, and the operator was notified
 }
 
@@ -156,16 +156,16 @@ func (a *witnessState) checkPause() error {
 	return nil
 }
 
-// cosignature is a witness's response. line is empty if the request failed and will be retried.
+// cosignature is a witness's response. Its line field is empty if the request failed and will be retried.
 type cosignature struct {
 	name, line string
 	at         time.Time     // the cosignature's timestamp
 	took       time.Duration // duration of the last request
 }
 
-// RequestCosignatures sends a signed checkpoint to all witnesses, and returns the Round that collects their responses. Failed
-// requests are retried until RequestCosignatures is called again. The new call does not cancel requests in flight, so a slow
-// witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumWait.
+// RequestCosignatures sends a signed checkpoint to all witnesses, and returns the CosigningRound that collects their responses.
+// Failed requests are retried until RequestCosignatures is called again. The new call does not cancel requests in flight, so a
+// slow witness still keeps up with the log. Those requests are cancelled only by ctx or after QuorumWait.
 func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint, log Log) *CosigningRound {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumWait)
@@ -189,9 +189,9 @@ func (ws *Witnesses) RequestCosignatures(ctx context.Context, c proof.Checkpoint
 	return r
 }
 
-// cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. ctx cancels a request in
-// flight, while round only stops the retries. Each of the first reportedAttempts failures sends r an empty cosignature, so that r
-// stops waiting for this witness.
+// cosignWithRetries asks one witness to cosign the checkpoint of r, and retries until it succeeds. Cancelling ctx aborts a
+// request in flight, while cancelling the round context only stops the retries. The first failures, up to reportedAttempts, each
+// send r an empty cosignature, so that r stops waiting for this witness.
 func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *CosigningRound) {
 	a := ws.states[w.Name]
 	select {
@@ -277,7 +277,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	return s, nil
 }
 
-// contradicts reports whether a witness's refusal to advance from size old to checkpoint c means that it has seen a different
+// contradicts reports whether a witness refused to advance from the old size to checkpoint c because it has seen a different
 // history.
 func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
@@ -344,8 +344,8 @@ func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }
 
-// Cosigners maps each witness's name to whether it has cosigned c in time. A signed checkpoint carries no time, so the
-// caller must set c.Time, from the timestamped leaf (the seal) with which c ends.
+// Cosigners maps each witness's name to whether it has cosigned c in time. A signed checkpoint carries no time, so the caller
+// must set c.Time to the timestamp of c's last leaf, the seal.
 func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {

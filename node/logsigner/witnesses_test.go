@@ -59,9 +59,9 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	}
 }
 
-// Before a leader signs, Consult asks the witnesses what they have cosigned. A GET reads a witness's monitoring endpoint, and a
-// 409 response to a POST reports its size. The error "too few" means that the response did not count towards the quorum. The
-// published checkpoint has size 7, and the variable lost is a fork of the log.
+// Before a leader signs, ConfirmLogIsCurrent asks the witnesses what they have cosigned. A GET reads a witness's monitoring
+// endpoint, and a witness reports its size in a 409 response to a POST. The error "too few" means that the response did not count
+// towards the quorum. The published checkpoint has size 7. The variable "lost" is a fork of the log.
 func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -107,7 +107,7 @@ func TestRefusalToCosignIsNotAlwaysAnObjection(t *testing.T) {
 	next := r.Seal()
 
 	for name, c := range map[string]struct {
-		size, status  int    // the witness's size, and its HTTP status for that old size
+		size, status  int    // the witness's size, and the HTTP status of its reply to a request from that size
 		page          string // the checkpoint at its monitoring endpoint
 		wantObjection bool
 	}{
@@ -147,8 +147,8 @@ func (logWithEmptyProofs) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Ha
 	return nil, nil
 }
 
-// withTwoWitnesses runs test on a fake clock with two witnesses, "near" and "far", either of which is a quorum. The far witness
-// cosigns unless the function far returns a response.
+// withTwoWitnesses runs a test on a fake clock with two witnesses, "near" and "far", either of which is a quorum. If the callback
+// for "far" returns a response, that witness sends it instead of cosigning.
 func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
 		key, logKey := testkit.Key(), testkit.Key()
@@ -205,7 +205,7 @@ func TestCheckpointWaitsBrieflyForExtraWitness(t *testing.T) {
 					t.Errorf("delay %s: checkpoint %d took %s, want at most 1s", d, i, took)
 				}
 
-				// From the second checkpoint on, the delay is known.
+				// From the second checkpoint on, the client knows how long the witness takes to respond.
 				if want := d < time.Second; i > 0 && cosigned != want {
 					t.Errorf("delay %s: checkpoint %d has the cosignature: got %t, want %t", d, i, cosigned, want)
 				}

@@ -76,9 +76,9 @@ func (m *Mesh) serveConn(l *link) {
 	conn := tls.Server(l, config)
 	name, target, err := m.handshake(l, conn)
 	if err != nil {
-		// Close the TCP connection and not the TLS connection, whose Close can block until the peer reads the last bytes.
+		// Close the TCP connection directly. Closing the TLS connection could block until the peer reads the last bytes.
 		l.Close()
-		if !errors.Is(err, net.ErrClosed) { // on ErrClosed, this node closed it and has already logged why
+		if !errors.Is(err, net.ErrClosed) { // ErrClosed means that this node closed the connection, and has logged why
 			m.logRefusal(l.RemoteAddr(), name, err)
 		}
 		return
@@ -102,8 +102,8 @@ func isHangUp(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || cause.Of(err) == cause.ConnectionReset
 }
 
-// handshake runs the TLS handshake, reads the connection's kind byte, and replies to it. Once the TLS handshake has succeeded,
-// name is set even if there is an error.
+// handshake runs the TLS handshake, reads the byte that states the connection's kind, and replies. If the TLS handshake succeeds,
+// the peer's name is returned even when a later step fails.
 func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, err error) {
 	err = conn.Handshake()
 	if cause.Of(err) == cause.Timeout {

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, it sends one byte for the
-// kind of connection: Raft, or calls (RPCs). The other node replies with '+', or with '-' and a reason. A link is the TCP
+// This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one byte
+// for the kind of connection: Raft, or calls (RPCs). The other node replies with '+', or with '-' and a reason. A link is the TCP
 // connection beneath TLS, and a layer is the listener for the connections of one kind.
 
 // callIdleTimeout is how long an idle RPC connection stays open.
@@ -27,8 +27,8 @@ const callIdleTimeout = 90 * time.Second
 // maxAnswerHeader is the maximum size of a response's HTTP header, in bytes.
 const maxAnswerHeader = 64 << 10
 
-// dial connects to the named node at hostport, and verifies its name. If owner is not nil, closing that layer closes
-// the connection. Every error names the node and the address.
+// dial connects to the named node at hostport, and verifies its name. If an owner is given, the connection closes when the owner
+// does. Every error names the node and the address.
 func (m *Mesh) dial(ctx context.Context, name, hostport string, k kind, owner *layer) (*tls.Conn, error) {
 	conn, err := m.connect(ctx, name, hostport, k, owner)
 	if err != nil {
@@ -49,9 +49,9 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 		return nil, err
 	}
 
-	// Record the peer's address before the handshake. A node reserves handshake slots for its members' addresses, so that
-	// a flood of unauthenticated connections cannot lock members out. If both nodes are flooded, no handshake may succeed,
-	// so each has to learn the other's address from its own attempt to dial.
+	// Record the peer's address before the handshake. A node reserves handshake slots for its members' addresses, so that a flood
+	// of unauthenticated connections cannot lock members out. If both nodes are flooded, every handshake may fail, so each node
+	// has to learn the other's address from its own attempt to dial.
 	m.noteMember(l, name)
 
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.
@@ -144,7 +144,8 @@ func decodeRefusal(reason string) error {
 }
 
 // RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in http://n2/path. The
-// scheme is http, because the mesh does the TLS. address returns where a node listens, or false if that is not known.
+// scheme is http, because the mesh does the TLS. The address callback returns where a node listens, or false if that is not
+// known.
 //
 // Connections are reused. At most CallsPerNode are open to one node, and further calls wait. Only the request's context limits
 // how long a response may take.
@@ -165,7 +166,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			defer cancel()
 			conn, err := m.dial(ctx, name, where, kindCalls, nil) // no owner: net/http closes the connection
 			if err != nil {
-				return nil, err // a nil *tls.Conn would be a non-nil net.Conn
+				return nil, err // returning conn would wrap a nil *tls.Conn in a non-nil net.Conn
 			}
 			return conn, nil
 		},

@@ -13,7 +13,7 @@
 //	acceptor  '+'; or '-', one byte of length and the reason. Only a node of this registry can read the reason
 //	both      from here on Raft or HTTP/1.1
 //
-// The acceptor's reply turns a rejection into a dial error, with the node's name and the reason. Without it, the first message
+// The acceptor's reply turns a rejection into a dial error, with the node's name and the reason. Otherwise the first message
 // would fail with no explanation. Each connection does all of this in its own goroutine, under one deadline.
 //
 // The number of unauthenticated connections is limited, and older ones are closed to make room for newer ones (pending.go). So

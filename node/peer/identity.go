@@ -17,7 +17,7 @@ type identity struct {
 	pair tls.Certificate
 	ca   *x509.CertPool
 
-	firstToExpire *x509.Certificate // the first certificate to expire in the chain from pair to ca
+	firstToExpire *x509.Certificate // the certificate that expires first, in the chain from the node's certificate to its CA
 	summary       wire.NodeCertificate
 }
 
@@ -32,7 +32,7 @@ func (c Config) CheckFiles() error {
 func (c *Config) load(now time.Time) (*identity, error) {
 	pair, err := pemfile.LoadPair(c.Cert, c.Key)
 	if err != nil {
-		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", so this forms the setting's name
+		return nil, fmt.Errorf("node-%w", err) // err begins with "cert" or "key", which gives the setting node-cert or node-key
 	}
 
 	caPEM, err := pemfile.Read(c.CA)
@@ -88,7 +88,7 @@ func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, no
 	return chains, nil
 }
 
-// verify verifies the first certificate of chain against the CAs in pool, with the rest of chain as intermediates.
+// verify checks the chain's first certificate against the CAs in the pool. The other certificates serve as intermediates.
 func verify(chain []*x509.Certificate, pool *x509.CertPool, usage x509.ExtKeyUsage, now time.Time) ([][]*x509.Certificate, error) {
 	intermediates := x509.NewCertPool()
 	for _, cert := range chain[1:] {

@@ -158,8 +158,8 @@ func TestOpenWaitsForCertificateRenewalToFinish(t *testing.T) {
 	}
 }
 
-// A registry moves to another CA, and trusts both CAs in between. Connections that were made with the old CA stay open until it
-// is removed.
+// A registry moves to another CA, and trusts both CAs during the move. Connections that were made with the old CA stay open until
+// that CA is removed.
 func TestReloadRotatesCA(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -184,7 +184,7 @@ func TestReloadRotatesCA(t *testing.T) {
 		oldCA, _ := os.ReadFile(ca.path("ca"))
 		newCA, _ := os.ReadFile(next.path("ca"))
 
-		// A certificate of the new CA is refused while that CA is not trusted, and the old one stays in use.
+		// A certificate from the new CA is refused while that CA is not trusted, and the old certificate stays in use.
 		ca.issueAt(t, "n1", next.authority, time.Now(), "n1")
 		changed, err := m1.Reload()
 		if changed {

@@ -119,10 +119,10 @@ func (a *Authority) PEM() (cert, key []byte, err error) {
 	return certToPEM(a.cert), key, nil
 }
 
-// Issue creates a key and a certificate for the named node, both as PEM. The certificate allows server and client
-// authentication. Its first DNS name is name. Each of hosts is added as a further DNS name, or as an IP address.
+// Issue creates a key and a certificate for the named node, both as PEM. The certificate allows server and client authentication.
+// Its first DNS name is the node's name. Each host is added as a further DNS name, or as an IP address.
 //
-// The certificate is valid for validity from now, but it never outlives the authority's own certificate.
+// The certificate is valid for the given duration from now, but it never outlives the authority's own certificate.
 func (a *Authority) Issue(name string, hosts []string, now time.Time, validity time.Duration) (certPEM, keyPEM []byte, err error) {
 	if err := checkName(name); err != nil {
 		return nil, nil, err

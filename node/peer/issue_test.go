@@ -27,7 +27,7 @@ func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The repeated name is listed once, and the validity is capped at the CA's.
+	// A repeated host name is listed once, and the certificate expires no later than the CA.
 	nodeCert, nodeKey, err := a.Issue("n1", []string{"n1.example", "10.0.0.1", "n1"}, now, 2*AuthorityValidity)
 	if err != nil {
 		t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// layer is a net.Listener for the authenticated connections of one kind: Raft, or calls (RPCs) between nodes. The mesh
-// shares its one TLS port between the two layers, and passes each connection through conns. Safe for concurrent use.
+// layer is a net.Listener for the authenticated connections of one kind: Raft, or calls (RPCs) between nodes. The two layers
+// share the mesh's TLS port, and each receives its connections on the conns channel. Safe for concurrent use.
 type layer struct {
 	mesh  *Mesh
 	kind  kind
@@ -53,7 +53,7 @@ func (l *layer) end() {
 
 // Accept waits for the next connection. After Close of the layer or of the mesh, the error is net.ErrClosed.
 func (l *layer) Accept() (net.Conn, error) {
-	// Check done first, because a select picks at random if a connection is ready too.
+	// Check l.done first, because a select picks at random if a connection is ready too.
 	select {
 	case <-l.done:
 		return nil, net.ErrClosed
@@ -102,7 +102,7 @@ func (a address) String() string { return string(a) }
 // raftLayer is a layer that also dials. It implements raft.StreamLayer.
 type raftLayer struct{ *layer }
 
-// Dial opens a Raft connection to another node. to must be in the form that RaftAddress returns. If timeout is 0,
+// Dial opens a Raft connection to another node, whose address must be in the form that RaftAddress returns. If timeout is 0,
 // Config.DialTimeout applies.
 func (l raftLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	name, hostport, err := parseRaftAddress(string(to))

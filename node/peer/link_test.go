@@ -95,7 +95,7 @@ func TestRaftTransportsExchangeRequestsOverMesh(t *testing.T) {
 			})
 		}
 
-		// While n1 has no transport, a connection to its Raft waits for the next one.
+		// While n1 has no Raft transport, an incoming connection waits for the next transport.
 		t2.CloseStreams()
 		connected := make(chan error, 1)
 		go func() {

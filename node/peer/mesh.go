@@ -38,7 +38,7 @@ type Mesh struct {
 	reached          atomic.Bool               // another node has connected
 	remoteDialFailed atomic.Pointer[time.Time] // when a dial to another machine last failed
 
-	reloading sync.Mutex             // guards seen and refused
+	reloading sync.Mutex             // guards the next two fields
 	seen      pemfile.ChangeDetector // the certificate files as last read, whether accepted or not
 	refused   bool                   // the files last read were rejected
 
@@ -85,11 +85,11 @@ type link struct {
 
 	// Guarded by mesh.mu:
 	kind   kind
-	owner  *layer // the Raft layer that closes it, or nil
+	owner  *layer // the Raft layer whose Close also closes this link, or nil
 	member string // the authenticated member's name; empty for a dialled link
 
-	// groups points to the shared size counters of the three eviction groups that an unauthenticated link belongs to.
-	// pendingConns describes the groups, which are ordered from the widest to the narrowest.
+	// An unauthenticated link belongs to three nested eviction groups (see pendingConns). This field points to the groups' shared
+	// size counters, from the widest group to the narrowest.
 	groups [3]*int
 
 	peerCert peerCert // set after the TLS handshake
@@ -155,14 +155,14 @@ func (m *Mesh) Addr() string { return m.listener.Addr().String() }
 // Raft returns a stream layer for a raft.NetworkTransport. Its Dial expects addresses from RaftAddress. Closing the layer closes
 // its connections, both accepted and dialled.
 //
-// Raft may be called again when Raft restarts; a layer that is still open is closed first. While no layer is open, other nodes'
-// connections wait for openWait, and are then rejected with a reason.
+// This method may be called again when Raft restarts. It then closes the previous layer, if that is still open. While no layer is
+// open, other nodes' connections wait for openWait, and are then rejected with a reason.
 func (m *Mesh) Raft() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)} }
 
 // RPCListener returns a listener for the http.Server that serves other nodes' calls, which use HTTP/1.1. Each connection is a
 // *tls.Conn that has completed its handshake.
 //
-// Closing the listener does not close accepted connections, because the server may still be responding on them. Like Raft,
+// Closing the listener does not close accepted connections, because the server may still be responding on them. Like Mesh.Raft,
 // RPCListener may be called again.
 func (m *Mesh) RPCListener() net.Listener { return m.openLayer(kindCalls) }
 
@@ -210,8 +210,8 @@ func (m *Mesh) Close() error {
 
 var errFull = cause.TooManyConnections.Errorf("too many connections")
 
-// add starts to track a connection. After an error, the caller must close conn. If another unauthenticated connection must
-// make room for this one, it is returned as evicted, and the caller must close it.
+// add starts to track a connection. After an error, the caller must close conn. If add evicts an unauthenticated connection to
+// make room, it returns that connection, and the caller must close it.
 func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, evicted *link, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

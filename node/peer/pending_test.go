@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// flood keeps count idle connections to addr open until the test ends. They use the source addresses in from, round-robin. When a
-// connection is closed, flood opens another.
+// flood keeps the given number of idle connections to addr open until the test ends. It uses the given source addresses
+// round-robin. When a connection is closed, flood opens another.
 func flood(t *testing.T, addr string, count int, from ...string) {
 	t.Helper()
 	ctx, end := context.WithCancel(context.Background())

@@ -33,7 +33,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	level := slog.LevelWarn
 	if _, routine := errors.AsType[routineRefusal](reason); routine {
 		level = slog.LevelInfo
-		host += " routine" // a separate rate limit, so that it cannot suppress a warning
+		host += " routine" // a separate rate limit, so that routine refusals cannot suppress a warning
 	}
 
 	if suppressed, ok := m.refusals.AllowLogLine(host, time.Now()); ok {
@@ -43,7 +43,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 }
 
 // outsiderGrace is how long calls from a non-member with a valid certificate are logged at INFO before they become warnings. Such
-// calls are normal from a new node that is not joined yet, and from a removed node that is not stopped yet.
+// calls are normal from a new node that has not joined yet, and from a removed node that is still running.
 const outsiderGrace = 10 * time.Minute
 
 // routineRefusal marks a rejection that is logged at INFO: a non-member's call within outsiderGrace, or a peer that hung up.
@@ -51,8 +51,8 @@ type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }
 
-// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Raft connections from such a node
-// are routine only if it was just removed: a node that missed its own removal starts elections.
+// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Its Raft connections are routine
+// only if it was just removed, because a node keeps starting elections until it learns of its removal.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
 	wasMember := m.wasLinked(name)
 	advice := "if it is new, run dcann cluster join " + name + "=HOST:PORT on a member"
@@ -72,7 +72,8 @@ func (m *Mesh) refuseOutsider(name string, k kind) error {
 // removalMemory is how long a non-member is treated as recently removed, after its last connection as a member has closed.
 const removalMemory = 2 * time.Minute
 
-// wasLinked reports whether the named node has a connection that it opened as a member, or had one within removalMemory.
+// wasLinked reports whether the named node opened a connection as a member that is still open, or that closed within
+// removalMemory.
 func (m *Mesh) wasLinked(name string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -187,7 +187,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	}
 }
 
-// handshake attempts the TLS handshake and, if it succeeds, sends first.
+// handshake attempts the TLS handshake and, if it succeeds, sends the given bytes.
 func handshake(addr string, config *tls.Config, first string) (net.Conn, error) {
 	raw, err := memnet.Dial(context.Background(), "tcp", addr)
 	if err != nil {
@@ -211,7 +211,7 @@ func send(addr, text string) (net.Conn, error) {
 	return conn, err
 }
 
-// Dial errors name the node, its address, and what was expected of it.
+// A dial error names the node, its address, and what the dialler expected.
 func TestDialErrorIncludesAddressAndCause(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -469,7 +469,7 @@ func TestNodeWarnsIfRemovedPeerKeepsConnecting(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_ = readAnswer(conn) // a rejection is checked through the log
+			_ = readAnswer(conn) // the test checks the rejection in the log instead
 			conn.Close()
 			synctest.Wait()
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Rotating the CA closes the connections that were made with a stolen key, which would otherwise keep working. As in the guide,
-// all nodes first add a second trusted CA, then get certificates from it, and then trust only the second CA.
+// Rotating the CA closes the connections that were made with a stolen key, which would otherwise keep working. The rotation
+// follows the guide: all nodes add a second trusted CA, get certificates from it, and then stop trusting the first CA.
 func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -7,6 +7,6 @@ import (
 	"time"
 )
 
-// setUserTimeout does nothing on systems without TCP_USER_TIMEOUT. There, a write during a network partition ends at the
-// deadline of Raft or of the caller, and TCP keep-alive ends idle connections.
+// setUserTimeout does nothing on systems without TCP_USER_TIMEOUT. On those systems, a write during a network partition ends at
+// Raft's or the caller's deadline, and TCP keep-alive ends idle connections.
 func setUserTimeout(*net.TCPConn, time.Duration) error { return nil }

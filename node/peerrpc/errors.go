@@ -58,7 +58,7 @@ type planned struct{ error }
 
 func (p planned) Unwrap() error { return p.error }
 
-// IsPlannedStop reports whether err was wrapped by PlannedStop.
+// IsPlannedStop reports whether err was wrapped by WrapPlannedStop.
 func IsPlannedStop(err error) bool {
 	_, marked := errors.AsType[planned](err)
 	return marked
@@ -67,7 +67,7 @@ func IsPlannedStop(err error) bool {
 // These errors keep their identity across an RPC: if the remote handler returns one of them, errors.Is finds it on the calling
 // side.
 var (
-	// ErrDuplicateNode is returned to a duplicate node: another process with the caller's node name is running at that node's
+	// ErrDuplicateNode tells a caller that it is a duplicate: another process with the same node name is running at the node's
 	// known address.
 	ErrDuplicateNode error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 

@@ -46,12 +46,12 @@ func CheckAddress(address string) error {
 // Network is the transport between the nodes of a registry (mutual TLS on one port). Package node implements it
 // with node/peer. Tests implement it with a network that loses messages.
 type Network interface {
-	// Connect opens the node's connections. From then on, handler serves the calls of other nodes, and address resolves node
-	// names. At most one Links is open at a time.
+	// Connect opens the node's connections. From then on, the handler serves the calls of other nodes, and the address function
+	// resolves node names. At most one Links is open at a time.
 	Connect(address func(name string) (hostport string, ok bool), handler Handler) (Links, error)
 }
 
-// Handler handles a call from another node. from is the caller's name, which the network has authenticated. A Handler must be
+// Handler handles a call from another node. It receives the caller's name, which the network has authenticated. A Handler must be
 // safe for concurrent use.
 type Handler func(ctx context.Context, from, method string, request []byte) (reply []byte, err error)
 
@@ -78,8 +78,8 @@ type Interrupter interface{ Interrupt() }
 
 // RaftConnFilter is implemented by Links that can filter Raft connections by the peer's authenticated name.
 type RaftConnFilter interface {
-	// GuardRaft installs the filter, and must be called before Transport. Whenever bytes arrive on an incoming connection,
-	// accepts is called with the peer's authenticated name. If it returns false, the bytes are dropped and the connection is
+	// GuardRaft installs the filter, and must be called before Transport. Whenever bytes arrive on an incoming connection, the
+	// filter is called with the peer's authenticated name. If it returns false, the bytes are dropped and the connection is
 	// closed.
 	GuardRaft(accepts func(from string) bool)
 }
@@ -92,7 +92,8 @@ type AddressCaller interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }
 
-// IsValidName reports whether name is a valid name for a node: 1 to 63 of a-z, 0-9, . and -, with a letter or digit at both ends.
+// IsValidName reports whether a node name is valid: 1 to 63 characters from a-z, 0-9, '.' and '-', with a letter or digit at each
+// end.
 func IsValidName(name string) bool { return namePattern.MatchString(name) }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)

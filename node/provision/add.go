@@ -47,7 +47,7 @@ func PlanAddNodes(env Env, dir string, added []Node, options NodeOptions) (*AddN
 	return &AddNodesPlan{Cluster: d, added: added, voters: voters}, nil
 }
 
-// VoterConfigFile returns the settings file of an existing voter, through which the new nodes can be joined.
+// VoterConfigFile returns the settings file of an existing voter. The operator can join the new nodes through that voter.
 func (a *AddNodesPlan) VoterConfigFile() string { return a.voters[0].file }
 
 // Write creates the directories of the new nodes.

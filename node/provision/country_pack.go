@@ -71,8 +71,8 @@ type Archives struct {
 	contents [][]byte // in the order of Paths
 }
 
-// BuildArchives copies the published zone's root file to each node's directory, and returns the archives without writing them. It calls
-// check to validate each node's settings file, after that node has received the root file.
+// BuildArchives copies the published zone's root file to each node's directory, and then validates the node's settings file with
+// the check callback. It returns the archives without writing them.
 func (c *CountryDir) BuildArchives(check func(configFile string) error) (*Archives, error) {
 	all := &Archives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
 	root, err := os.ReadFile(all.RootFile)

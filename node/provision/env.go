@@ -20,7 +20,7 @@ type Env struct {
 	// ReadConfig reads and validates a settings file, without applying flags or environment variables.
 	ReadConfig func(path string) (node.Config, error)
 
-	// ParseConfig is like ReadConfig, but reads the settings from text. The file at path need not exist yet.
+	// ParseConfig is like ReadConfig, but reads the settings from a reader. The file at path need not exist yet.
 	ParseConfig func(text io.Reader, path string) (node.Config, error)
 
 	// RawSettings returns a file's settings as they are written, keyed by name.
@@ -29,6 +29,7 @@ type Env struct {
 	// ReferencedFiles returns the input files that a settings file refers to. path must be absolute.
 	ReferencedFiles func(path string) ([]string, error)
 
-	// ReplaceSetting returns saved, the text of the file at path, with the named setting replaced by lines.
+	// ReplaceSetting replaces the named setting with the given lines, and returns the new text. The first argument is the current
+	// text of the file at path.
 	ReplaceSetting func(saved []byte, path, name string, lines []string) ([]byte, error)
 }

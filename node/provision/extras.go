@@ -34,8 +34,8 @@ const nodePlaceholder = "{node}"
 // extrasHeading is the comment line above the optional settings in a node.yaml.
 const extrasHeading = "# Further settings: dcann serve --help explains them."
 
-// extraFiles maps a setting to the name of its file's copy in a node's directory. For any other setting, the copy is named after
-// the setting.
+// extraFiles maps a setting to the name under which its file is copied to a node's directory. For any other setting, the copy is
+// named after the setting.
 var extraFiles = map[string]string{"tls-cert": "tls-cert.pem", "tls-key": "tls-key.pem", "zone-root": "zone-root.json",
 	"witnesses": "witnesses.txt", "ca": "other-ca.pem"}
 
@@ -49,7 +49,7 @@ type NodeOptions struct {
 	Settings        []string // any other settings, as NAME=VALUE
 }
 
-// apply adds the options to d.extras. If the cluster has a checkpoint key, it must already be set in d.
+// apply adds the options to d.extras. If the cluster has a checkpoint key, the caller must first set that key in d.
 func (d *Cluster) apply(o NodeOptions) (err error) {
 	if (o.TLSCert == "") != (o.TLSKey == "") {
 		return errtag.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", o.TLSCert, o.TLSKey)
@@ -126,8 +126,8 @@ func (d *Cluster) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// inherit copies the existing members' shared settings for a new node, and their TLS certificate if all use the same one. If the
-// members disagree on a setting, the first member's value wins.
+// inherit copies the existing members' shared settings for a new node. If all members use the same TLS certificate, it copies
+// that too. If the members disagree on a setting, the first member's value wins.
 func (x *extras) inherit(env Env, members []member) {
 	type source struct{ file, value string }
 	sources := map[string]source{}

@@ -76,8 +76,8 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	return durable.Rename(written, path)
 }
 
-// keepAccess gives path the owner and group of the file old. It also copies old's permission bits, but only those in mode and the
-// group read bit.
+// keepAccess gives the file at path the owner, group and permission bits of the old file. It drops any permission that is not in
+// mode, except group read.
 func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	const groupRead = 0o040
 	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {

@@ -87,7 +87,7 @@ func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 	if _, set := settings["backup-recipients"]; set {
 		return nil
 	}
-	if signedElsewhere { // the registry may already exist, and nobody would safeguard a second key
+	if signedElsewhere { // the registry may already have a backup key, and nobody would safeguard a second one
 		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
 			"which age-keygen -y backup-key.txt prints")
 	}
@@ -96,7 +96,7 @@ func (d *Cluster) addProductionDefaults(signedElsewhere bool) (err error) {
 }
 
 // found creates the keys and the first policy of a new cluster directory. The policy is read from policyFile if that is set.
-// Otherwise change edits the default policy, and a new accreditation key signs it.
+// Otherwise the change callback edits the default policy, and a new accreditation key signs the result.
 func (d *Cluster) found(country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
 		err = d.readPolicy(policyFile)
@@ -158,7 +158,7 @@ func (d *Cluster) readPolicy(path string) (err error) {
 	return nil
 }
 
-// newPolicy generates an accreditation key, calls change to edit the default policy, and signs the result.
+// newPolicy generates an accreditation key, lets the callback edit the default policy, and signs the result.
 func (d *Cluster) newPolicy(country string, change func(*registry.Policy) error) (err error) {
 	if d.Country, err = registry.ParseCountry(country); err != nil {
 		return errtag.Usage(fmt.Errorf("--country: %w", err))

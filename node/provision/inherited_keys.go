@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// listedVoters returns the members that the 'node' setting lists. If none of those has a directory, the list is outdated, and
+// listedVoters returns the members that the 'node' setting lists. If no listed node has a directory, the setting is outdated, and
 // listedVoters returns all members.
 func (d *Cluster) listedVoters() []member {
 	listed := slices.DeleteFunc(slices.Clone(d.members), func(m member) bool { return !d.IsFounder(m.Name) })

@@ -85,7 +85,7 @@ func parseNode(text string, replica bool) (Node, error) {
 
 	n := Node{Name: name, Address: address, HTTP: http, Replica: replica}
 
-	// Listen on all interfaces, because on the machine itself the host name may resolve to loopback or to a router's address.
+	// Listen on all interfaces. On the node's own machine, its host name may resolve to loopback or to a router's address.
 	host, peerPort, _ := net.SplitHostPort(address)
 	if net.ParseIP(host) == nil && !isLoopback(address) {
 		n.Listen = ":" + peerPort

@@ -17,7 +17,7 @@ import (
 )
 
 // SettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as "dcann
-// serve" would, and writes nothing. cluster is the leader's view, or empty if the voters did not come from the leader.
+// serve" would, and writes nothing. The Overview is the leader's view, or empty if the voters did not come from the leader.
 func SettingsWithVoters(env Env, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := env.ReadConfig(path)
 	if err != nil {
@@ -76,9 +76,9 @@ func addressIn(nodes []peerrpc.Peer, name string) string {
 	return ""
 }
 
-// checkListed refuses to overwrite a voter list that may be newer than the leader's view of the members. That happens in two
-// cases: the leader keeps a moved voter's old address until it restarts, and a voter that returns with an empty disk is a
-// nonvoter at first.
+// checkListed refuses to overwrite a voter list that may be newer than the leader's view of the members. That view can lag for
+// two reasons. The leader keeps a moved voter's old address until the leader restarts. And a voter that returns with an empty
+// disk is a nonvoter at first.
 func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 	for _, member := range members {
 		i := slices.IndexFunc(listed, func(p peerrpc.Peer) bool { return p.Name == member.Name })

@@ -9,7 +9,7 @@ import (
 
 // The update-config command must not overwrite a node's voter list if that list may be newer than the leader's view.
 func TestUpdateConfigDoesNotOverwriteNewerVoterList(t *testing.T) {
-	// listed is the voter list in the node's file, and member is what the leader reports.
+	// This is the voter list in the node's file. Each case has the member as the leader reports it.
 	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}
 	for name, tt := range map[string]struct {
 		member  wire.NodeStatus
@@ -18,7 +18,7 @@ func TestUpdateConfigDoesNotOverwriteNewerVoterList(t *testing.T) {
 		"the same":      {wire.NodeStatus{Name: "n1", Address: "new:7500", Voter: true}, false},
 		"replaced":      {wire.NodeStatus{Name: "n4", Address: "other:7500", Voter: true}, false},
 		"now a replica": {wire.NodeStatus{Name: "n1", Address: "new:7500", Replica: true}, false},
-		// The leader keeps a moved voter's old address until it restarts.
+		// Until the leader restarts, it keeps a moved voter's old address.
 		"moved": {wire.NodeStatus{Name: "n1", Address: "old:7500", Voter: true}, true},
 		// A voter that returns with an empty disk is a nonvoter at first.
 		"rejoining": {wire.NodeStatus{Name: "n1", Address: "new:7500"}, true},

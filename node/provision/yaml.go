@@ -27,8 +27,7 @@ func (d *Cluster) isTrial(n Node) bool {
 }
 
 // nodeYAML is the template of a node's settings file. Operators who use their own CA write the same file by hand. Strings are
-// quoted, because YAML 1.1 reads an unquoted no, Norway's country code, as false. The output of Go's %q is also a valid YAML
-// string.
+// quoted, because YAML 1.1 would read Norway's country code, "no", as false. The output of Go's %q is also a valid YAML string.
 var nodeYAML = template.Must(template.New(nodeFile).Parse(`# Node {{.Node.Name}} of the registry of country {{.Country}}. Start it, every time, with
 #   dcann serve --config {{.File}}
 # Every flag of dcann serve can stand here under its name. Relative paths are from the directory of this file,

@@ -9,13 +9,13 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// CheckMatchesState is the startup check that the Raft log and the state database belong together. durable and term are the index
-// and the term of the last entry whose effects the state holds on disk. It returns an error if
+// CheckMatchesState is the startup check that the Raft log and the state database belong together. Its arguments are the durable
+// index, which is the last entry whose effects the state holds on disk, and that entry's term. It returns an error if
 //
-//   - the log begins after durable+1: the entries in between are lost;
+//   - the log begins later than the entry after the durable index: the entries in between are lost;
 //   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote with it;
-//   - the log's entry at durable has a different term: log and state come from different histories;
-//   - an entry after durable, which Raft must replay, is missing or corrupt.
+//   - the log's entry at the durable index has a different term: log and state come from different histories;
+//   - an entry after the durable index, which Raft must replay, is missing or corrupt.
 func (l *Log) CheckMatchesState(durable, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -91,13 +91,13 @@ func (l *Log) AlignWithSnapshot(index, term uint64) error {
 	return l.measure()
 }
 
-// deleteTail deletes the entries in the range from..last, in batches from the end. The entry at from reveals the conflict, so it
-// is deleted last. After a crash, the next start then finds the conflict again and finishes the deletion.
+// deleteTail deletes the entries in the range from..last, in batches from the end. The range's first entry reveals the conflict,
+// so it is deleted last. After a crash, the next start then finds the conflict again and finishes the deletion.
 func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for last >= from {
-		batchStart := from + (last-from)/deleteBatch*deleteBatch // the start of the batch that contains last
+		batchStart := from + (last-from)/deleteBatch*deleteBatch // the start of the final batch
 		if err := l.file.DeleteRange(batchStart, last); err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (l *Log) deletePrefix(from, to uint64) error {
 			return err
 		}
 		from = max(from, first)
-		if first == 0 || from > to { // the log is empty or begins after to
+		if first == 0 || from > to { // the log is empty, or begins after the range
 			return nil
 		}
 

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// logAfterInstall returns the log of a node that has just installed a snapshot of the given term. logs are the entries left from
-// before the snapshot.
+// logAfterInstall returns the log of a node that has just installed a snapshot of the given term. The given entries are left over
+// from before the snapshot.
 func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	t.Helper()
 	l := openLog(t, filepath.Join(t.TempDir(), FileName))

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// Node is the interface through which Guarded queries the node that owns the Raft log.
+// Node is the interface through which GuardedLog queries the node that owns the Raft log.
 type Node interface {
 	// DurableIndex returns the index up to which the state is on disk, and so survives a crash without the log.
 	DurableIndex() (uint64, error)
@@ -19,7 +19,7 @@ type Node interface {
 	Committed() uint64
 
 	// HeldByState returns the index up to which Raft needs no log entries, because the state or a received snapshot includes
-	// them. running is false until Raft has started.
+	// them. The second result is false until Raft has started.
 	HeldByState() (index uint64, running bool)
 }
 
@@ -30,7 +30,7 @@ type GuardedLog struct {
 	*Log
 	node Node
 
-	lastStoreFailed    bool // the next StoreLogs must first delete what the failed one left
+	lastStoreFailed    bool // the next StoreLogs must first delete any entries that the failed call left
 	awaitsReplacements bool // conflicting entries were deleted, and the leader's replacements are not stored yet
 }
 
@@ -139,8 +139,8 @@ func (g *GuardedLog) DeleteRange(from, to uint64) error {
 	return g.Log.DeleteRange(from, min(to, durable))
 }
 
-// checkNotCommitted stops the node and returns an error if the entry at index from, which a leader wants to overwrite,
-// is committed. The node has then applied it, or is about to.
+// checkNotCommitted stops the node and returns an error if a leader wants to overwrite a committed entry at the given index. The
+// node has applied such an entry, or is about to.
 func (g *GuardedLog) checkNotCommitted(from uint64) error {
 	applied := g.node.Committed()
 	if from > applied {

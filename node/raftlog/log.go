@@ -39,8 +39,8 @@ type File interface {
 	CopyValues(to raft.StableStore) error
 }
 
-// Log is the Raft log on disk. It executes every request as given; Guarded adds the safety rules for Raft. Safe for
-// concurrent use.
+// Log is the Raft log on disk. It executes every request as given; GuardedLog adds the safety rules for Raft. Safe for concurrent
+// use.
 type Log struct {
 	path    string
 	open    func(path string) (File, error)
@@ -50,19 +50,19 @@ type Log struct {
 	size              sizeEstimate
 	times             prometheus.Histogram  // durations of StoreLogs
 	writingSince      atomic.Int64          // start of Raft's current write, in ns since openedAt; 0 if idle
-	exclusiveSince    atomic.Int64          // start of the current Exclusively call, in ns since openedAt; 0 if none
+	exclusiveSince    atomic.Int64          // start of the current RunExclusively call, in ns since openedAt; 0 if none
 	lowestOverwritten atomic.Uint64         // lowest index that a new leader has overwritten during a rewrite
 	full              atomic.Bool           // the last write failed because the disk was full
 	openedAt          time.Time             // base time for writingSince and exclusiveSince
 	broken            atomic.Pointer[error] // the error that every write returns; nil while writes work
 
-	// mu is held for reading by every use of file, and for writing while Rewrite replaces it.
+	// mu is held for reading whenever the file is used, and for writing while Rewrite replaces the file.
 	mu   rwLock
 	file File
 }
 
-// Open opens the log at path by calling open. Rewrite calls open again for the replacement file. If the log can no longer
-// be written, fail is called with the reason, and the node must stop. fail must not block.
+// Open opens the log at path with the open callback, which Rewrite also uses for the replacement file. If the log can no longer
+// be written, the fail callback receives the reason, and the node must stop. That callback must not block.
 func Open(path string, open func(path string) (File, error), fail func(error)) (*Log, error) {
 	file, err := open(path)
 	if err != nil {
@@ -121,8 +121,8 @@ func (l *Log) GetLog(index uint64, into *raft.Log) error {
 	return l.file.GetLog(index, into)
 }
 
-// ScanForCorruption reads every entry to detect corruption. bad is the index of the last corrupt entry, or 0 if there is none. Entries that
-// are deleted during the scan are skipped.
+// ScanForCorruption reads every entry to detect corruption. It returns the index of the last corrupt entry, or 0 if there is
+// none. Entries that are deleted during the scan are skipped.
 func (l *Log) ScanForCorruption(ctx context.Context) (bad uint64, err error) {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -167,7 +167,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	})
 }
 
-// write calls do, unless writes have been disabled. It records whether do failed because the disk is full.
+// write runs the callback, unless writes have been disabled. It records whether the callback failed because the disk is full.
 func (l *Log) write(do func() error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -247,7 +247,7 @@ func (l *Log) Close() error {
 	return l.file.Close()
 }
 
-// RunExclusively runs do while all other reads and writes of the log are blocked. StallDuration includes that time.
+// RunExclusively runs the callback while all other reads and writes of the log are blocked. StallDuration includes that time.
 func (l *Log) RunExclusively(do func() error) error {
 	defer l.startTiming(&l.exclusiveSince)()
 	l.mu.Lock()
@@ -255,8 +255,8 @@ func (l *Log) RunExclusively(do func() error) error {
 	return do()
 }
 
-// startTiming stores the current time in since, which StallDuration reads. The returned function clears since. Callers start
-// timing before they take the lock, because Raft waits for the lock too.
+// startTiming stores the current time in the given field, which StallDuration reads. The returned function clears the field.
+// Callers start timing before they take the lock, because Raft waits for the lock too.
 func (l *Log) startTiming(since *atomic.Int64) (end func()) {
 	since.Store(max(int64(time.Since(l.openedAt)), 1)) // at least 1, because 0 means that nothing is running
 	return func() { since.Store(0) }
@@ -297,8 +297,8 @@ func (l *Log) CountNewestEntriesWithin(limit int64) uint64 { return l.size.trail
 // WriteLatencies returns the latencies of appends, including fsync.
 func (l *Log) WriteLatencies() Histogram { return readHistogram(l.times) }
 
-// isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. A full disk
-// that only fsync reports does not count, because it is unknown which data were lost.
+// isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. If only fsync
+// reports the full disk, isFull returns false, because it is unknown which data were lost.
 func isFull(err error) bool {
 	if p, ok := errors.AsType[*os.PathError](err); ok && p.Op == "write" {
 		return errors.Is(p, syscall.ENOSPC) || errors.Is(p, syscall.EDQUOT)

@@ -34,7 +34,7 @@ func openLog(t *testing.T, path string) *Log {
 	return l
 }
 
-// newLog returns a log with the entries 1 to last, for a node whose state is on disk up to the index durable.
+// newLog returns a log with the entries 1..last, for a node with the given durable index.
 func newLog(t *testing.T, last, durable uint64) *GuardedLog {
 	t.Helper()
 	g := openLog(t, filepath.Join(t.TempDir(), FileName)).Guard(fakeNode{durable: durable})
@@ -62,7 +62,7 @@ func entries(from, to, term uint64) (logs []*raft.Log) {
 // errFull is the error of a write to a full disk.
 var errFull = &os.PathError{Op: "write", Path: FileName, Err: syscall.ENOSPC}
 
-// lyingFile reports its first write as failed, although it was written.
+// lyingFile performs its first write, but reports it as failed.
 type lyingFile struct {
 	File
 	lied bool
@@ -89,8 +89,8 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 	return first, last
 }
 
-// Guarded lets Raft delete old entries only up to the state's durable index. An attempt to delete a suffix with applied entries
-// stops the node. The unguarded cases show the damage that this prevents.
+// GuardedLog lets Raft delete old entries only up to the state's durable index. An attempt to delete a suffix with applied
+// entries stops the node. The unguarded cases show the damage that these rules prevent.
 func TestDeleteRangeKeepsUnflushedAndAppliedEntries(t *testing.T) {
 	t.Parallel()
 	const (

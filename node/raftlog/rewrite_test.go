@@ -47,9 +47,9 @@ func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 	}
 }
 
-// A rewrite copies the log to a new file while writes go on (copyAhead), and then swaps the files (replace). Each case
-// changes a log of the entries 1 to 300 between these steps, and the new file must have the change. The numbers passed to
-// store are the first index, the last index and the term.
+// A rewrite copies the log to a new file while writes go on (copyAhead), and then swaps the files (Log.replace). Each case starts
+// with the entries 1 to 300, and changes the log between these steps. The new file must have the change. The numbers passed to
+// store() are the first index, the last index and the term.
 func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

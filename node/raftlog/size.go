@@ -12,7 +12,7 @@ type sizeEstimate struct {
 	mu      sync.Mutex
 	samples []sample // in ascending order; the first sample is just before the log's first entry
 	last    uint64   // index of the last entry
-	total   int64    // running total of bytes up to last; deletions do not reduce it
+	total   int64    // running total of bytes appended; deletions do not reduce it
 }
 
 // sample records the running total, in bytes, just after the entry at index was appended.
@@ -25,7 +25,7 @@ type sample struct {
 // below its size limit.
 const sampleEvery = 256 << 10
 
-// start resets the estimate for a log that holds the entries first..last in a file of size bytes.
+// start resets the estimate for a log that holds the entries first..last, in a file of the given size in bytes.
 func (s *sizeEstimate) start(first, last uint64, size int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -48,9 +48,9 @@ func (s *sizeEstimate) start(first, last uint64, size int64) {
 	s.total = s.samples[len(s.samples)-1].bytes
 }
 
-// boltCost is how many bytes an entry with n bytes of data takes in Bolt's file. When entries are written in
-// ascending order, Bolt splits a leaf at half a page, but never below two entries, and a large leaf takes
-// whole pages. So small entries take up to three times their size.
+// boltCost is how many bytes an entry with n bytes of data takes in Bolt's file. When entries are written in ascending order,
+// Bolt splits a leaf at half a page, but keeps at least two entries in each leaf. A large leaf takes whole pages. So small
+// entries take up to three times their size.
 func boltCost(n int) int64 {
 	const (
 		page     = 4096 // bytes of a Bolt page
@@ -64,7 +64,7 @@ func boltCost(n int) int64 {
 	return int64(pagesPerLeaf * page / entriesPerLeaf)
 }
 
-// stored records an append of the given size that ended at index last.
+// stored records an append, given the index of its last entry and its size.
 func (s *sizeEstimate) stored(last uint64, bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// sizeEstimate tracks the bytes in the log, with a precision of sampleEvery bytes. retained is their sum, and trailing(limit)
-// is how many of the newest entries fit into limit.
+// sizeEstimate tracks the bytes in the log, with a precision of sampleEvery bytes. retained() returns the total, and
+// trailing(limit) returns how many of the newest entries fit into the limit.
 func TestSizeEstimateFindsHowManyEntriesFit(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate

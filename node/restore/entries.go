@@ -28,7 +28,7 @@ const (
 type verifiedFile struct {
 	path   string
 	header archive.ChangeFileHeader
-	before registry.Millis // the latest entry time before this file; as --until, it stops a restore before the file is opened
+	before registry.Millis // the latest entry time in earlier files; with this --until, a restore never opens the file
 }
 
 // fileEntry is a Raft entry from a change file.
@@ -56,7 +56,7 @@ type entryQueue struct {
 	now   time.Time
 
 	waiting []*fileEntry // unapplied entries, all from one file
-	bytes   int          // total size of waiting
+	bytes   int          // total size of the unapplied entries
 
 	evidence evidence
 	tape     *tape           // records entries that may have to be reapplied; nil if there are none
@@ -130,8 +130,8 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 	return diskError(q.tape.record(entries, results))
 }
 
-// prepareTape starts recording entries for a possible rewind, before the first command that may have to be omitted. It discards a
-// large recording once a checkpoint covers every such command in the recording.
+// prepareTape starts recording entries before the first command that may have to be omitted, in case the state must be rewound.
+// It discards a large recording once a checkpoint covers every such command in the recording.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {

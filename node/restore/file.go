@@ -46,8 +46,8 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Entry times are not monotonic. If an entry has an earlier time than some of its predecessors, --until can exclude it
-		// only by excluding some of them too.
+		// Entry times are not monotonic. If an entry is dated before an entry that precedes it, --until cannot exclude it without
+		// also excluding that preceding entry.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

@@ -33,9 +33,9 @@ func KeySourceFromLogKeys(keys []string) KeySource {
 	}
 }
 
-// KeySourceFromPolicy returns a KeySource for the checkpoint keys in the registry's first policy, and in each restored policy that is
-// linked to it by a chain of valid signatures. The chain ends at a new operator's policy, which only the root zone can
-// authenticate.
+// KeySourceFromPolicy returns a KeySource for the checkpoint keys in the registry's first policy. It also includes the keys of
+// each restored policy that a chain of valid signatures links to the first. The chain stops at a new operator's policy, which
+// only the root zone can authenticate.
 func KeySourceFromPolicy(first *registry.Policy) KeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {
 		keys := slices.Clone(first.Checkpoint)

@@ -12,10 +12,10 @@ import (
 )
 
 // checkBackupDir returns an error if backup-dir has writes that the given files lack. A restore never uses those writes
-// implicitly, because each voter may have different files, and all must reach the same state. For a plan or a test restore, which
-// lose nothing, it only warns.
+// implicitly, because each voter may have different files, and all must reach the same state. A plan or a test restore loses
+// nothing, so it gets only a warning.
 //
-// given describes how far the given files reach. listed holds any files that the restore has already considered.
+// The Timeline describes how far the given files reach. The Catalog holds any files that the restore has already considered.
 func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, listed backups.Catalog) error {
 	if !r.Until.IsZero() && !given.Last.Before(r.Until) {
 		return nil
@@ -49,9 +49,9 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 }
 
 // findLater returns the path and timeline of a stored file with writes that the given files lack. The path is "" if there is no
-// such file. continues is true if all such writes are in change files of the given timeline.
+// such file. The last result is true if all such writes are in change files of the given timeline.
 func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (later, timeline string, continues bool) {
-	// Raft indexes cannot be compared for another timeline or a stale backup, so compare those by time.
+	// Compare by time if a file belongs to another timeline or is a stale backup, because its Raft indexes are not comparable.
 	isDatedLater := func(timeline string, made time.Time) bool {
 		isChosen := r.Timeline == "" || r.Timeline == timeline
 		isWanted := r.Until.IsZero() || !made.After(r.Until)

@@ -12,9 +12,9 @@ import (
 
 // Some commands can be proved only by a checkpoint. This file omits those that no checkpoint covers.
 //
-// The omission runs after all files have passed their checks, because no state hash matches afterwards. It rewinds the state, and
-// applies the entries again without those commands. The ordinary rules then reject the writes that depend on them. The result
-// depends only on the files, so all voters reach the same state.
+// Commands are omitted only after all files have passed their checks, because the files' state hashes cannot match afterwards.
+// The restore rewinds the state, and applies the entries again without those commands. The ordinary rules then reject the writes
+// that depend on them. The result depends only on the files, so all voters reach the same state.
 
 // maxListedRecords limits the length of Result.OmittedRecords.
 const maxListedRecords = 1000
@@ -23,7 +23,7 @@ const maxListedRecords = 1000
 type omitter struct {
 	*replayer
 	group []editedEntry
-	bytes int // total size of group
+	bytes int // total size of the queued entries
 }
 
 // editedEntry is a recorded entry in which some commands may have been replaced by tick commands. The replacement preserves the
@@ -109,8 +109,8 @@ func (o *omitter) edit(e *editedEntry) (err error) {
 	return err
 }
 
-// diverge records that the restored history differs from the original from this Raft index on. Later log positions shift, so the
-// new timeline must not share them with the old one.
+// diverge records that the restored history differs from the original from this Raft index on. Later log entries get different
+// positions, so the new timeline must not share those positions with the old timeline.
 func (o *omitter) diverge(index uint64) error {
 	if err := o.flush(); err != nil {
 		return err
@@ -122,7 +122,7 @@ func (o *omitter) diverge(index uint64) error {
 	return nil
 }
 
-// flush applies the queued entries, and reports each originally accepted write that is missing from the result.
+// flush applies the queued entries, and reports each write that the original registry accepted but the restored state lacks.
 func (o *omitter) flush() error {
 	var entries []state.Entry
 	for _, e := range o.group {

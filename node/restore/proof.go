@@ -17,8 +17,8 @@ import (
 // This file decides whether a restored state can be trusted.
 //
 // Anyone who can write the files can also recompute their hashes. A checkpoint cannot be forged that way: its signature covers
-// the log up to its seal. So the last checkpoint needs a trusted key, and each command after its seal must be valid by itself, or
-// be omitted.
+// the log up to its seal. So the last checkpoint must be signed with a trusted key. Each command after that checkpoint's seal
+// must be verifiable without a checkpoint, or be omitted.
 
 var errUnknownKey = errors.New("the last checkpoint is signed by a key that this machine does not know")
 
@@ -64,7 +64,7 @@ func (p commandPosition) isAfter(other commandPosition) bool {
 	return p.index > other.index || p.index == other.index && p.command > other.command
 }
 
-// hasUnproved reports whether the state has a command that only a checkpoint can prove, but no checkpoint covers it.
+// hasUnproved reports whether the state has a command that needs a checkpoint as proof, and that no checkpoint covers.
 func (e *evidence) hasUnproved() bool { return e.fromZone.isAfter(e.proved) }
 
 // lastCheckpoint returns the newest checkpoint seen so far, or nil.
@@ -132,7 +132,7 @@ func (e *evidence) note(f *finding) {
 	}
 }
 
-// notBefore returns now, or the time of the last checkpoint if the registry's clock was ahead.
+// notBefore returns the given time, or the last checkpoint's time if that is later because the registry's clock was ahead.
 func (e *evidence) notBefore(now time.Time) time.Time {
 	if last := e.lastCheckpoint(); last != nil && last.Time.After(now) {
 		return last.Time

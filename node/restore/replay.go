@@ -49,8 +49,8 @@ type fileError struct {
 func (e *fileError) Error() string { return e.Path + ": " + e.Err.Error() }
 func (e *fileError) Unwrap() error { return e.Err }
 
-// run applies the changes that follow a backup to the backup's state. It keeps only the file names and a few entries in
-// memory. After an error, the state must be discarded. Where changes are lost, the error names the last reachable time.
+// run applies the changes that follow a backup to the backup's state. It keeps only the file names and a few entries in memory.
+// After an error, the state must be discarded. If changes are lost, the error states the latest time that a restore can reach.
 func (r *replayer) run(ctx context.Context) error {
 	r.index, _ = r.store.Applied()
 	r.latest = r.store.LastTime()
@@ -152,7 +152,7 @@ type replayer struct {
 	foreign  []backups.ChangeFile // files of unknown timelines; see partitionByTimeline
 	entries  entryQueue
 	index    uint64          // Raft index of the last entry read, which may still be queued
-	latest   registry.Millis // the latest entry time up to index
+	latest   registry.Millis // the latest time among the entries read so far
 	stopped  bool            // the replay reached an entry after Restore.Until
 	unusable []unusableFile
 
@@ -193,8 +193,8 @@ func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 	return nil
 }
 
-// advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost, and not for a
-// full disk, a missing key or a later timeline.
+// advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost. It does not suggest
+// that for a full disk, a missing key or a later timeline.
 func (r *replayer) advise(err error) error {
 	until := wire.Time(r.latest)
 	if refused, ok := errors.AsType[*fileError](err); ok {

@@ -108,8 +108,8 @@ var levels = map[Kind]slog.Level{
 	WitnessFailed:            slog.LevelWarn,
 }
 
-// Reporter reports an event. The argument what is a sentence for the operator that says what happened and what to do. fields are
-// key-value pairs, as in package slog. Any goroutine may call a Reporter.
+// Reporter reports an event. Its second argument is a sentence that tells the operator what happened and what to do. The fields
+// are key-value pairs, as in package slog. Any goroutine may call a Reporter.
 type Reporter func(kind Kind, what string, fields ...any)
 
 // NewReporter returns a Reporter that writes to log.

@@ -43,8 +43,8 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (start
 		return startup.AdmitReply{}, err
 	}
 
-	// Drop the member's status reports from before the data loss. They show it as caught up, so the autopilot would promote it
-	// at once. Drop them again at the end, in case a delayed one arrives meanwhile.
+	// Drop the member's status reports from before the data loss. Those reports say that the member has caught up, so the
+	// autopilot would promote it at once. Drop the reports again at the end, in case a delayed one arrives meanwhile.
 	c.Reports.Forget(name)
 	defer c.Reports.Forget(name)
 
@@ -108,8 +108,8 @@ func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (startup.A
 		return startup.AdmitReply{}, peerrpc.ErrNoLeader
 	}
 
-	// After a disaster recovery, nodes of the old cluster may still run. Tell the member which ones have not rejoined, so that
-	// it ignores their Raft messages.
+	// After a disaster recovery, nodes of the old cluster may still run. The reply lists the old nodes that have not rejoined, so
+	// that the member ignores their Raft messages.
 	recovery, err := c.Data.RecoveryRecord()
 	if err != nil {
 		return startup.AdmitReply{}, err

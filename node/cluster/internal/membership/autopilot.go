@@ -174,8 +174,8 @@ func (d *delegate) lastResume(now time.Time) time.Time {
 	return d.runningSince
 }
 
-// RemoveFailedServer implements autopilot.ApplicationIntegration, which must not block. raft-autopilot calls it again in each
-// round while the member remains, so a failure needs no retry here.
+// RemoveFailedServer implements autopilot.ApplicationIntegration, and must not block. It does not retry a failed removal, because
+// raft-autopilot calls it again in each round until the member is gone.
 func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
 	if !d.removing.CompareAndSwap(false, true) {
 		return
@@ -204,8 +204,8 @@ func (d *delegate) FilterFailedServerRemovals(
 }
 
 // CalculatePromotionsAndDemotions implements autopilot.Promoter. It filters raft-autopilot's promotions, and keeps only members
-// that could replace the leader (see Eligibility). A member that has just rejoined after losing its data must first send reports
-// for StabilizationTime, because raft-autopilot may still consider it healthy from before the loss.
+// that could replace the leader (see VoterEligibility). A member that has just rejoined after losing its data must first send
+// reports for StabilizationTime, because raft-autopilot may still consider it healthy from before the loss.
 func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
 	changes := d.StablePromoter.CalculatePromotionsAndDemotions(cfg, state)
 	reports := d.node.Reports.All()

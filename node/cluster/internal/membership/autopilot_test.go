@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/internal/event"
 )
 
-// The time for which the leader itself was paused does not count as silence of the followers. Otherwise it would remove
-// a live voter after all nodes had been paused together.
+// A pause of the leader itself does not count as silence of the followers. Otherwise the leader would remove a live voter after
+// all nodes had been paused together.
 func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 	t.Parallel()
 	began := time.Now()

@@ -25,12 +25,12 @@ const (
 	// it opens a received snapshot.
 	JoinSilenceTimeout = time.Minute
 
-	// settingsTimeout is how long Join tolerates wrong settings on the new member. The operator may just have fixed them and
-	// restarted the member, so Join waits for the status reports from before that restart to expire.
+	// settingsTimeout is how long Join tolerates wrong settings on the new member. The operator may just have fixed the settings
+	// and restarted the member. This delay lets the member's outdated status reports expire.
 	settingsTimeout = MaxSilence + time.Second
 
-	// faultTimeout is how long Join tolerates a fault on the new member, because faults can be transient. For example, an empty
-	// node briefly reports a valid signing key as not allowed, while it replays the entries from before the key was rotated in.
+	// faultTimeout is how long Join tolerates a fault on the new member, because faults can be transient. For example, a new node
+	// briefly reports that its valid signing key is not allowed, until it has replayed the entry that added the key.
 	faultTimeout = 15 * time.Second
 )
 
@@ -50,7 +50,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	lastUnblocked := time.Now() // when the member last had no blocker
 	var lastBlocker wire.HealthFault
 	for ctx.Err() == nil {
-		members := c.Data.Members() // committed, unlike Raft.Members
+		members := c.Data.Members() // the committed members; Raft.Members may be uncommitted
 		votes = slices.Contains(startup.VoterNames(members), name)
 		isMember := startup.IsMember(members, name)
 		if wasMember && !isMember {
@@ -99,8 +99,8 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 		"see dcann cluster status --config FILE", name, role)
 }
 
-// fetchStatus gets a member's status from the leader. If the leader is unreachable, the status includes a report only if the
-// member is this node.
+// fetchStatus gets a member's status from the leader. If the leader is unreachable, only this node's own status report is
+// available.
 func (c *Changer) fetchStatus(ctx context.Context, name string) wire.NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()
@@ -128,7 +128,7 @@ func checkBlocker(name string, blocker wire.HealthFault, lasted time.Duration) e
 		return nil
 	}
 
-	// Missing settings and a key that still cannot sign need an operator. Other faults may be transient.
+	// An operator must fix a missing setting or a lasting signing fault. Other faults may be transient.
 	kind := registry.Unavailable
 	if blocker.Ability == abilitySettings || blocker.Ability == wire.AbilitySign {
 		kind = registry.Conflict

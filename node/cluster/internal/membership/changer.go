@@ -36,8 +36,8 @@ type Request struct {
 	Address string `cbor:"3,keyasint"`
 	Replica bool   `cbor:"4,keyasint"`
 
-	// Seen is the index of the latest configuration that the sender knows. The leader ignores a request that is older than its
-	// own configuration: a delayed request could undo a later one.
+	// Seen is the index of the latest configuration that the sender knows. If the leader has a newer configuration, it rejects
+	// the request, because a delayed request could undo a later one.
 	Seen uint64 `cbor:"5,keyasint,omitempty"`
 }
 
@@ -75,7 +75,6 @@ type Changer struct {
 	Changing *semaphore.Weighted
 }
 
-// Remove takes a node out of the cluster.
 func (c *Changer) Remove(ctx context.Context, name string) error {
 	return c.send(ctx, Request{Change: ChangeRemove, Name: name})
 }
@@ -90,8 +89,8 @@ func (c *Changer) send(ctx context.Context, request Request) error {
 	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendToLeaderOnce(ctx, request) })
 }
 
-// SendToLeaderOnce forwards the request to the leader, or handles it locally if this node leads. peerrpc.ErrNoLeader means that nothing
-// was done.
+// SendToLeaderOnce forwards the request to the leader, or handles it locally if this node leads. If it returns
+// peerrpc.ErrNoLeader, the request had no effect.
 func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
 	if c.Others.Alone() {
 		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
@@ -135,8 +134,8 @@ func (c *Changer) Handle(ctx context.Context, from string, request Request) erro
 		return err
 	}
 
-	// Reject a request that is older than the configuration. Returning ErrNoLeader makes a sender that is still waiting retry
-	// with the current index.
+	// Reject the request if the configuration has changed since the sender read it. If the sender is still waiting, ErrNoLeader
+	// makes it retry with the current index.
 	if _, latest := c.Data.CommittedMembers(); request.Seen != 0 && request.Seen < latest {
 		return peerrpc.ErrNoLeader
 	}
@@ -179,7 +178,7 @@ func (c *Changer) handleRemove(ctx context.Context, name string) error {
 				"expected a majority to be alive; first restart the others or join new ones", name, voters, alive)
 	}
 
-	// A leader does not remove itself. It hands over, and the caller retries with the new leader.
+	// A leader does not remove itself. It transfers leadership, and the caller retries with the new leader.
 	if name == c.Name {
 		if err := c.Handover.TransferToBest(ctx); err != nil {
 			return err

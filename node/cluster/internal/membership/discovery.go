@@ -59,8 +59,8 @@ func (d *Discovery) FindLeader() {
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
 		case startup.IsMember(d.Raft.Members(), leader):
-			// A node that is catching up replays old configurations, and the next one may not include the leader. So keep the
-			// discovered nodes until it has caught up.
+			// A node that is catching up replays old configurations, which may not include the current leader. So keep the
+			// discovered nodes until this node has caught up.
 			if d.CaughtUp() {
 				d.Others.ClearLearnedPeers()
 			}
@@ -72,7 +72,7 @@ func (d *Discovery) FindLeader() {
 // checkRemoved asks the other voters whether this node is still a member. A node that was removed while it was down gets no
 // messages, and would wait for a leader forever.
 //
-// It takes a majority to prove the removal. A single voter that does not know this node may have missed its join.
+// A majority must confirm the removal, because a single voter may not have learned yet that this node joined.
 func (d *Discovery) checkRemoved(ctx context.Context) {
 	voters := startup.VoterNames(d.Raft.Members())
 
@@ -88,8 +88,8 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 		}
 	}
 
-	// A majority proves the removal. Otherwise, one voter that lists this node as a member clears a previously recorded removal.
-	// In all other cases, such as when no voter responds, the recorded value is unchanged.
+	// If a majority says that this node was removed, record the removal. Otherwise, clear it if any voter lists this node as a
+	// member. In all other cases, such as when no voter responds, change nothing.
 	if sayRemoved >= len(voters)/2+1 {
 		d.Self.RecordRemoval(true)
 	} else if sayMember > 0 {
@@ -99,7 +99,8 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 
 // Announce keeps sending hellos to the nodes that this node has no contact with. It returns when the node closes.
 //
-// A founding member that has lost its data could bootstrap a second cluster. The hello tells it that a cluster exists.
+// A founding member that has lost its data could bootstrap a second cluster. The hello tells that member that a cluster exists
+// already.
 func (d *Discovery) Announce() {
 	var hellos sync.WaitGroup
 	defer hellos.Wait()

@@ -99,7 +99,7 @@ func (d *DuplicateDetector) Hello(ctx context.Context, peer peerrpc.Peer) startu
 	}
 
 	answer := d.Others.Hello(ctx, peer, hasRun)
-	if d.Others.TrustsHelloReply(peer.Name) { // hellos also go to removed founding members, which are untrusted
+	if d.Others.TrustsHelloReply(peer.Name) { // do not trust a removed founding member's reply
 		d.FailIfDuplicate(answer.Err)
 	}
 	return answer

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Join adds a node as a nonvoter, or changes a member's address. Join then waits until the node serves reads, and until the
-// autopilot has promoted it to voter, unless it is a replica, which never votes.
+// Join adds a node as a nonvoter, or changes a member's address. It then waits until the node serves reads and has been promoted
+// to voter by the autopilot. A replica never votes, so it only has to serve reads.
 func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, replica bool) error {
 	if err := peer.Validate(); err != nil {
 		return registry.Errorf(registry.Invalid, "%s", err.Error())
@@ -89,7 +89,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 		case sameName && member.Suffrage == raft.Voter:
 			return c.rejoinVoter(ctx, member, request)
 		case sameName && sameAddress && request.Replica:
-			return nil // it has joined already
+			return nil // the replica has already joined
 		}
 	}
 

@@ -14,8 +14,8 @@ import (
 // probeTimeout is how long a joining node may take to respond.
 const probeTimeout = 5 * time.Second
 
-// JoinProber examines a node that is joining, for the Changer. It sends the node a hello, a call outside Raft whose reply states the
-// node's release and settings, and whether it has data (HelloReply.HasRun). Prober is safe for concurrent use.
+// JoinProber examines a joining node for the Changer. It sends the node a hello, which is a call outside Raft. The reply states
+// the node's release and settings, and whether it has data (HelloReply.HasRun). JoinProber is safe for concurrent use.
 type JoinProber struct {
 	Raft           Raft
 	Links          peerrpc.Links // nil on a standalone node
@@ -29,7 +29,7 @@ func (p *JoinProber) ping(ctx context.Context, name string) error {
 	return peerrpc.Ping(ctx, p.Links, name)
 }
 
-// checkVoterHasData returns an error if a voter is unreachable or has no data. It runs when an existing voter is joined again. An
+// checkVoterHasData returns an error if a voter is unreachable or has no data. It runs when a join names an existing voter. An
 // operator who replaces disks one by one repeats the join to confirm that each node is back. If the join succeeded while the node
 // was still empty, the operator would move on to the next disk too early.
 func (p *JoinProber) checkVoterHasData(ctx context.Context, name string) error {

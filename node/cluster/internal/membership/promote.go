@@ -10,8 +10,8 @@ import (
 
 // SafePromoter wraps Raft for raft-autopilot, to make AddVoter safe against concurrent configuration changes.
 //
-// The autopilot decides on data that are up to one interval old, and Raft's AddVoter adds any node at any address. So a late
-// promotion could bring back a node that was removed, or give a node that has moved its old address again.
+// The autopilot's view may be one interval old, and Raft's AddVoter adds any node at any address. So a late promotion could bring
+// back a removed node, or restore the old address of a node that has moved.
 type SafePromoter struct {
 	autopilot.Raft
 	Committed CommittedMembersFunc

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The autopilot does not promote a node that was removed after it read the member list. The promotion would make the
-// node a member again.
+// If a node is removed after the autopilot has read the member list, the autopilot does not promote it. The promotion would make
+// the node a member again.
 func TestRemovedNodeIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// awayAfter is how long a node must have had no contact with a leader for its removal to be logged as event.NodeRemovedWhileAway.
+// awayAfter selects the event that logs this node's removal. After this long without a leader, it is event.NodeRemovedWhileAway.
 const awayAfter = 30 * time.Second
 
 // OwnStatus caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading

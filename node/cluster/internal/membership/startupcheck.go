@@ -26,7 +26,8 @@ type StoredData interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	// RegistryID returns the ID of the registry that the data belong to, or nil.
 	RegistryID() []byte
-	// CoversHighWaterMark reports whether the data still hold the entry that another node has seen this node apply.
+	// CoversHighWaterMark reports whether the data include the high-water mark: the last entry that another node saw this node
+	// apply.
 	CoversHighWaterMark(known startup.HighWaterMark) bool
 	// MarkRolledBack records that the data were rolled back.
 	MarkRolledBack() error
@@ -34,12 +35,14 @@ type StoredData interface {
 
 // StartupCheck verifies this node's data against the other members before the node takes part in Raft.
 //
-// The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's
-// vote could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers the
-// last entry that each other member has applied: its high-water mark (startup.HighWaterMark). A starting node sends the others a hello, a
-// call outside Raft, and each reply contains the starting node's mark. If its data end before that mark, they were rolled back.
+// The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's vote
+// could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers the last
+// entry that each other member has applied: its high-water mark (startup.HighWaterMark). A starting node sends the others a
+// hello, a call outside Raft, and each reply contains the starting node's mark. If the node's data end before that mark, they
+// were rolled back.
 //
-// The peers that know the mark may all be down. So the check does not pass while the node's own backups go past its data.
+// The peers that know the mark may all be down. So the check also requires that the node's data are not older than its own
+// backups.
 //
 // The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
 type StartupCheck struct {
@@ -76,8 +79,9 @@ func (s *StartupCheck) Run() (passed bool) {
 			return true
 		}
 
-		// A node that is behind its backups requests its own demotion only if the other voters are a majority without it. A
-		// demotion that cannot be committed would keep it from voting even after an operator has overruled the backup check.
+		// A node that is behind its backups requests its own demotion only if the other voters form a majority. Otherwise the
+		// demotion could not be committed, and would keep the node from voting even after an operator has overruled the backup
+		// check.
 		const nobody = ""
 		if held && majorityAnswered(nobody, voters, answers) {
 			if err := s.requestAdmission(answers); err != nil {
@@ -113,9 +117,9 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.PollResult, e
 	return answers, nil
 }
 
-// requestAdmission asks the leader to demote this node, which is behind its backups. It returns ErrRolledBack once a leader has
-// done so, and nil otherwise. The data are not marked as rolled back before that, because the backup files may come from a test
-// copy of the node, and an operator can overrule them.
+// requestAdmission asks the leader to demote this node, whose data are older than its backups. It returns ErrRolledBack once a
+// leader has done so, and nil otherwise. Only the demotion marks the data as rolled back. The backups alone are no proof: they
+// may come from a test copy of the node, and an operator can overrule them.
 func (s *StartupCheck) requestAdmission(answers []startup.PollResult) error {
 	for _, answer := range answers {
 		if answer.Err != nil || !answer.Hello.HasRun {
@@ -133,9 +137,10 @@ func (s *StartupCheck) requestAdmission(answers []startup.PollResult) error {
 	return nil
 }
 
-// markRolledBack handles a reply that shows that this node once had newer data. It returns the error with which the node fails.
+// markRolledBack is called when a reply proves that this node once had newer data. It returns the error with which the node
+// fails.
 func (s *StartupCheck) markRolledBack(answer startup.PollResult) error {
-	// A sole voter has no other leader that could readmit it.
+	// If this node is the only voter, no other node can lead and readmit it.
 	if startup.IsSoleVoter(s.Raft.Members(), s.Name) {
 		return registry.Errorf(registry.Invalid,
 			"the data of node %s are an older copy: node %s saw this node reach Raft entry %d, "+

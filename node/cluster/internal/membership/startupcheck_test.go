@@ -26,9 +26,9 @@ func TestStartupCheckIgnoresReplicasOfAnotherRegistry(t *testing.T) {
 	}
 }
 
-// A starting node needs replies from a majority of the voters, itself included. n1 knows of three voters, so one reply from a
-// voter with intact data is enough. If that reply carries a newer configuration (one with a higher index), the majority is
-// computed over the new voters.
+// A starting node needs replies from a majority of the voters, itself included. n1 knows of three voters, so it needs a reply
+// from one other voter with intact data. If that reply carries a newer configuration (one with a higher index), n1 needs a
+// majority of the voters in that configuration.
 func TestStartupNeedsRepliesFromMajority(t *testing.T) {
 	t.Parallel()
 	const ownConfigIndex = 5

@@ -55,8 +55,8 @@ func CheckClusterVersion(
 	return nil
 }
 
-// checkUnlogged rejects a cluster version that needs the log's Merkle tree while a node is still building that tree. The node
-// could apply nothing else until it has finished.
+// checkUnlogged rejects an upgrade if the new cluster version needs the log's Merkle tree, and a node is still building that
+// tree. The node could not apply any other command until the tree is complete.
 func checkUnlogged(clusterVersion uint32, name string, unlogged uint64) error {
 	if clusterVersion < state.VersionWithLog || unlogged <= maxUnlogged {
 		return nil

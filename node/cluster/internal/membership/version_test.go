@@ -21,7 +21,7 @@ func TestCheckClusterVersion(t *testing.T) {
 	now := time.Now()
 	members := raft.Configuration{Servers: []raft.Server{{ID: "leader"}, {ID: "other", Suffrage: raft.Nonvoter}}}
 
-	// reported builds the other member's status report.
+	// This helper builds the other member's status report.
 	reported := func(maxClusterVersion uint32, unlogged uint64, age time.Duration) map[string]report.ReceivedReport {
 		r := report.Report{MaxClusterVersion: maxClusterVersion, UnloggedEntries: unlogged}
 		return map[string]report.ReceivedReport{"other": {Report: r, At: now.Add(-age)}}

@@ -47,8 +47,8 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		c.term = term
 		c.maxSignedIsExact = false
 	}
-	// MaxSignedSize is the largest log size that an earlier leader can have signed; a witness that reports a larger size disputes
-	// the log. It starts as an upper bound, and is lowered to the exact size once the voters can report what they have signed.
+	// MaxSignedSize is the largest log size that an earlier leader may have signed. A witness that reports a larger size disputes
+	// the log. MaxSignedSize is an upper bound until the voters report what they have signed, which gives the exact size.
 	if !c.maxSignedIsExact {
 		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
 			c.consultation.MaxSignedSize = min(c.consultation.MaxSignedSize, size)
@@ -61,7 +61,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	defer cancel()
 	consultErr := c.client.ConfirmLogIsCurrent(waitCtx, c.consultation)
 
-	// Store any objection even if the consultation failed, and return it in preference to consultErr.
+	// Store any objection even if the consultation failed. The objection's error takes precedence over consultErr.
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return err
 	}
@@ -126,8 +126,8 @@ func sameTrust(a, b *proof.Trust) bool {
 	return a != nil && b != nil && a.Sum() == b.Sum()
 }
 
-// prepareConsultation fills in the parts of the consultation that stay the same at each attempt. first is the first checkpoint
-// that this leader wants to sign. The log only grows, so no earlier leader can have signed a larger checkpoint.
+// prepareConsultation fills in the parts of the consultation that stay the same at each attempt. The argument is the first
+// checkpoint that this leader wants to sign. The log only grows, so no earlier leader can have signed a larger checkpoint.
 func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
 	log := c.State.Log()
 	c.consultation = logsigner.LogConfirmationRequest{
@@ -150,7 +150,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 	}
 
 	// A witness reveals its latest size only in reply to a checkpoint that is signed with the current key. If no published
-	// checkpoint has that key, sign a checkpoint of size 0, which cannot contradict any log.
+	// checkpoint is signed with that key, sign one of size 0, which cannot contradict any log.
 	var err error
 	if last.Key != key {
 		c.consultation.Empty, err = c.LogSigner.SignEmpty(first.Origin)

@@ -1,7 +1,7 @@
 package publish
 
 // This file collects the witnesses' cosignatures for checkpoints. The leader makes one checkpoint for each seal. A witness
-// cosigns it if it extends the checkpoints that the witness has seen, and otherwise objects.
+// cosigns a checkpoint that extends those it has seen before, and objects to any other.
 
 import (
 	"context"
@@ -60,7 +60,7 @@ type Cosigner struct {
 
 	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
 	// over when the term or the witnesses change.
-	term             *lifecycle.LeaderTerm // the term that consultation was prepared for, or nil
+	term             *lifecycle.LeaderTerm // the term for which the consultation was prepared, or nil
 	consultation     logsigner.LogConfirmationRequest
 	maxSignedIsExact bool // consultation.MaxSignedSize is exact rather than an upper bound
 	consulted        bool // a quorum of witnesses has responded
@@ -120,7 +120,8 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
 
-	// An operator's decision to overrule a witness expires once that witness cosigns again, so its next objection stops signing.
+	// An operator can overrule a witness's objection. That decision expires once the witness cosigns again, so that a later
+	// objection from the same witness stops signing.
 	_ = c.client.ExpireOverruledObjections(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
 	lackedQuorum := c.lacksQuorum
@@ -180,8 +181,8 @@ func (c *Cosigner) waitContext(
 				return
 			}
 
-			// An objection ends the wait for cosignatures. Before signing, keep waiting instead: the witness may still send the
-			// conflicting checkpoint, which would prove its objection.
+			// If the checkpoint is signed already, an objection ends the wait. If it is not signed yet, keep waiting: the witness
+			// may still send the conflicting checkpoint, which would prove the objection.
 			signed := checkpoint.Note != ""
 			if signed && len(c.Objections.Store.Active(checkpoint.Origin, client.Objections()...)) > 0 {
 				return

@@ -36,7 +36,7 @@ type Leader interface {
 
 // Writer proposes commands through the same queue as clients' writes.
 type Writer interface {
-	// CheckWritable returns an error if nothing can be proposed now, including when term is nil.
+	// CheckWritable returns an error if term is nil, or if nothing can be proposed now for another reason.
 	CheckWritable(term *lifecycle.LeaderTerm) error
 	// Propose waits until the command is applied. It also returns an error if the state machine rejects the command.
 	Propose(ctx context.Context, term *lifecycle.LeaderTerm, proposal state.Proposal) error

@@ -4,7 +4,7 @@
 // On the leader, one goroutine repeats these steps:
 //
 //  1. Sealer proposes a seal: a leaf that ends a batch of log entries, and so fixes the log's size and root hash.
-//  2. RootCheck confirms that root hash with a majority of the voters.
+//  2. RootHashCheck confirms that root hash with a majority of the voters.
 //  3. Cosigner asks the external witnesses, once per term, whether they have seen a longer or different log.
 //  4. Signer signs the checkpoint.
 //  5. Cosigner collects the witnesses' cosignatures.

@@ -18,13 +18,13 @@ import (
 // BootstrapIndex is the Raft index of a cluster's first configuration.
 const BootstrapIndex = 1
 
-// largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. known is false unless
-// the replies are certain to be complete.
+// largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. known is false if a
+// larger one may exist.
 //
-// The current voters may not be the only nodes that have signed: a signer may since have been removed, or have lost its disk and
-// rejoined. Both events change the Raft configuration. So the replies are complete in two cases. Either the configuration has
-// never changed, or some voter has signed under the current configuration: the log only grows, so that checkpoint is at least as
-// large as any that was signed before the change.
+// A node that once signed may since have been removed, or have lost its disk and rejoined. Both events change the Raft
+// configuration. So the result is certain in only two cases:
+//   - The configuration has never changed.
+//   - A voter has signed under the current configuration. The log only grows, so no earlier checkpoint is larger.
 func (c *Cosigner) largestSigned(ctx context.Context, timeline uint64) (size int64, known bool) {
 	if published := c.State.Log().Published(); published != nil {
 		size = published.Size

@@ -14,9 +14,9 @@ func TestLargestCheckpointIsUnknownUntilAllSignersReply(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
-	// In every case, voter b has signed size 5 under the founding configuration. The size is known if all voters reply, and the
-	// membership has not changed since the founding or since a signature in this timeline. configIndex is the index of the
-	// current Raft configuration, and each reply carries the index at the time of signing.
+	// In every case, voter b has signed size 5 under the founding configuration. The largest size is known only if all voters
+	// reply. In addition, the membership must be unchanged, either since the founding or since a voter signed in this timeline.
+	// configIndex is the index of the current Raft configuration. Each reply carries the index under which the voter signed.
 	for _, tc := range []struct {
 		name        string
 		configIndex uint64
@@ -50,7 +50,7 @@ func TestLargestCheckpointIsUnknownIfMembershipChanges(t *testing.T) {
 	n.replies = map[string]RootReply{"b": {Signed: &logsigner.LastSigned{}}, "c": {Signed: &logsigner.LastSigned{}}}
 	var configIndex uint64
 	n.Cosigner.CommittedMembers = func() ([]raft.Server, uint64) {
-		configIndex++ // BootstrapIndex at the first call
+		configIndex++ // the first call returns BootstrapIndex
 		return n.Members().Servers, configIndex
 	}
 

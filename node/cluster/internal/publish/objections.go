@@ -43,8 +43,8 @@ func (o *Objections) Overrule(witness string) error {
 	return o.Store.Overrule(o.origin(), witness)
 }
 
-// check stores the objections that this node has received as the leader of term. It returns an error while any objection to the
-// log named origin is active.
+// check stores the objections that this node received while it led in the given term. It returns an error while there is an
+// active objection to the log with the given origin.
 func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
 	var toStore []logsigner.Objection
 	combined := o.Store.Active(origin, received...)
@@ -82,7 +82,7 @@ func (o *Objections) exchange(theirs []logsigner.Objection) []logsigner.Objectio
 	if o.Store == nil {
 		return nil
 	}
-	_ = o.Store.Add(theirs...) // on a write error they stay in memory, and check reports it later
+	_ = o.Store.Add(theirs...) // if the write fails, Store keeps them in memory, and o.check reports the error
 	return o.Store.ForOrigin(o.origin())
 }
 

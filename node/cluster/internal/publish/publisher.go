@@ -19,8 +19,8 @@ import (
 const failureLogInterval = time.Minute
 
 // Publisher publishes checkpoints of the registry's Merkle log. A checkpoint is the log's signed size and root hash at a seal,
-// which is the leaf that closes a batch of entries. To publish one, the leader signs it, has external servers (the witnesses)
-// cosign it, and commits it through Raft, so that every node serves it. Clients' writes never wait for that.
+// which is the leaf that closes a batch of entries. The leader signs the checkpoint, has external servers (the witnesses) cosign
+// it, and commits it through Raft, so that every node serves it. Clients' writes never wait for these steps.
 //
 // Only the Sealer's goroutine publishes. HandleRoot (root.go) and Warning (warning.go) may be called concurrently.
 type Publisher struct {
@@ -36,7 +36,7 @@ type Publisher struct {
 	Signer           *Signer
 	Cosigner         *Cosigner
 
-	signing         atomic.Bool             // sign is running
+	signing         atomic.Bool             // true during Publisher.sign
 	failure         atomic.Pointer[failure] // nil while publishing works
 	failureLoggedAt time.Time               // zero while publishing works
 }
@@ -94,7 +94,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	if err != nil {
 		return err
 	}
-	p.failure.Store(nil) // signing works again; do not wait for the slow cosigning to say so
+	p.failure.Store(nil) // signing works again, so clear the failure before the slow cosigning step
 
 	cosigned, err := p.Cosigner.collect(ctx, term, checkpoint)
 	if err != nil {

@@ -99,8 +99,8 @@ func TestNodeOnlyWarnsIfPolicyKeysBelongToAnotherLog(t *testing.T) {
 	noError(t, n.Signer.Fault())
 }
 
-// Until a leader begins the new log, a restored node still holds the ended log. The node must not advise allowing a key for the
-// ended log, because such a policy would stop all proofs.
+// Until a leader begins the new log, a restored node still holds the ended log. The node must not advise the operator to list the
+// ended log's key in the policy, because such a policy would stop all proofs.
 func TestRestoredNodeSkipsKeyCheckForEndedTimeline(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())

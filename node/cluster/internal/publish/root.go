@@ -32,14 +32,14 @@ const (
 // server that cosigns checkpoints, claims to have cosigned a checkpoint which this log lacks. The log may then have lost entries,
 // so the leader must sign nothing while there is an objection.
 //
-// The next leader must not sign either. Sending the objections with this call stores them on a majority of the voters. A later
-// leader also has to call a majority before it signs, so at least one reply tells it of them.
+// The next leader must not sign either. This call stores the objections on a majority of the voters. A later leader also calls a
+// majority before it signs, so at least one reply contains the objections.
 type RootRequest struct {
 	Index      uint64                `cbor:"1,keyasint"`
 	Objections []logsigner.Objection `cbor:"2,keyasint,omitempty"`
 
-	// WantSigned asks for RootReply.Signed. A new leader sets it to find the largest checkpoint that any voter has signed.
-	// It needs that to judge a witness's claim, because an earlier leader may have signed a checkpoint without publishing it.
+	// WantSigned asks for RootReply.Signed. A new leader sets it to find the largest checkpoint that any voter has signed, and
+	// compares witnesses' claims with that checkpoint. An earlier leader may have signed a checkpoint without publishing it.
 	WantSigned bool `cbor:"3,keyasint,omitempty"`
 }
 
@@ -60,8 +60,8 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 		return RootReply{}, err
 	}
 
-	// The caller treats Signed as the largest checkpoint that this node has signed. That would be wrong if this node signed
-	// another one a moment later. So a node that may still sign leaves Signed nil, which means unknown.
+	// The caller treats Signed as the largest checkpoint that this node has signed. If this node may be about to sign a larger
+	// one, it leaves Signed nil, which means unknown.
 	if request.WantSigned && p.LogSigner != nil && !p.maySign() {
 		reply.Signed = p.LogSigner.LastSigned()
 	}
@@ -76,7 +76,8 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 // and be deposed between the two checks, and both would be false.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
-// RootHashCheck compares the log's root hash among the voters, before the leader signs it. It is safe for concurrent use.
+// RootHashCheck compares the log's root hash among the voters, before the leader signs a checkpoint. It is safe for concurrent
+// use.
 type RootHashCheck struct {
 	Name    string        // this node's name
 	Timeout time.Duration // limits the wait for a majority's replies

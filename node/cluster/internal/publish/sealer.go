@@ -23,7 +23,7 @@ import (
 const idleInterval = time.Second
 
 // resealAfter is how soon a checkpoint without a cosignature quorum is replaced, once the witnesses work again. Clients reject
-// all proofs until then, and an idle registry would otherwise wait a minute for its next seal.
+// all proofs until it is replaced, and an idle registry would otherwise wait a minute for its next seal.
 const resealAfter = 5 * time.Second
 
 // Sealer seals the log while this node leads, and passes each seal to the Publisher.
@@ -51,7 +51,7 @@ type Sealer struct {
 }
 
 // ZoneFunc returns the version of the root zone that this node has verified, or zero. The root zone is the signed list of all
-// registries. admitted says whether that version lists logKey, the public key of this registry's log.
+// registries. The second result is true if that version lists logKey, the public key of this registry's log.
 type ZoneFunc func(logKey string) (version registry.ZoneVersion, admitted bool)
 
 // Run calls Step whenever work may be due, until the node closes or fails.
@@ -61,8 +61,8 @@ func (s *Sealer) Run() {
 	defer cancel()
 
 	for {
-		// Subscribe before Step reads the log, or an entry in between would be missed.
-		const wakeOnSeals = false // only a client's write calls for another seal
+		// Subscribe before Step reads the log, so that no entry is missed between the two calls.
+		const wakeOnSeals = false // a seal needs no further seal, so wake only for clients' writes
 		grown := s.State.NextAppendSignal(wakeOnSeals)
 		pause, wakeOnGrowth := s.Step(ctx)
 		if !wakeOnGrowth {
@@ -87,8 +87,8 @@ func (s *Sealer) Run() {
 // Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new log
 // entry should end the sleep early.
 func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
-	// The log's first entry may enable seals. Check for an empty log before calling NextSealTime, so that an entry in between still
-	// ends the sleep.
+	// The log's first entry may enable seals. Check for an empty log before calling NextSealTime, so that an entry that arrives
+	// between the two calls still ends the sleep.
 	logEmpty := s.State.NextPosition() == 0
 	if _, sealsEnabled := s.State.NextSealTime(); !sealsEnabled {
 		pause = s.backfill()
@@ -133,8 +133,8 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 }
 
 // dryRun checks that a seal could be applied, if this node is the only voter. Unlike other nodes, a sole voter keeps running when
-// it finds a damaged file. If it committed a seal that needs that file, it would fail to apply the seal, now and at every
-// restart.
+// it finds a damaged file. If it committed a seal that needs the damaged file, applying the seal would fail, and would fail again
+// at every restart.
 func (s *Sealer) dryRun() error {
 	if !s.IsSoleVoter() {
 		return nil

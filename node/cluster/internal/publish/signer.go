@@ -35,8 +35,8 @@ type Signer struct {
 	StallTimeout time.Duration // how long signing may be slow before that is a fault
 	State        *state.Store
 
-	// EndedTimeline is the number of the timeline that a restore or a recovery has ended, or 0. The state still holds that
-	// timeline's log until a leader begins the next one.
+	// EndedTimeline is the number of the timeline that was ended by a restore or a recovery, or 0. The state holds the old
+	// timeline's log until a leader begins the next timeline.
 	EndedTimeline uint64
 
 	// RecentlyPolled reports whether the leader is looking for a successor, and so needs a fresh probe result.
@@ -104,7 +104,7 @@ func (s *Signer) probe(isLeader bool) {
 		return
 	}
 
-	// Probe sooner than keyProbeInterval to notice the end of a fault, or if the leader may pick this node as its successor.
+	// Skip keyProbeInterval during a fault, to notice its end sooner, and when the leader may pick this node as its successor.
 	urgent := s.Fault() != nil || s.RecentlyPolled()
 	if !urgent && time.Since(s.keyProbedAt) < keyProbeInterval {
 		return
@@ -145,7 +145,7 @@ func (s *Signer) checkSettings() error {
 	if s.LogSigner == nil {
 		return errNoKey
 	}
-	if published.Epoch == s.EndedTimeline { // an ended log is never signed again, so its key must not go in the policy
+	if published.Epoch == s.EndedTimeline { // an ended log is never signed again, so the policy must not list a key for it
 		return nil
 	}
 

@@ -48,9 +48,9 @@ func (w *WitnessProbe) Fault() error { return w.fault.Get() }
 // ReachedQuorum reports whether the last round probed the witnesses and reached a quorum of them.
 func (w *WitnessProbe) ReachedQuorum() bool { return w.reached.Load() }
 
-// Run probes the witnesses while a checkpoint is overdue or lacks the root zone's cosignature quorum, and while this node has a
-// fault. A checkpoint is overdue if one was pending in two consecutive rounds, and none was published in between. Run returns
-// when the node closes, or at once on a node that never publishes.
+// Run probes the witnesses while this node has a fault, while the checkpoint lacks the root zone's cosignature quorum, or while a
+// checkpoint is overdue. Overdue means that a checkpoint was pending in two consecutive rounds, and none was published in
+// between. Run returns when the node closes, or at once on a node that never publishes.
 func (w *WitnessProbe) Run() {
 	if w.Witnesses == nil || w.LogSigner == nil || w.Replica {
 		return
@@ -73,8 +73,8 @@ func (w *WitnessProbe) Run() {
 	})
 }
 
-// lacksSecondQuorum reports whether the published checkpoint has the quorum of the 'witnesses' setting, but not the root zone's
-// quorum. published can be nil.
+// lacksSecondQuorum reports whether the published checkpoint meets the quorum in the 'witnesses' setting, but not the quorum in
+// the root zone. The argument can be nil.
 func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 	if published == nil {
 		return false
@@ -153,7 +153,7 @@ func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport
 func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		return errors.New("its URL is not valid") // err quotes the URL, which may have a password
+		return errors.New("its URL is not valid") // omit err: it quotes the URL, which may contain a password
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {

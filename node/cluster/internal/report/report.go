@@ -18,7 +18,7 @@ const (
 	// Interval is how often a node reports to its leader.
 	Interval = 200 * time.Millisecond
 
-	// MaxAge is how long the leader trusts a report's clock reading and supported cluster version.
+	// MaxAge is how long the leader trusts the Clock and MaxClusterVersion of a report.
 	MaxAge = 3 * time.Second
 )
 
@@ -46,7 +46,7 @@ type Report struct {
 	// Settings lists the optional settings that this node has and that a leader needs.
 	Settings []string `cbor:"20,keyasint"`
 
-	// KeepFrom is the first Raft entry that must be kept for a receiver of this node's snapshots, or 0.
+	// KeepFrom is the first Raft entry that must be kept because a node that receives this node's snapshot needs it, or 0.
 	KeepFrom uint64 `cbor:"21,keyasint,omitempty"`
 
 	// RefusesSnapshot is set if the node lacks the disk space to catch up. Faults has the details.

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// Unfiltered is the unfiltered Raft transport of a node.
+// Unfiltered is a node's underlying Raft transport, which Filter wraps.
 type Unfiltered struct {
 	raft.Transport
 

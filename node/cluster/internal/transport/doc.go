@@ -1,7 +1,7 @@
 // Package transport sits between hashicorp/raft and the network.
 //
 // Filter is the raft.Transport that Raft uses. It holds back or corrects the messages that would trigger known defects of
-// hashicorp/raft v1.7.3, and keeps a node out of elections while it must not lead. FormerMembers drops messages from nodes
+// hashicorp/raft v1.7.3, and keeps a node out of elections while it must not lead. FormerMemberFilter drops messages from nodes
 // that a disaster recovery left behind. Replication tracks whether a leader's entries arrive.
 //
 // Start reading at Filter. node/cluster/DESIGN.md, "Hazards", lists each defect with its test.

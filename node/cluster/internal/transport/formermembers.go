@@ -15,11 +15,11 @@ import (
 
 // FormerMemberFilter drops Raft messages from the members that a disaster recovery left behind.
 //
-// After the loss of a majority, an operator recovers one node: it appends a "recovery entry", a configuration without the
-// lost nodes, in a much higher term. If the lost nodes come back, they are still a majority of the old configuration. By
+// After the loss of a majority, an operator recovers one node. That node appends a "recovery entry" in a much higher term: a
+// configuration without the lost nodes. If the lost nodes come back, they are still a majority of the old configuration. By
 // Raft's rules they could take the recovered node over, and undo the writes that it has acknowledged since.
 //
-// FormerMembers is safe for concurrent use.
+// FormerMemberFilter is safe for concurrent use.
 type FormerMemberFilter struct {
 	Name     string // this node's name
 	Recovery *startup.RecoveryRecord
@@ -62,8 +62,8 @@ func (f *FormerMemberFilter) Refuse(rpc raft.RPC) bool {
 	return true
 }
 
-// hasRejoined reports whether a former member has joined the recovered cluster. If rpc is inconclusive, but an AppendEntries
-// request with an earlier PrevLogEntry could decide it, retryAt is that index. Otherwise retryAt is 0.
+// hasRejoined reports whether a former member has joined the recovered cluster. If rpc is inconclusive, retryAt may be an earlier
+// PrevLogEntry with which an AppendEntries request could settle the question. Otherwise retryAt is 0.
 func (f *FormerMemberFilter) hasRejoined(sender string, rpc raft.RPC) (rejoined bool, retryAt uint64) {
 	// This node may itself have just joined, and not have the recovery entry yet. Its configuration is then from before the
 	// recovery, and so says nothing about who is a member now.
@@ -82,9 +82,9 @@ func (f *FormerMemberFilter) hasRejoined(sender string, rpc raft.RPC) (rejoined 
 	return false, 0
 }
 
-// isFromLeaderSinceRecovery reports whether rpc comes from a leader that was elected after the recovery. The term shows that,
-// because the nodes that were left behind never reach the term of the recovery entry. A node that has just joined may rely on
-// the term alone: it has no entry to compare yet, and no data to lose.
+// isFromLeaderSinceRecovery reports whether rpc comes from a leader that was elected after the recovery. It compares terms,
+// because the nodes that were left behind never reach the term of the recovery entry. The term is enough for a node that has just
+// joined: that node has no entry to compare yet, and no data to lose.
 func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
@@ -97,8 +97,8 @@ func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 
 // SharesHistory reports whether the request proves that the sender's Raft log contains the recovery entry.
 //
-// If the request is inconclusive, but one with an earlier PrevLogEntry could decide it, retryAt is that index. Otherwise retryAt
-// is 0.
+// If the request is inconclusive, retryAt may be an earlier PrevLogEntry with which another request could settle the question.
+// Otherwise retryAt is 0.
 func (f *FormerMemberFilter) SharesHistory(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
 	prev := request.PrevLogEntry
 	if prev < f.Recovery.Index {
@@ -135,8 +135,8 @@ func (f *FormerMemberFilter) termAt(index uint64) (uint64, error) {
 	return entry.Term, err
 }
 
-// splitBrainAdvice tells the operator how to choose between the two clusters. The program cannot choose: the node may have
-// been recovered while the majority was alive and only partitioned from it.
+// splitBrainAdvice tells the operator how to choose between the two clusters. The program cannot choose, because the old majority
+// may only have been partitioned, and not lost, when this node was recovered.
 func (f *FormerMemberFilter) splitBrainAdvice() string {
 	return fmt.Sprintf("the registry is split, and one side must be discarded. Block clients from the old side, and back up both sides. "+
 		"Run dcann watch --registry URL --until-now --after %d against each side to list the writes that only that side has. "+

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// Node n1 was recovered at log position 7 without its former member n2, which then contacts it again. A split-brain warning is
-// logged once. It leaves the choice of which side to wipe to the operator, because the node cannot decide that.
+// Node n1 was recovered at log position 7 without its former member n2. When n2 contacts n1 again, n1 logs one split-brain
+// warning. The warning asks the operator to choose which side to wipe, because the node cannot decide that.
 func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	var messages []string

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// Replication tracks whether each follower receives the entries that this node sends as the leader. Filter.AppendEntries updates
-// it. It also lets an unhealthy leader mute itself. It is safe for concurrent use.
+// Replication tracks whether each follower receives the entries that this node sends as the leader. Filter.AppendEntries supplies
+// the results. An unhealthy leader also uses Replication to mute itself. Replication is safe for concurrent use.
 type Replication struct {
 	Name            string // this node's name
 	ElectionTimeout time.Duration

@@ -30,8 +30,8 @@ func (f *Filter) AcceptsSender(name string) bool {
 
 // logRefusal logs a rejected sender, once for each name.
 func (f *Filter) logRefusal(name string) {
-	// A removed node that missed its own removal starts elections, which is harmless. Only messages after removalGrace suggest a
-	// stolen key.
+	// A node that has not learned of its removal keeps starting elections, which is harmless. Its messages suggest a stolen key
+	// only if they continue after removalGrace.
 	if since, ok := f.Recent.sinceMember(name); ok && since < removalGrace {
 		if _, logged := f.excused.LoadOrStore(name, true); !logged {
 			what := fmt.Sprintf("Raft messages of node %s are refused, because it was just removed: stop it", name)
@@ -53,7 +53,7 @@ func (f *Filter) logRefusal(name string) {
 	f.Event(event.SenderRefused, what, "member", name)
 }
 
-// removalGrace is how long an operator may take to stop a removed node before its Raft messages cause a warning.
+// removalGrace is how long an operator has to stop a removed node. After that, the node's Raft messages cause a warning.
 const removalGrace = 10 * time.Minute
 
 // RecentMembers remembers when each node was last a member. The zero value is ready to use, and safe for concurrent use.

@@ -76,8 +76,8 @@ func (s *snapshotReader) silence() time.Duration {
 	return time.Since(*since)
 }
 
-// receiveSnapshot delivers a snapshot to Raft, and rejects other messages until Raft has finished with it. If one of those
-// messages justifies aborting a stalled transfer, receiveSnapshot aborts it, and returns that message without responding to it.
+// receiveSnapshot delivers a snapshot to Raft, and rejects other messages until Raft has finished with the snapshot. If one of
+// those messages justifies aborting a stalled transfer, receiveSnapshot aborts the transfer and returns the message unanswered.
 func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequest) (next *raft.RPC) {
 	stream := &snapshotReader{source: rpc.Reader}
 	done := make(chan raft.RPCResponse, 1)
@@ -115,7 +115,8 @@ func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequ
 	}
 }
 
-// endsTransfer reports whether a message shows that waiting for the rest of a snapshot is useless, or delays an election.
+// endsTransfer reports whether rpc is a reason to abort a snapshot transfer: waiting for the rest is useless, or would delay an
+// election.
 func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotRequest, stream *snapshotReader) bool {
 	stalled := stream.silence() >= f.ElectionTimeout/2
 
