@@ -26,7 +26,7 @@ type Access struct {
 	state    atomic.Pointer[state]
 	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
 
-	signed atomic.Pointer[grant.Grant] // the grant when BindToSigner was called, or nil
+	signed atomic.Pointer[grant.Grant] // the grant that was in use when BindToSigner was called, or nil
 	signIn *grant.SignIn               // the sign-in that returned this Access, if any
 }
 
@@ -99,7 +99,7 @@ func (a *Access) Classes(location string) []string {
 func (a *Access) BindToSigner() { a.signed.Store(a.Grant()) }
 
 // checkSigner enforces BindToSigner: it fails if the bound key was removed from the passport. It skips the lookup if that key
-// signed inUse, because the gate then checks the key itself.
+// signed the grant in use, because the gate then checks the key itself.
 func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool) error {
 	signed := a.signed.Load()
 	if signed == nil {
@@ -131,8 +131,8 @@ func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool
 	return nil
 }
 
-// current returns a state with a valid token, and renews the token if needed. refused is a state whose token the gate has
-// just rejected, or nil.
+// current returns a state with a valid token, and renews the token if needed. If the gate has just rejected a token, the
+// parameter refused is the state that holds that token. Otherwise it is nil.
 func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	if err := a.checkSigner(ctx, a.Grant(), false); err != nil {
 		return nil, err
@@ -160,12 +160,12 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		return s, nil
 	}
 
-	// Get a new token for the grant or its successor. The second s.grant argument means that the grant is already verified.
+	// Get a new token for the grant or its successor. Passing s.grant twice tells follow that the grant is already verified.
 	conn, err := a.company.follow(ctx, s.grant, s.grant)
 	if err != nil {
 		return nil, err
 	}
-	// A successor can be signed right after the bound key is removed, so bypass the cache if the grant has changed.
+	// The holder may sign a successor right after removing the bound key, so bypass the cache if the grant has changed.
 	if err := a.checkSigner(ctx, conn.grant, conn.grant.Name != s.grant.Name); err != nil {
 		return nil, err
 	}

@@ -31,9 +31,8 @@ func (a *Access) Client() *http.Client {
 
 type transport struct{ *Access }
 
-// RoundTrip sends r. If the gate rejects the token, RoundTrip renews the token, switching to the grant's successor if
-// there is one. It then retries once. It does not retry if the body cannot be replayed, or after a 403 if the grant is
-// unchanged.
+// RoundTrip sends r. If the gate rejects the token, RoundTrip renews the token, switching to the grant's successor if there is
+// one, and retries once. It does not retry if the body cannot be replayed. After a 403 it retries only if the grant has changed.
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	s, err := t.current(r.Context(), nil)
 	if err != nil {
@@ -75,8 +74,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.send(next, r)
 }
 
-// readAtFormerURL reports whether r is a read that failed because the gate has a new URL, and so can be retried. A write is not
-// retried, since it may have been stored. After a read or a write, the next request goes to the new URL.
+// readAtFormerURL reports whether r is a read that failed because the gate has a new URL. Such a read can be retried, but a write
+// cannot, since it may have been stored. In both cases, the next request goes to the new URL.
 func (t transport) readAtFormerURL(s *state, r *http.Request, answer *http.Response, err error) bool {
 	noAnswer := err != nil && grant.ReasonOf(err) == ""
 	notFound := err == nil && answer.StatusCode == http.StatusNotFound
@@ -113,7 +112,7 @@ func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// unsent closes the body of a request that is not sent, as a RoundTripper must, and returns err.
+// unsent closes the body of a request that will not be sent, and returns err. A RoundTripper must always close the body.
 func unsent(r *http.Request, err error) error {
 	if r.Body != nil {
 		r.Body.Close()
@@ -121,8 +120,8 @@ func unsent(r *http.Request, err error) error {
 	return err
 }
 
-// target maps u, which is below a current or former strand URL, to the URL to request. It rebuilds the URL from the verified
-// strand URL and a validated file name, so that no other part of u can send the token elsewhere.
+// target returns the URL to request in place of u. u must be below a strand's current or former URL. The result is built from the
+// verified strand URL and a validated file name, so that no other part of u can send the token elsewhere.
 func (s *state) target(u *url.URL) (*url.URL, error) {
 	address := u.Scheme + "://" + u.Host + u.EscapedPath()
 	for location, path := range s.paths {

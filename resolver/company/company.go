@@ -52,8 +52,8 @@ type Company struct {
 	rechecked sync.Map          // provider ID -> time.Time of the last recheck; see takeRecheck
 }
 
-// New returns a Company that signs as the signer by. The company's record must list that signer's key with the use "sign". New
-// does no I/O.
+// New returns a Company that signs with the given signer. The company's record must list that signer's key with the use "sign".
+// New does no I/O.
 func New(by grant.Signer, r *resolver.Resolver, o Options) *Company {
 	if o.Transport == nil {
 		o.Transport = fetch.NewTransport(nil)
@@ -104,8 +104,8 @@ func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*re
 	return record, err
 }
 
-// discover returns the gate that a provider's record names, and the company's session at that gate. The callback life returns how
-// long to cache the result.
+// discover returns the gate that a provider's record names, and the company's session at that gate. It caches them for the
+// duration that the life function returns.
 func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
 	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {

@@ -24,7 +24,7 @@ import (
 )
 
 // In the test setup, a shop has requested Alice's purchases. Her folder at the gate (the server in front of her data) initially
-// holds the file a.txt, which the helper read fetches.
+// holds the file a.txt. The read helper fetches that file.
 func TestCompanyCanReadAndAppendUntilRevoked(t *testing.T) {
 	s := newScene(t)
 	a := s.newAccess()
@@ -305,7 +305,7 @@ func TestConcurrentReadersRenewRejectedTokenOnce(t *testing.T) {
 	a := s.newAccess()
 	first := rogue.Must(a.TokenSource(t.Context()).Token())
 
-	// The gate counts token requests, and no longer accepts the first token.
+	// Make the gate count token requests and reject the first token.
 	var tokens atomic.Int64
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, vault.PathToken) {

@@ -43,9 +43,9 @@ type connection struct {
 	classes map[string][]string // path -> classes of data, if the gate reports them
 }
 
-// connect gets an access token for the named grant, and verifies the grant. stored is the company's copy of that grant or of a
-// predecessor. It is sent to the gate, which can then report that the grant has ended even if the gate has lost its own copy.
-// verified is a grant whose signature need not be checked again. stored and verified may be nil.
+// connect gets an access token for the named grant, and verifies the grant. The parameter stored is the company's copy of that
+// grant or of a predecessor. connect sends it to the gate, so that a gate that has lost its own copy can still report that the
+// grant has ended. The parameter verified is a grant whose signature need not be checked again. Either may be nil.
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
 	var conn *connection
@@ -81,11 +81,11 @@ func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider regi
 	}
 
 	life := time.Duration(min(t.ExpiresIn, maxTokenSeconds)) * time.Second
-	expiry := requestedAt.Add(life).Round(0) // callers compare it with time.Now, whose monotonic clock stops during a suspend
+	expiry := requestedAt.Add(life).Round(0) // Round(0) drops the monotonic reading, which stalls while the machine is suspended
 	conn := &connection{grant: g, session: session, renew: requestedAt.Add(life * 3 / 4), classes: map[string][]string{},
 		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: expiry}}
 
-	// A granted path is usable if the token's details list its URL.
+	// A granted path is usable if its URL is listed in the token's authorization details.
 	for _, path := range g.Paths {
 		names := func(d vault.Detail) bool { return slices.Contains(d.Locations, conn.location(path)) }
 		if i := slices.IndexFunc(t.Details, names); i >= 0 {
@@ -139,8 +139,8 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 // errStillHonoured is the Cause of an Expired error for a grant that has expired, but for which the gate still issued a token.
 var errStillHonoured = errors.New("the gate has issued a token")
 
-// inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. For the current time it
-// uses the timestamp in the proof of the company's own record, or the local clock if there is no fresh proof.
+// inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. It takes the current time
+// from the proof of the company's own record. Without a fresh proof, it uses the local clock.
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	now := time.Now()
 	self, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
@@ -248,8 +248,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 		conn, err = c.successor(ctx, old, last, replaced)
 		last = replaced.Successor
 
-		// A gate does not return an ended grant, so we cannot verify that a successor named by an inactive provider belongs to
-		// this customer.
+		// An inactive provider could name another customer's grant as the successor. If that grant has ended, its gate does not
+		// return it, so we cannot check whose it is.
 		viaInactive = viaInactive || replaced.Cause == errInactiveProvider
 		if viaInactive && (errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired)) {
 			return nil, grant.Errorf(grant.ProviderInactive,
@@ -261,8 +261,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 	}
 }
 
-// successor connects to the grant that a gate has reported as a replacement, and checks that it allows the same access as old.
-// last is the ID of the replaced grant, which is old or one of its successors.
+// successor connects to the grant that a gate has reported as a replacement, and checks that it allows the same access as the
+// grant old. The parameter last identifies the replaced grant: either old or one of its successors.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(refusal.Provider))
 	if _, badName := grant.ParseName(string(refusal.Successor)); badProvider != nil || badName != nil {

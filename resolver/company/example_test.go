@@ -57,7 +57,7 @@ func Example() {
 	// Output: 200 OK hello
 }
 
-// A company stores a grant's text, and resumes its access later. Alice revokes the grant after the first round.
+// A company stores a grant's text, and resumes its access later. Alice revokes the grant after the company's first visit.
 func ExampleCompany_Resume() {
 	ctx := context.Background()
 	env := newExampleEnv()

@@ -12,18 +12,17 @@ import (
 )
 
 // This file reads the grant feed of a provider's gate, the server in front of its vaults. The feed contains receipts, which are
-// the provider's signed records of what happened to each grant, and it lists the grants whose data has changed.
+// the provider's signed records of what happened to each grant. The feed also lists the grants whose data has changed.
 
 // News is one page of a provider's grant feed, which reports the events of the company's grants.
 type News struct {
 	Receipts []Receipt    // oldest first, verified as by Company.Receipts
 	Changed  []grant.Name // grants that allow "subscribe" and whose data has changed
 
-	// Origins lets the company match a revoked grant that it has never seen to a stored grant. The case arises when a holder
-	// moves to this provider, replaces an old grant with a new one, and revokes the new grant before the company has fetched it.
-	// A gate does not return revoked grants, so an Origin names the old grant that the revoked one replaced. The holder has not
-	// signed that claim. Trust it only together with the revocation's receipt, and only if the old vault no longer honours the
-	// old grant.
+	// Origins lets the company match a revoked grant that it has never seen to a stored grant. Suppose a holder moves to this
+	// provider, replaces an old grant with a new one, and revokes the new grant before the company has fetched it. A gate does
+	// not return revoked grants, so an Origin names the old grant instead. The holder has not signed an Origin. Trust it only if
+	// you also have the revocation's receipt, and the old vault no longer honours the old grant.
 	Origins []vault.Origin
 
 	Next string // cursor for the next page; store it atomically with the results of processing this page

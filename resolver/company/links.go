@@ -11,10 +11,10 @@ import (
 // This file verifies identity links. A link is a statement in which an attestor, an accredited organisation, confirms
 // an identity of a passport's holder. A company can request links, and the holder then includes them in the grant.
 
-// VerifyLinks checks that a grant contains the requested identity links (attestations), and that each is valid now: its attestor
-// is active and accredited, has signed it with a valid key, and has issued it for the grant's passport. g must come from an
-// Access. Accept calls VerifyLinks; call it again to re-check a stored grant or its successor. Any accredited attestor passes, so
-// check each link's issuer (Iss) if you trust only some.
+// VerifyLinks checks that a grant contains the requested identity links (attestations), and that each is valid now. A valid link
+// was issued for the grant's passport, and signed with a valid key of an active, accredited attestor. g must come from an Access.
+// Accept calls VerifyLinks; call it again to re-check a stored grant or its successor. Any accredited attestor passes, so check
+// each link's issuer (Iss) if you trust only some.
 //
 // The error's reason is WrongAnswer, or a reason from grant.Attestation.Verify.
 func (c *Company) VerifyLinks(ctx context.Context, g *grant.Grant, asked []grant.LinkAsk) ([]*grant.Attestation, error) {

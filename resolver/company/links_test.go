@@ -59,7 +59,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s.shop.Update()
 	s.shop.Accredit(registry.OrgActive, 1)
 
-	// A grant that contains only the link, with its claim, gives access to no files.
+	// A grant that contains only the link and its claim gives no access to files.
 	asked.Permission = grant.Permission{Purpose: gatetest.Purpose}
 	asked.Links[0].Claims = []string{"phone_number"}
 	s.request = rogue.Must(s.company.Request(t.Context(), asked, time.Hour))

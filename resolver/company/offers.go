@@ -25,11 +25,11 @@ const (
 	offerAge   = 24 * time.Hour     // age at which Offers re-signs an offer
 )
 
-// Offer signs an offer that anybody can accept. valid is its lifetime, at most grant.MaxOfferLife. Serve its Text as
-// one line at grant.PathOffers, or use Publish, which signs and serves offers.
+// Offer signs an offer that anybody can accept. The parameter valid is its lifetime, at most grant.MaxOfferLife. Serve its Text
+// as one line at grant.PathOffers, or use Publish, which signs and serves offers.
 //
-// Offer validates the offer against the company's proved record, as a wallet will. The errors are those of
-// grant.Listing.Sign and grant.Offer.Check.
+// Offer validates the offer against the company's verified record, as a wallet will. The errors are those of grant.Listing.Sign
+// and grant.Offer.Check.
 func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duration) (*grant.Offer, error) {
 	now := time.Now()
 	o, err := l.Sign(c.by, now, valid)
@@ -53,7 +53,7 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 //
 // The error's reason is WrongAnswer, OfferEnded, or a reason from Resume. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
-	// An offer has no request, so check the response against an empty request. It must then have no state parameter.
+	// An offer has no request, so check the response against an empty one. This rejects a response with a state parameter.
 	provider, name, err := readAnswer(new(grant.Request), answer)
 	if err != nil {
 		return nil, nil, err
@@ -115,8 +115,8 @@ func (c *Company) Publish(listings ...grant.Listing) (*Offers, error) {
 	return p, nil
 }
 
-// current returns the offers, and first re-signs any that are older than offerAge. If signing fails, the old signature is
-// served; it is valid for offerLife.
+// current returns the offers, and first re-signs any that are older than offerAge. If signing fails, the offer keeps its old
+// signature, which is valid for offerLife.
 func (p *Offers) current() []*grant.Offer {
 	p.mu.Lock()
 	all := slices.Clone(p.signed)

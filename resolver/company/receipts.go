@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file reads and verifies receipts. A receipt is a provider's signed record of one event of a grant, such as an access or
-// a revocation. The receipts of each grant form a hash chain, so a missing or altered one is noticed. They come from the gate,
+// This file reads and verifies receipts. A receipt is a provider's signed record of one event of a grant, such as an access or a
+// revocation. The receipts of each grant form a hash chain, so a missing or altered one is noticed. Receipts come from the gate,
 // the provider's vault server, which is not trusted.
 
 // Receipt is a receipt that its provider has signed.
@@ -28,10 +28,9 @@ type Receipt struct {
 	Void bool
 }
 
-// Receipts yields the receipts of all the company's grants at one provider, oldest first. They include revocations.
-// after is a Cursor, or "" to start at the beginning. Each grant's hash chain is checked from its first yielded
-// receipt. An error ends the sequence. A line that is not signed by any of the provider's keys is skipped, and its
-// error is yielded last.
+// Receipts yields the receipts of all the company's grants at one provider, oldest first. They include revocations. The parameter
+// after is a Cursor, or "" to start at the beginning. Each grant's hash chain is checked from its first yielded receipt. An error
+// ends the sequence. A line that is not signed by any of the provider's keys is skipped, and its error is yielded last.
 func (c *Company) Receipts(ctx context.Context, provider registry.ID, after string) iter.Seq2[Receipt, error] {
 	return func(yield func(Receipt, error) bool) {
 		if err := c.receipts(ctx, provider, after, func(r Receipt) bool { return yield(r, nil) }); err != nil {
@@ -41,7 +40,7 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, after stri
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	var late error // an error after the first receipt; not returned to atGate, because a retry would yield duplicates
+	var late error // an error after the first receipt; hidden from atGate, whose retry would yield duplicates
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
 		err := c.receiptsAt(ctx, d, provider, after, func(r Receipt) bool {
@@ -176,8 +175,8 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 			return nil, err
 		}
 
-		// The grant was replaced, so revoke its successor next. follow verifies the successor first: a gate could otherwise
-		// make us give up the grant of another customer.
+		// The grant was replaced, so revoke its successor next. Company.follow verifies the successor first: a gate could
+		// otherwise make us give up the grant of another customer.
 		conn, err := c.follow(ctx, g, nil)
 		if err != nil {
 			return nil, err

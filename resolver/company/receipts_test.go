@@ -24,7 +24,8 @@ func TestReceiptSignaturesAndHashChainsAreVerified(t *testing.T) {
 	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant())))
 	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant()))) // a repeated call adds no receipt
 
-	// list returns the receipts after a cursor, and their event names in one string. A "!" follows each receipt with a Fault.
+	// list returns the receipts after a cursor, and their event names in one string. A name ends in "!" if its receipt has a
+	// Fault.
 	list := func(after string) (all []company.Receipt, words string, _ error) {
 		for r, err := range s.company.Receipts(t.Context(), s.vault.ID, after) {
 			if err != nil {

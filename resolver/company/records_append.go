@@ -19,7 +19,7 @@ import (
 // AppendRecords signs records, each a JSON object, and appends them to the holder's strand for the named shape. It writes one
 // file per month, oldest first, and each file counts as one use of the grant. The grant must list the shape in Shapes.
 //
-// Nothing is sent unless all records are valid and within the grant's months. The error's reason is then vault.Invalid,
+// If any record is invalid or outside the grant's months, nothing is sent, and the error's reason is vault.Invalid,
 // vault.TooLarge or grant.OutsideGrant. After other errors, AppendRecords also returns the receipts of the files that were
 // stored. It is safe to retry with the same records, because Records skips duplicates of signed lines.
 func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ...[]byte) (stored []*grant.Receipt, _ error) {

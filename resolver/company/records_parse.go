@@ -22,8 +22,8 @@ type recordReader struct {
 	passport registry.ID
 	signers  map[registry.ID]*signer
 
-	// month and signed detect duplicate records. Duplicates arise when a company retries an append after a timeout, or when the
-	// holder copies a signed file.
+	// The fields month and signed are used to detect duplicate records. Duplicates arise when a company retries an append after a
+	// timeout, or when the holder copies a signed file.
 	month  string
 	signed map[signedLine]bool // the signed lines seen in that month
 }
@@ -33,7 +33,8 @@ type signedLine struct {
 	sum [sha256.Size]byte
 }
 
-// signer is the record of a company that has signed a file. A recordReader resolves it at most twice: cached, then fresh.
+// signer is the record of a company that has signed a file. A recordReader resolves it at most twice, first with the cache and
+// then without it.
 type signer struct {
 	grant.Party
 	fresh bool // resolved without the resolver's cache

@@ -29,8 +29,8 @@ func purchase(id, month string) []byte {
 		`"priceCurrency":"EUR"}`, id, month)
 }
 
-// grantAccess grants a company Alice's purchases since 2026-01, and returns its Access. edit, if not nil, changes the grant
-// before it is signed.
+// grantAccess gives a company a grant for Alice's purchases since 2026-01, and returns the company's Access. If the edit function
+// is not nil, it changes the grant before signing.
 func (s *scene) grantAccess(to gatetest.Organisation, edit func(*grant.Content)) *company.Access {
 	content := s.DraftGrant(s.vault, to, s.path)
 	content.Actions = []grant.Action{grant.Read, grant.Append}
@@ -88,8 +88,8 @@ func (s *scene) wantRecords(a *company.Access, m company.Months, reason grant.Re
 
 var allMonths company.Months
 
-// Records that a company appends get the source "added" and its signature, while the holder's own files are unsigned.
-// The signature stays valid when the files move to another vault.
+// A file that a company appends has the source "added" and carries the company's signature, while the holder's own files are
+// unsigned. The signature stays valid when the files move to another vault.
 func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	s := newScene(t)
 	shop := s.grantAccess(s.shop, nil)
@@ -175,7 +175,7 @@ func TestReadingAllRecordsUsesOneAccess(t *testing.T) {
 	s.wantReason(grant.TooFrequent, errOf(a.AppendRecords(t.Context(), "purchase", purchase("e", "2026-03"))))
 	s.wantRecords(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
 
-	// A grant that names no shapes and no first month can read all months, but cannot append records.
+	// A grant that names no shapes and no first month allows reading all months, but not appending records.
 	whole := s.grantAccess(s.Company(nil), func(c *grant.Content) {
 		c.Shapes = nil
 		c.Since = ""
@@ -208,7 +208,7 @@ func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
 	good := purchase("a", "2026-01")
 	s.wantRecords(a, allMonths, "")
 
-	// One bad record, or one outside the grant, fails the whole call.
+	// The whole call fails if one record is invalid or outside the grant.
 	s.wantReason(vault.Invalid, errOf(a.AppendRecords(t.Context(), "purchase", good, []byte(`{"id":"b"}`))))
 	s.wantReason(vault.Invalid, errOf(a.AppendRecords(t.Context(), "purchase", good, slices.Concat(good, []byte("\n"), good))))
 	s.wantReason(grant.OutsideGrant, errOf(a.AppendRecords(t.Context(), "purchase", good, purchase("b", "2025-12"))))
@@ -282,7 +282,7 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	other := s.Company(nil)
 	wantSignature := func(signature string) {
 		t.Helper()
-		s.AdvanceClock(time.Second) // so that the new grant gets a new ID; its reader starts with an empty cache
+		s.AdvanceClock(time.Second) // so that the new grant gets a new ID; the new Access starts with an empty cache
 		reader := s.grantAccess(other, nil)
 		before := s.LookupCount(s.shop.ID)
 		s.wantRecords(reader, allMonths, "", "2026-01 added [a] 0/0 "+signature, "2026-02 added [b] 0/0 "+signature)

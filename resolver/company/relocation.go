@@ -63,8 +63,8 @@ func (c *Company) takeRecheck(provider registry.ID) bool {
 	return c.rechecked.CompareAndSwap(provider, last, now)
 }
 
-// atGate calls do with a provider's gate. If the call fails and the gate has moved to a new URL, atGate retries once. The
-// callback life returns how long to cache the gate's metadata.
+// atGate calls the function do with a provider's gate. If the call fails and the gate has moved to a new URL, atGate retries
+// once. The gate's metadata is cached for the duration that the life function returns.
 func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration,
 	do func(discovered) error) error {
 	for attempt := 1; ; attempt++ {

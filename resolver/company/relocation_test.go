@@ -38,7 +38,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 					s := cachingScene(t, memnet.Transport())
 					a := s.newAccess()
 
-					// The provider registers a new URL, and starts a second gate on the same stores to serve it.
+					// The provider registers a new URL, and serves it with a second gate that shares the first gate's stores.
 					s.vault.Endpoints[0].URL += "new/"
 					s.vault.Update()
 
@@ -74,8 +74,8 @@ func TestVaultOutageDoesNotFloodRegistryWithLookups(t *testing.T) {
 	})
 }
 
-// A 404 may mean that the provider's URL has changed, so the company queries the registry. If the registry hangs, only one read
-// may wait for it.
+// A 404 may mean that the provider's URL has changed, so the company queries the registry. If the registry hangs, at most one
+// read should wait for it.
 func TestOnlyOneReadWaitsForHungRegistry(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		toRegistry := &silenceable{next: memnet.Transport()}
@@ -108,7 +108,7 @@ func (s *silenceable) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, r.Context().Err()
 }
 
-// cachingScene returns a scene on synctest's clock whose company caches records, as a server does.
+// cachingScene returns a scene that runs on synctest's clock. Its company caches records, as a server does.
 func cachingScene(t *testing.T, toRegistry http.RoundTripper) *scene {
 	s := sceneIn(gatetest.NewWithHTTPS(t))
 	s.T = t

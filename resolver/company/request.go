@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Request signs a request that a person can approve in a wallet. valid is its lifetime, at most grant.MaxRequestLife.
-// If ask.State or ask.Nonce is empty, it gets a random value. Keep the request's Text in the person's session, and
-// redirect the browser to its Link.
+// Request signs a request that a person can approve in a wallet. The parameter valid is its lifetime, at most
+// grant.MaxRequestLife. If ask.State or ask.Nonce is empty, it gets a random value. Keep the request's Text in the person's
+// session, and redirect the browser to the request's Link.
 //
-// Request validates the request against the company's proved record, as a wallet will. A use that is not accredited
-// therefore fails here, before any customer sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
+// Request validates the request against the company's verified record, as a wallet will. A use that is not accredited therefore
+// fails here, before any customer sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
 func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duration) (*grant.Request, error) {
 	if valid < time.Second || valid > grant.MaxRequestLife {
 		return nil, registry.Errorf(registry.Invalid, "the request's validity period is %s: expected 1s to %s",

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file verifies sign-ins. A sign-in is a statement that proves to the company that the holder controls a passport
-// (Iss). The holder signs it in a wallet, in response to the company's request. It also names a grant if the request
-// asked for data.
+// This file verifies sign-ins. A sign-in is a statement that proves to the company that the holder controls a passport (Iss). The
+// holder signs it in a wallet, in response to the company's request. If the request asked for data, the statement also names a
+// grant.
 
 // SignIn is a verified sign-in.
 type SignIn struct {
@@ -56,7 +56,7 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 
 	// Check the request again, against the company's current record. The request was valid when it was signed, so an Invalid
 	// error is reported as an expiry. This lookup is not linearizable: if it were, one unpublished change to the company's record
-	// would block all its sign-ins.
+	// would block all sign-ins to the company.
 	self := resolver.Party(c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// askToSignIn replaces the scene's request with a sign-in request based on a.
+// askToSignIn replaces the scene's request with a sign-in request based on the given Ask.
 func (s *scene) askToSignIn(a grant.Ask) {
 	a.SignIn = true
 	a.RedirectURI = defaultAsk().RedirectURI
@@ -29,8 +29,8 @@ func (s *scene) signIn(by grant.Signer, g *grant.Grant) (*company.SignIn, error)
 	return s.company.SignIn(s.Context(), s.request, query(rogue.Must(s.request.SignedIn(by, g, time.Now()))))
 }
 
-// A sign-in proves control of a passport. It must be for this shop and request, be current, and be signed by an active
-// grant key. s.alice.Grant is that key, and the empty Ask requests no data.
+// A sign-in proves control of a passport. It must be for this shop and request, be current, and be signed by an active grant key,
+// here s.alice.Grant. An empty Ask requests no data.
 func TestSignInWithoutGrant(t *testing.T) {
 	s := newScene(t)
 	g := s.alice.GiveGrant(s.vault, s.approval())
@@ -96,8 +96,8 @@ func TestSignInWithoutGrant(t *testing.T) {
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
 }
 
-// If the request also asks for data, the sign-in must name a valid grant of the same passport that covers the request. A grant
-// from an earlier request is acceptable.
+// If the request also asks for data, the sign-in must name a valid grant. That grant must belong to the same passport and cover
+// the request, but may come from an earlier request.
 func TestSignInWithGrant(t *testing.T) {
 	s := newScene(t)
 	earlier := s.alice.GiveGrant(s.vault, s.approval())

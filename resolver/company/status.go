@@ -34,16 +34,19 @@ type Status struct {
 	Grant  *grant.Grant // the stored grant; if State is Active, it may be a successor, which you must store instead
 }
 
-// expiryGrace is how long a failing grant stays Paused after its expiry, because an unreachable vault may hold a renewal.
+// expiryGrace is how long after its expiry an unusable grant stays Paused. The holder may have renewed the grant at a vault that
+// is unreachable for now.
 const expiryGrace = 7 * 24 * time.Hour
 
-// Status reports whether a stored grant is Active, Paused or Ended. g must have come from Accept or OnReplaced, and a successor
-// is also passed to Options.OnReplaced. Expiry is judged by the registry's clock, so a wrong clock on this machine or at a vault
-// cannot end a grant.
+// Status reports whether a stored grant is Active, Paused or Ended. g must have come from Accept or OnReplaced. If Status finds a
+// successor, it returns it and passes it to Options.OnReplaced. Expiry is judged by the registry's clock, so a wrong clock on
+// this machine or at a vault cannot end a grant.
 //
 // Give ctx a deadline. If the deadline passes while Status waits for the vault, Status treats that as a vault outage. Status
-// fails only if g is not a grant to this company, if the company's own record cannot be resolved or does not list its signing
-// key, if signing fails, or if ctx is cancelled.
+// fails only in these cases:
+//   - g is not a grant to this company;
+//   - the company's own record cannot be resolved, or does not list its signing key;
+//   - signing fails, or ctx is cancelled.
 func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	if g == nil || g.Exp == 0 || g.Grantee.ID != c.by.ID {
 		return Status{}, grant.Errorf(vault.Invalid, "expected a stored grant to the company %s, from grant.Parse", c.by.ID)
@@ -61,7 +64,7 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 		return Status{}, err
 	}
 
-	// Resolve the passport in parallel, since either its registry or the vault could use up the deadline.
+	// Resolve the passport while querying the vault, since either request could use up the deadline.
 	var lookup sync.WaitGroup
 	var passportEnded bool
 	lookup.Go(func() { passportEnded = c.passportHasEnded(ctx, g.Iss) })
@@ -113,8 +116,8 @@ func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
 }
 
 // voidedBy implements Voided, using only the company's record. A gate's error would not be proof, because a gate returns the same
-// error reasons for temporary conditions. These are a suspension, and a registry restore that leaves the company's epoch below
-// the grant's.
+// error reasons for two temporary conditions: when the company is suspended, and when a registry restore has left the company's
+// epoch below the grant's.
 func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	switch org := self.Organisation; {
 	case org == nil || self.Proof.Stale:
@@ -163,8 +166,8 @@ func (c *Company) ownRecord(ctx context.Context) (*resolver.Result, error) {
 	return self, nil
 }
 
-// passportHasEnded reports whether a passport is provably erased or finally deactivated. An absent passport does not qualify,
-// because it may return after a registry restore.
+// passportHasEnded reports whether a passport is provably erased, or has a deactivation that is final. An absent passport does
+// not qualify, because it may return after a registry restore.
 func (c *Company) passportHasEnded(ctx context.Context, id registry.ID) bool {
 	passport, err := c.findAnyStatus(ctx, id)
 	if err != nil {

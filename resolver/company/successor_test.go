@@ -65,8 +65,8 @@ func TestAccessFollowsSuccessorAfterVaultMove(t *testing.T) {
 	s.wantReason(grant.Revoked, read(a, location))
 }
 
-// claimSuccessor makes a gate reject the given number of token requests, claiming that the named grant has replaced the requested
-// one.
+// claimSuccessor makes a gate reject the given number of token requests. Each rejection claims that the named grant has replaced
+// the requested one.
 func claimSuccessor(v *gatetest.Vault, times int64, provider registry.ID, name grant.Name) {
 	var n atomic.Int64
 	editResponses(v, vault.PathToken, func(status int, body []byte) (int, []byte) {

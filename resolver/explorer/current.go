@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file keeps a node's explorer pages consistent with its API. The API shows a write immediately, but the pages use a
-// resolver, which has a cache and gets the proof of a write only with the next checkpoint.
+// This file keeps a node's explorer pages consistent with its API. The API shows a write immediately. The pages can lag, because
+// they use a resolver, which has a cache and cannot verify a write before the next checkpoint.
 
 var errUnpublished = errors.New("the record's last change cannot be proved yet")
 
@@ -27,8 +27,9 @@ func (e visit) current(ctx context.Context, id registry.ID, q resolver.Query) (*
 		return r, err
 	}
 
-	// Query.Fresh is not enough: between an erasure and the next checkpoint, the node has no proof of the record at all. A result
-	// that is reported as Late, as when the cluster has no leader, is acceptable if it includes the change.
+	// Query.Fresh is not enough: between an erasure and the next checkpoint, the node has no proof of the record at all. The
+	// resolver may report the result as Late, for example when the cluster has no leader. Accept such a result if it includes the
+	// change.
 	var late atomic.Bool
 	q.Linearizable = true
 	q.Late = func(registry.Country) { late.Store(true) }

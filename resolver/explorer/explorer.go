@@ -46,7 +46,7 @@ type Config struct {
 	// countries.
 	OnlyCountry func() registry.Country
 
-	// IsOutdated reports whether this server has applied a change to the record that the result lacks. It is nil on a resolver,
+	// IsOutdated reports whether the result lacks a change that this server has applied to the record. It is nil on a resolver,
 	// whose API and pages share one cache.
 	IsOutdated func(registry.ID, *resolver.Result) bool
 
@@ -66,7 +66,7 @@ type Explorer struct {
 	orders    recent[orders]
 }
 
-// New returns an Explorer. It makes no requests until a page is opened.
+// New returns an Explorer. The Explorer makes no requests until a page is opened.
 func New(c Config) *Explorer {
 	return &Explorer{config: c, each: limit.NewRateLimiter(requestsPerSecond, requestBurst),
 		all:    limit.NewRateLimiter(visitors*requestsPerSecond, visitors*requestBurst),

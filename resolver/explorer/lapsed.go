@@ -14,7 +14,7 @@ import (
 )
 
 // This file finds organisations whose accreditation has lapsed, so that a visitor can distinguish a revoked provider from a typo.
-// The text in their records is not vetted, so they are found only by an exact name, domain or LEI.
+// The text in such an organisation's record is not vetted, so a search must match its name, domain or LEI exactly.
 
 // lapsedCandidates is the maximum number of organisations, of any status, that one search examines.
 const lapsedCandidates = 50

@@ -28,7 +28,7 @@ const (
 	// lookup because rows are few and mostly cached, whereas a visitor can make up any number of identifiers.
 	rowCost = 0.1
 
-	scanTime = 2 * time.Second // how long a scan may take; its first page is exempt
+	scanTime = 2 * time.Second // time limit of a scan, applied only after the first page
 )
 
 var notAName = message(http.StatusBadRequest, "Invalid search", "Enter the start of an organisation's name, its domain or its LEI.")

@@ -21,8 +21,8 @@ type entry[V any] struct {
 	until time.Time
 }
 
-// get returns the country's cached value, and first calls find if the value has expired. find is not cancelled when the visitor
-// disconnects, since other visitors may be waiting for it.
+// get returns the country's cached value. If the value has expired, get first recomputes it with the find function. That call is
+// not cancelled when the visitor disconnects, since other visitors may be waiting for it.
 func (r *recent[V]) get(ctx context.Context, c registry.Country, find func(context.Context) V) V {
 	stored, _ := r.entries.LoadOrStore(c, new(entry[V]))
 	e := stored.(*entry[V])

@@ -52,7 +52,7 @@ func (e visit) find(ctx context.Context, typed, before string) page {
 		return e.lookUp(ctx, id, before, false)
 	}
 
-	// Do not treat a mistyped identifier as a name, which would send it to all countries.
+	// Do not treat a mistyped identifier as a name, because a name search is sent to all countries.
 	name := input.Trim(typed)
 	if name == "" || partOfID.MatchString(name) {
 		return message(http.StatusBadRequest, "Invalid identifier",
@@ -74,8 +74,8 @@ var (
 
 var partOfID = regexp.MustCompile(`(?i)\b(did(:|%3a)|dcann(:|%3a)|bciq[a-z2-7]{4})`)
 
-// lookUp returns the page for one record, or for its absence, with details of the proof. before selects a page of the record's
-// history. fresh bypasses the resolver's cache.
+// lookUp returns the page that shows a record or its absence, with details of the proof. The parameter before selects a page of
+// the record's history. If fresh is true, lookUp bypasses the resolver's cache.
 func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh bool) page {
 	r, err := e.current(ctx, id, resolver.Query{Miss: e.chargeRequest, Fresh: fresh})
 	status := http.StatusOK
@@ -116,12 +116,12 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 	}
 	if r.Record != nil {
 		base := e.baseURL(ctx, home)
-		// A browser would download the default media type, instead of showing it.
+		// Request a JSON media type. With the default type, a browser would download the document instead of showing it.
 		content.DocumentURL = base + wire.PathIdentifiers + string(id) + "?accept=" + url.QueryEscape(wire.TypeDIDJSON)
 		content.JWKSetURL = base + wire.PathRecords + string(id) + wire.SuffixJWKS
 	}
 	if r.Head != "" && !content.Proof.Stale {
-		// Start a new deadline, since waiting for a provider's registry may have used up the first one.
+		// Start a new deadline, since waiting for a provider's registry may have used up the first deadline.
 		historyCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deadline)
 		defer cancel()
 

@@ -38,15 +38,15 @@ type APIConfig struct {
 	// Countries returns the countries that the home page lists. It may be nil.
 	Countries func(context.Context) []registry.Country
 
-	// Deadline is the timeout for looking up one identifier at the registries. In a batch, it is instead an idle timeout: how
-	// long the identifier's country may send no data.
+	// Deadline is the timeout for looking up one identifier at the registries. In a batch, it is instead an idle timeout: a
+	// lookup fails once the identifier's country has sent no data for this long.
 	Deadline time.Duration
 
 	// NodeTimeout is the Resolver's Options.Silence. If it is set, timeout errors mention it.
 	NodeTimeout time.Duration
 
-	// MaxStaleKeyAge is the maximum age at which a stale JWK set or DID document is served, since standard clients ignore that it
-	// is flagged as stale. The default is proof.MaxAge.
+	// MaxStaleKeyAge is the maximum age at which a stale JWK set or DID document is served. The limit exists because standard
+	// clients ignore the stale flag. The default is proof.MaxAge.
 	MaxStaleKeyAge time.Duration
 
 	// MissesPerSecond is the sustained rate of cache misses that one client address may cause. The burst allows for a whole
@@ -101,8 +101,8 @@ func NewAPI(config lookup.Config, rc APIConfig, log *slog.Logger) (*API, error) 
 	return s, nil
 }
 
-// notServedByResolver handles requests for routes that only a node serves. Its wildcard routes also match requests with a wrong
-// method for a valid path, which get a 405.
+// notServedByResolver handles requests for routes that only a node serves. It is mounted on wildcard routes, so it also receives
+// requests for a valid path with a wrong method, and answers those with a 405.
 func (s *API) notServedByResolver(c *echo.Context) error {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost} {
@@ -126,11 +126,11 @@ func (s *API) notServedByResolver(c *echo.Context) error {
 const missBurstSeconds = 120
 
 // Each identifier may use 1/missShares of a client address's cache-miss limit. An attacker can make a company look up one
-// passport repeatedly, for example by sending tokens with an unknown key. Those lookups must not block the lookups of other
-// customers.
+// passport repeatedly, for example by sending tokens with an unknown key. Those lookups must not block the company's lookups of
+// its other customers.
 const missShares = 10
 
-// missedID is the rate-limit key for one client address's cache misses of one identifier.
+// missedID is the key for rate-limiting cache misses by client address and identifier.
 type missedID struct {
 	from netip.Prefix
 	id   registry.ID
@@ -157,21 +157,16 @@ func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.Freshness) (lo
 	return lookup.AsOf{}, nil
 }
 
-// TryBarrier implements lookup.Source.
 func (p *resolverRecords) TryBarrier() (lookup.AsOf, bool) { return lookup.AsOf{}, true }
 
-// AsOf implements lookup.Source.
 func (p *resolverRecords) AsOf() lookup.AsOf { return lookup.AsOf{} }
 
-// Now implements lookup.Source.
 func (p *resolverRecords) Now() registry.Millis {
 	return registry.MillisOf(p.clock.Now())
 }
 
-// Current implements lookup.Source.
 func (p *resolverRecords) Current(_ *view.Stamp, proved *view.Proof) bool { return proved.Current() }
 
-// View implements lookup.Source.
 func (p *resolverRecords) View(r *http.Request, w lookup.Query) (*view.Record, error) {
 	return batchLookups{records: p}.View(r, w)
 }
@@ -183,7 +178,6 @@ type batchLookups struct {
 	after   *resolver.Cursor // if not nil, each result includes the tokens to watch in the change feed
 }
 
-// View implements lookup.Viewer.
 func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error) {
 	p := b.records
 	stamp := new(resolver.Stamp) // Find records the result's dependencies here, so that Current can detect a change
@@ -223,8 +217,8 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 	return v, err
 }
 
-// dropOutdated enforces MaxStaleKeyAge. It returns an error if an active record is stale and older than that. If bare is set, it
-// also withholds the endpoints of foreign providers whose proofs are too old.
+// dropOutdated enforces MaxStaleKeyAge. It returns an error if an active record is stale and exceeds that age. If the response
+// has no metadata (bare), it also withholds the endpoints of foreign providers whose proofs are too old.
 func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error {
 	isOutdated := func(proved resolver.Proof) bool {
 		return proved.Stale && time.Duration(p.Now()-proved.AsOf.Millis())*time.Millisecond > p.MaxStaleKeyAge
@@ -257,8 +251,8 @@ func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver
 		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
-// withLimit adds to a timeout error's message the name and value of the setting that caused the timeout. began is the start of
-// the lookup.
+// withLimit extends a timeout error's message with the name and value of the setting that caused the timeout. The parameter began
+// is the lookup's start time.
 func (p *resolverRecords) withLimit(err error, began time.Time) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok || cause.Of(e) != cause.Timeout {
@@ -376,8 +370,8 @@ func (p *resolverRecords) index(ctx context.Context) lookup.HomePage {
 	return page
 }
 
-// Find looks up and verifies a record for a handler that was added with Handle. fresh bypasses the resolver's cache. The
-// resolver's deadline and the client's rate limit apply. A deactivated or erased record is a result, not an error.
+// Find looks up and verifies a record for a handler that was added with Handle. If fresh is true, it bypasses the resolver's
+// cache. The resolver's deadline and the client's rate limit apply. A deactivated or erased record is a result, not an error.
 func (s *API) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
 	p := s.records
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)

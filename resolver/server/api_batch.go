@@ -28,8 +28,8 @@ const (
 	flushEvery = time.Second
 )
 
-// pendingLine is one response line of a batch. It is ready when done is closed. If text is then nil, the line did not fit in the
-// buffer.
+// pendingLine is one response line of a batch. It is ready when its done channel is closed. A ready line with nil text did not
+// fit in the buffer.
 type pendingLine struct {
 	text []byte
 	done chan struct{}
@@ -44,7 +44,6 @@ type fetchedBatch struct {
 	buffered atomic.Int64  // bytes in lines that are not written yet
 }
 
-// BatchHandler implements lookup.Source.
 func (p *resolverRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
 	after, err := changesCursor(q)
 	if err != nil {
@@ -131,7 +130,7 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 		line := &b.lines[i]
 		w.WithoutDeadline(func() {
 			<-line.done
-			if line.text == nil { // not buffered, so render it again; the record is cached by now, but is outdated if the lookup failed
+			if line.text == nil { // not buffered, so look it up again; the cached record is current unless the first lookup failed
 				alone := *b.lookups
 				alone.batch = nil
 				out = b.AppendLine(out, b.IDs[i], alone)

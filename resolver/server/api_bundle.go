@@ -68,8 +68,8 @@ func (p *resolverRecords) bundle(c *echo.Context) error {
 	return answer.Send(c, p.resources, lookup.AsOf{Staleness: lookup.StalenessValue(age, ageKnown)})
 }
 
-// pageFrom returns the bundle page whose first entry has the given index in the record's history. pages holds one page per line.
-// The error's kind is Conflict if no page starts there.
+// pageFrom returns the bundle page whose first entry has the given index in the record's history. The input holds one page per
+// line. The error's kind is Conflict if no page starts at that index.
 func pageFrom(pages []byte, from uint64) (*proof.Bundle, error) {
 	for text := range bytes.Lines(pages) {
 		if b, err := proof.ParseBundle(text); err == nil && b.Record.From == from {

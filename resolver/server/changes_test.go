@@ -32,7 +32,7 @@ func openAt(t *testing.T, r *rogue.Registry, config Config) (*Server, *rogue.Nod
 	return s, node
 }
 
-// following configures a resolver that follows the test registry's log, and polls it twice a second.
+// following is the configuration of a resolver that follows the test registry's log, and polls it twice a second.
 var following = Config{MinFree: 1, Refresh: time.Second, Follow: []registry.Country{rogue.Country}}
 
 func getFromLoopback(s *Server, path string) *httptest.ResponseRecorder {

@@ -28,7 +28,8 @@ func (s *Server) checkZone() error {
 	if s.zone == nil {
 		return nil
 	}
-	// Look up a country that cannot exist. A valid zone returns Untrusted ("not listed"), so any other error is the zone's own.
+	// Look up a country that cannot exist. A valid zone returns Untrusted ("not listed"), so any other error means that the zone
+	// itself is unusable.
 	if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
 		return zonewatch.WithRefreshWarnings(s.zone, err)
 	}

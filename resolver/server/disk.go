@@ -58,8 +58,8 @@ func (b *backgroundErrors) recent() error {
 	return b.last
 }
 
-// open is pebble.Open, but returns at the first background error. pebble.Open cannot be interrupted, so it keeps trying until
-// the process ends. If it succeeds later, the database is closed again.
+// open is like pebble.Open, but returns at the first background error. The pebble.Open call cannot be interrupted, so it keeps
+// trying in the background. If it succeeds later, the database is closed again.
 func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, error) {
 	var db *pebble.DB
 	opened := make(chan error, 1)

@@ -148,7 +148,7 @@ func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
 
-// The resolver has cached the passport while it was deactivated, and could be erased at any moment.
+// The resolver cached the passport while it was deactivated. A deactivated passport can be erased at any moment.
 func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
 	r := rogue.New()
 	r.Skew = -registry.DefaultRecoveryWindow - time.Hour

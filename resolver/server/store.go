@@ -116,7 +116,6 @@ func (s *store) syncInterval() time.Duration {
 	return time.Millisecond
 }
 
-// Get implements resolver.Cache.
 func (s *store) Get(shelf resolver.Shelf, k resolver.Key) ([]byte, error) {
 	key := rowKey(shelf, k)
 	if key == nil {
@@ -205,8 +204,8 @@ func (s *store) sync() error {
 // sweepRoom is the free space that a sweep needs, because Pebble writes a tombstone for each deletion.
 const sweepRoom = 64 << 20
 
-// sweep deletes the cached responses that are older than age. It takes no lock: a response that is refreshed meanwhile may be
-// deleted too, and is then fetched again. sweep also reads all other rows, so that it finds corruption before a lookup does.
+// sweep deletes the cached responses that exceed the given age. It takes no lock: a response that is refreshed meanwhile may be
+// deleted too, and is then fetched again. The sweep also reads all other rows, so that it finds corruption before a lookup does.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := vfsutil.FreeSpace(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil

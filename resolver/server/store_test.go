@@ -34,8 +34,8 @@ func mustSucceed(err error) {
 // setOne is an update that stores a value of one byte.
 func setOne([]byte) []byte { return []byte{1} }
 
-// A sweep deletes cached responses above a given age, but nothing on the store's other shelves (kinds of data). A store on a full
-// disk can be read, but not written.
+// A sweep deletes cached responses above a given age, but leaves the store's other shelves (kinds of data) alone. A store on a
+// full disk can be read, but not written.
 func TestCacheStoreHandlesExpiryAndFullDisk(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
@@ -85,7 +85,7 @@ func TestReadAndHealthCheckFailIfTableIsCorrupt(t *testing.T) {
 	}
 }
 
-// fullDiskFS is a file system on which creating a table file fails with ENOSPC while full is set.
+// fullDiskFS is a file system on which creating a table file fails with ENOSPC while its full field is set.
 type fullDiskFS struct {
 	vfs.FS
 	full *atomic.Bool

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The registry lists both a provider and a passport as withheld. The explorer honours that only for an organisation that is
+// The registry lists both a provider and a passport as withheld. The explorer honours the list only for an organisation that is
 // provably suspended or revoked.
 func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 	const reference = "case &lt;12&gt;"

@@ -20,7 +20,7 @@ import (
 
 const (
 	repeatAfter    = time.Minute // minimum interval between log lines for one kind of failure in one country
-	shortestOutage = time.Second // so that one failing record among good ones does not log a recovery each time
+	shortestOutage = time.Second // so that one failing record among good ones does not cause repeated recovery messages
 )
 
 // FetchLog logs and counts the results of a resolver's fetches. It is safe for concurrent use.
@@ -43,11 +43,12 @@ type failure struct {
 type outage struct {
 	began    time.Time
 	failures int
-	cause    string // the first failure's error, whose own log line may have been suppressed
+	cause    string // the first failure's error, kept because its log line may have been suppressed
 	logged   bool
 }
 
-// NewFetchLog returns a FetchLog for the resolver that keeps its evidence in cache, and registers its metrics.
+// NewFetchLog returns a FetchLog, and registers its metrics. The parameter cache is the directory in which the resolver keeps its
+// evidence.
 func NewFetchLog(log *slog.Logger, cache resolver.Dir, metrics prometheus.Registerer) *FetchLog {
 	l := &FetchLog{log: log, cache: cache, logged: map[failure]time.Time{}, outages: map[registry.Country]*outage{}}
 	l.counts = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",

@@ -1,5 +1,5 @@
-// Package trustfile reloads the trust file of a server or of "dcann watch" when the file changes. It changes when a registry is
-// restored or gets a new key, and that must not require a restart.
+// Package trustfile reloads the trust file of a server or of "dcann watch". The file changes when a registry is restored or gets
+// a new key, and that must not require a restart.
 package trustfile
 
 import (
@@ -28,8 +28,8 @@ type content struct {
 // NodesFunc returns the node URLs to pass to resolver.Pinned for a parsed trust file.
 type NodesFunc func(*proof.Trust) []string
 
-// Open reads the trust file at path. An empty path is treated as a file that lists no logs. nodes is nil if the node URLs come
-// from a root zone.
+// Open reads the trust file at path. An empty path is treated as a file that lists no logs. Pass a nil NodesFunc if the node URLs
+// come from a root zone.
 func Open(path string, nodes NodesFunc) (*File, error) {
 	watched, err := pemfile.Watch(path, func() (content, error) { return read(path, nodes) })
 	if err != nil {

@@ -49,8 +49,8 @@ func (b registryBench) write(name string, lines ...string) {
 	}
 }
 
-// watch starts "dcann watch", and waits for its first round to end. removals receives the time of each output line that reports a
-// removed key.
+// watch starts "dcann watch", and waits for its first round to end. The returned channel receives the time of each output line
+// that reports a removed key.
 func (b registryBench) watch(program, arguments string) (_ *proc.Process, removals <-chan time.Time) {
 	out, in, err := os.Pipe()
 	if err != nil {

@@ -30,7 +30,7 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	asOf     map[registry.Country]wire.Time // only for countries whose log is followed without failure and fully applied
+	asOf     map[registry.Country]wire.Time // only for countries whose log is being followed without failure, with all pages applied
 }
 
 // page is the result of one Resolver.Changes call.
@@ -118,7 +118,7 @@ func (w *Watch) applyPage(p page) {
 	}
 }
 
-// covers returns the time up to which the change feed shows a row to be current, or 0 if the row must be polled.
+// covers returns the time up to which the change feed proves that a row is current, or 0 if the row must be polled.
 func (f *feed) covers(r *row) wire.Time {
 	if !r.tracked {
 		return 0
@@ -164,11 +164,11 @@ func (r *row) want(p priority) {
 	r.tracked = false
 }
 
-// track records which tokens and countries a row's new result depends on, and when the row is next due. began is the start of the
-// lookup.
+// track records which tokens and countries a row's new result depends on, and when the row is next due. The parameter began is
+// the lookup's start time.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
-	if found.Tokens != nil { // if nil (a provider's country may be down), the old tokens still reveal a removed key
+	if found.Tokens != nil { // otherwise (a provider's country may be down) keep the old tokens, which still reveal a removed key
 		r.tokens = found.Tokens
 	}
 
@@ -188,8 +188,8 @@ func (r *row) track(found LookupResult, began time.Time) {
 		}
 	}
 
-	// Look each row up daily, and also at finalAt. The log shows neither that a node hides a strand, nor that finalAt has passed.
-	// Jitter spreads out the daily lookups.
+	// Look each row up daily, because the log does not show when a node hides a strand. Jitter spreads out these lookups. Also
+	// look the row up at finalAt, because the log does not show that this time has passed.
 	r.due = wire.Time(registry.MillisOf(r.asOf.Millis().Time().Add(18*time.Hour + rand.N(6*time.Hour))))
 	if record.FinalAt != 0 {
 		r.due = min(r.due, record.FinalAt)

@@ -31,7 +31,7 @@ type LookupResult struct {
 	Source any // opaque data that the caller uses to print the result
 }
 
-// priority is the urgency of a row's lookup. Each priority has its own job, and runs one at a time. The report of a removed key
+// priority is the urgency of a row's lookup. Each priority runs its own jobs, one at a time. The report of a removed key
 // therefore never waits for a round, or for the lookups of all customers of a changed provider.
 type priority int
 
@@ -150,8 +150,8 @@ func (w *Watch) finish(j *job) error {
 	return w.shared.Save(seen)
 }
 
-// outcome returns the facts for the job's row i, or the reason why there are none. For a row in an untrusted country it returns
-// both.
+// outcome returns either the facts for the job's row i, or the failure that explains why there are none. For a row in an
+// untrusted country it returns both.
 func (j *job) outcome(i int) (recorddiff.Facts, *failure) {
 	if i >= len(j.answers) { // the whole request failed, which says nothing about this record
 		return nil, &failure{outage{registry.Unavailable, cause.Of(j.err)}, j.err.Error()}

@@ -38,7 +38,7 @@ type row struct {
 
 	tokens    []string           // from the last result that had tokens: see resolver.Result.Watch
 	countries []registry.Country // the countries of the record and its providers
-	tracked   bool               // true if any change since the last result will show in the feed as one of the tokens
+	tracked   bool               // the feed will list one of the tokens for any change since the last result
 	asOf      wire.Time          // the last result includes every change up to this time
 	due       wire.Time          // once asOf passes this time, look it up even without a change
 
@@ -70,7 +70,7 @@ func FilesVersion(files []string) (version string) {
 	return version
 }
 
-// replace switches to a new version of the list. first is the priority that newly listed rows get.
+// replace switches to a new version of the list. Newly listed rows get the given priority.
 func (l *watchedList) replace(list List, first priority) {
 	known := make(map[registry.ID]*row, len(l.rows))
 	for _, r := range l.rows {

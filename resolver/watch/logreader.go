@@ -18,7 +18,7 @@ type LogReader struct {
 	IDs          []registry.ID // the records to show; empty means all
 }
 
-// Read calls show for each log entry that matches IDs. It sets the identifier in the entries of those records.
+// Read calls the show function for each log entry that matches IDs. In the entries of those records, it fills in Event.ID.
 func (j LogReader) Read(ctx context.Context, show func(wire.Event) error) (err error) {
 	known := map[wire.Subject]registry.ID{}
 	for _, id := range j.IDs {

@@ -31,9 +31,9 @@ type span struct{ first, last uint64 }
 // errUnlisted means that a record has moved, so its history does not give the positions of all its log entries.
 var errUnlisted = errors.New("the record has moved")
 
-// readPast calls show for the records' published log entries, and for some unrelated entries in between. It returns the cursor
-// from which the caller must continue. That is the start of the log if locating the entries is not worthwhile or is impossible:
-// for a passport that has moved or was erased, or without a published log.
+// readPast calls the show function for the records' published log entries, and for some unrelated entries in between. It returns
+// the cursor from which the caller must continue. The cursor is the start of the log if locating the entries is not worthwhile,
+// if a passport has moved or was erased, or if there is no published log.
 func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wire.Event) error) (wire.Cursor, error) {
 	if len(ids) > maxLocated {
 		return wire.Cursor{}, nil
@@ -67,8 +67,8 @@ func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wi
 	return wire.Cursor{Epoch: about.Timeline.Epoch, Next: end}, nil
 }
 
-// locate returns spans that cover all of the records' log entries before the position end. end is the size of the published log,
-// or 0 if the log is short enough to read whole.
+// locate returns spans that cover all of the records' log entries up to an end position, and that position. The end is the size
+// of the published log, or 0 if the log is short enough to read whole.
 func locate(ctx context.Context, reg *client.Client, ids []registry.ID) (spans []span, end uint64, err error) {
 	signed, err := reg.Checkpoint(ctx)
 	if err != nil {
@@ -112,7 +112,7 @@ func spansOf(ctx context.Context, reg *client.Client, id registry.ID) (spans []s
 	return spans, nil
 }
 
-// joinSpans sorts spans, truncates them before end, and merges spans that overlap or are at most shortGap apart.
+// joinSpans sorts the spans, cuts them off before the end position, and merges those that overlap or are at most shortGap apart.
 func joinSpans(spans []span, end uint64) (joined []span) {
 	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.first, b.first) })
 	for _, next := range spans {

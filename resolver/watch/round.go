@@ -30,7 +30,7 @@ type rounds struct {
 	first  map[string]int // counts of first-time results since the last round, by status
 
 	missing   map[string]int  // counts of rows without a result after the last round, by error kind
-	warned    map[outage]bool // outages already reported, until their error kind has cleared
+	warned    map[outage]bool // outages already reported; an entry stays until no lookup fails with its error kind
 	untrusted int             // number of identifiers whose country is not in the trust file or zone
 }
 
@@ -91,7 +91,7 @@ func (w *Watch) endRound() {
 		return
 	}
 
-	// Set the pause to the time that this round spent on the rows that the next round must poll again.
+	// Pause for as long as the next round is expected to take, at this round's time per row.
 	again := 0
 	for _, r := range w.list.rows {
 		if w.needsRound(r) && again < round.looked {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/resolver/watch/recorddiff"
 )
 
-// This file chooses where dcann watch stores the last results. Without --state, they are under watch/ in the wallet directory:
+// This file chooses where "dcann watch" stores the last results. Without --state, they are under watch/ in the wallet directory:
 //
 //	HASH.db          for a list in regular files; HASH covers their paths. Earlier releases also put unnamed lists here
 //	unnamed/HASH.db  for an unnamed list, such as a pipe; HASH covers its identifiers
@@ -62,7 +62,8 @@ func (w *Watch) openStore(state StateConfig) (err error) {
 	return nil
 }
 
-// defaultState returns the paths of the state files to use without --state. shared is empty unless the list is unnamed.
+// defaultState returns the paths of the state files to use without --state. The shared file's path is empty unless the list is
+// unnamed.
 func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.SharedFile) {
 	dir := filepath.Join(state.Wallet, "watch")
 	hash := sha256.New()
@@ -84,8 +85,8 @@ func (w *Watch) defaultState(state StateConfig) (own string, shared recorddiff.S
 }
 
 // sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
-// change. A manual check of one identifier therefore uses another file than a nightly job that reads a pipe, and cannot consume
-// that job's changes.
+// change. A manual check of one identifier and a nightly job that reads a pipe still get different files, so the check cannot
+// consume the job's changes.
 func sharedName(state StateConfig) string {
 	hash := sha256.New()
 	if state.Unverified { // a node's and a resolver's results differ, so keep them apart

@@ -33,10 +33,11 @@ type Env struct {
 	// results are not verified.
 	Feed *resolver.Resolver
 
-	// Reread reads the list again. It is called when a file in StateConfig.Lists has changed, if all of them are regular files.
+	// Reread reads the list again. It is called when a file in StateConfig.Lists has changed, but only if all the lists are
+	// regular files.
 	Reread func() (List, error)
 
-	RoundInterval time.Duration // between round starts; if 0, each pause is as long as a round takes
+	RoundInterval time.Duration // time between the starts of rounds; if 0, each pause is as long as a round takes
 	TableMode     bool          // report all kinds of Event, not only changed results
 }
 
@@ -86,7 +87,7 @@ func (w *Watch) RunOnce(ctx context.Context) error {
 func (w *Watch) Run(ctx context.Context) error {
 	err := w.run(ctx, func() bool { return false })
 	if ctx.Err() != nil {
-		return nil // cancellation is the normal way to stop dcann watch
+		return nil // cancellation is the normal way to stop "dcann watch"
 	}
 	return err
 }

@@ -18,8 +18,8 @@ var sharedDir string
 // SharedDir returns a directory for files that all tests of a suite share. Main removes it.
 func SharedDir() string { return sharedDir }
 
-// Main is the TestMain of a suite that runs commands. It changes to the repository's root, where a reader of the manual would run
-// them, so the tests' paths are relative to the root.
+// Main is the TestMain of a suite that runs commands. It changes to the repository's root, because that is where a reader of the
+// manual would run them. The tests' paths are therefore relative to the root.
 func Main(m *testing.M) {
 	code, err := run(m)
 	if err != nil {

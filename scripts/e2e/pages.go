@@ -63,8 +63,8 @@ var (
 	shellCommand = regexp.MustCompile(`(?m)^\S.*(?:\n .*|\ndone$)*`)
 )
 
-// Procedures maps the title of each section and subsection of ProcedurePages and UpgradingPage to its commands, in order. It also
-// includes the section "Founding a registry" of RunningPage. A loop, or a chain with &&, is one command.
+// Procedures returns the commands of ProcedurePages and UpgradingPage, in order, keyed by the title of their section or
+// subsection. It also includes the section "Founding a registry" of RunningPage. A loop, or a chain with &&, is one command.
 func Procedures(t *testing.T) map[string][]string {
 	t.Helper()
 	const founding = "Founding a registry"

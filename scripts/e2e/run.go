@@ -24,7 +24,8 @@ func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Timeout is how long Run lets a program run. It stops hangs, such as a manual page's loop that waits for a server.
+// Timeout is how long Run lets a program run. It ends a program that hangs, such as a loop from the manual that waits for a
+// server.
 const Timeout = 10 * time.Minute
 
 // Run runs a program and returns its output. If the program fails, Run fails the test and shows the output.

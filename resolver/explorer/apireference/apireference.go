@@ -32,7 +32,6 @@ const Path = "/docs/"
 // Server is the kind of server whose operations the page shows.
 type Server string
 
-// The kinds of servers.
 const (
 	Node     Server = "node"
 	Resolver Server = "resolver"

@@ -70,7 +70,7 @@ func New[T any](work func(context.Context) (T, error)) *Flight[T] {
 	return &Flight[T]{work: work, done: make(chan struct{})}
 }
 
-// run does the work, and stores its result. The caller closes done.
+// run does the work, and stores its result. The caller must close f.done.
 func (f *Flight[T]) run(ctx context.Context) {
 	growStack()
 	f.value, f.err = f.work(context.WithValue(ctx, abandonedKey{}, f.isAbandoned))

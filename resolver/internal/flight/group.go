@@ -14,7 +14,6 @@ type Group[T any] struct {
 	running map[string]*Flight[T]
 }
 
-// NewGroup returns an empty Group.
 func NewGroup[T any](r *Runner) *Group[T] {
 	return &Group[T]{runner: r, running: map[string]*Flight[T]{}}
 }
@@ -51,7 +50,8 @@ func (g *Group[T]) Len() int {
 const MaxFlightsPerName = 2
 
 // QueueingGroup deduplicates work for callers that need the work to start after their call. Such callers cannot join a running
-// flight, so they share the next one. Any number of callers therefore causes at most MaxFlightsPerName fetches per round trip.
+// flight, so they share the next one. However many callers there are, they cause at most MaxFlightsPerName fetches per round
+// trip.
 type QueueingGroup[T any] struct {
 	runner *Runner
 	outage error
@@ -61,8 +61,8 @@ type QueueingGroup[T any] struct {
 	waiting map[string]*Flight[T] // queued; starts when a running flight with the same name ends
 }
 
-// NewQueueingGroup returns an empty QueueingGroup. If a flight's error matches the error outage, the queued flight fails with the same
-// error without running, so that its callers need not wait for a second timeout.
+// NewQueueingGroup returns an empty QueueingGroup. If a flight fails with the given outage error, the queued flight fails with
+// the same error without running, so that its callers need not wait for a second timeout.
 func NewQueueingGroup[T any](r *Runner, outage error) *QueueingGroup[T] {
 	return &QueueingGroup[T]{runner: r, outage: outage, running: map[string]int{}, waiting: map[string]*Flight[T]{}}
 }
@@ -95,8 +95,8 @@ func (g *QueueingGroup[T]) Len() int {
 	return len(g.running) + len(g.waiting)
 }
 
-// enqueue returns nil if f may start now. Otherwise it returns the queued flight with this name, queueing f if there is
-// none.
+// enqueue returns nil if f may start now. Otherwise it returns the queued flight with this name. If no flight was queued, it
+// queues and returns f.
 func (g *QueueingGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()

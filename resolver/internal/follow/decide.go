@@ -1,6 +1,6 @@
 package follow
 
-// ChangeSummary summarise a Table's entries for a set of subjects, as input to Decide. Leaf positions start at 0.
+// ChangeSummary summarises a Table's entries for a set of subjects, as input to Decide. Leaf positions start at 0.
 type ChangeSummary struct {
 	From, To int64 // the table has read all leaves in [From, To)
 
@@ -15,8 +15,8 @@ type Verdict int
 // The results of Decide. Only Unchanged extends a cached response's TTL.
 const (
 	Unknown            Verdict = iota // the log cannot show whether the response is current
-	NeedsEarlierLeaves                // the leaves before Facts.From must be read first
-	Unchanged                         // unchanged up to the log size Facts.To
+	NeedsEarlierLeaves                // the leaves before ChangeSummary.From must be read first
+	Unchanged                         // unchanged up to the log size ChangeSummary.To
 	Changed
 )
 

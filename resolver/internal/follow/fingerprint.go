@@ -8,11 +8,11 @@ import (
 )
 
 // Fingerprint is a short digest of a log's content up to some size. It distinguishes the log from a branch that a rollback has
-// abandoned. It is too short to expose a registry that forks on purpose: witnesses do that.
+// abandoned. It is too short to detect a deliberate fork, which is the job of witnesses.
 //
-// Callers store it inside their cursors. It consists of the sign bit (always set), 31 bits of the log's root hash, and the time
-// of the last leaf in Unix seconds. Cursors from release 0.21.0 hold a positive number instead: the time of their checkpoint's
-// proof, in milliseconds.
+// Callers store a Fingerprint inside their cursors. It consists of the sign bit (always set), 31 bits of the log's root hash, and
+// the time of the last leaf in Unix seconds. Cursors from release 0.21.0 hold a positive number instead: the time of their
+// checkpoint's proof, in milliseconds.
 type Fingerprint int64
 
 func fingerprintOf(log merkle.Log, last merkle.Leaf) Fingerprint {
@@ -28,7 +28,7 @@ func (f Fingerprint) UnixSeconds() int64 {
 	return int64(uint32(f))
 }
 
-// Matches reports whether f, which comes from a caller's cursor, agrees with a Table's fingerprint (known) for the same log size.
+// Matches reports whether f, from a caller's cursor, agrees with the fingerprint that a Table has for the same log size.
 func (f Fingerprint) Matches(known Fingerprint) bool {
 	if f < 0 {
 		return f == known

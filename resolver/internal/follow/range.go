@@ -5,15 +5,15 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// VerifiedRange is a sequence of verified leaves. Only Verify creates a Range, so no unverified leaf can enter a Table.
+// VerifiedRange is a sequence of verified leaves. Only Verify creates one, so no unverified leaf can enter a Table.
 type VerifiedRange struct {
 	leaves       []merkle.Leaf
 	fingerprints []Fingerprint // the log's fingerprint after each leaf
 	end          merkle.Log
 }
 
-// Verify checks that appending leaves to start yields a log with the given size and root. The caller must have verified
-// size and root, but start need not be trusted. The error's kind is Unverifiable.
+// Verify checks that appending the leaves to the starting log yields a log with the given size and root. The caller must have
+// verified the size and the root, but the starting log need not be trusted. The error's kind is Unverifiable.
 func Verify(start merkle.Log, leaves []merkle.Leaf, size int64, root merkle.Hash) (VerifiedRange, error) {
 	end := start
 	fingerprints := make([]Fingerprint, len(leaves))

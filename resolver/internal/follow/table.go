@@ -49,8 +49,8 @@ func (t *Table) Facts(subjects ...merkle.Key) ChangeSummary {
 	return f
 }
 
-// ChangedSubjects returns the subjects changed by the leaves in [from, to), sorted and without duplicates. kept is false if the
-// table does not cover that whole range.
+// ChangedSubjects returns the subjects changed by the leaves in [from, to), sorted and without duplicates. It returns false if
+// the table does not cover that whole range.
 func (t *Table) ChangedSubjects(from, to int64) (keys []ShortKey, kept bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -67,7 +67,7 @@ func (t *Table) ChangedSubjects(from, to int64) (keys []ShortKey, kept bool) {
 	return slices.Compact(keys), true
 }
 
-// Fingerprint returns the log's fingerprint at the given size. kept is false if the table lacks the leaf at position size-1.
+// Fingerprint returns the log's fingerprint at the given size. It returns false if the table lacks the leaf at position size-1.
 func (t *Table) Fingerprint(size int64) (_ Fingerprint, kept bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

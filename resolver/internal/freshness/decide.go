@@ -59,7 +59,7 @@ type Facts struct {
 	Zone  ZoneStatus
 
 	RecordChanged         bool // a later change to the record or one of its strands is known
-	ProviderChanged       bool // a later change to the provider of a strand is known
+	ProviderChanged       bool // a strand's provider is known to have changed since
 	CanRecomputeEndpoints bool // the response has the data to recompute that provider's endpoints
 }
 

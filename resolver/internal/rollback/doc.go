@@ -16,7 +16,7 @@
 //  4. The signatures, the quorum, the Merkle proofs and the record's history are valid: proof.Verify.
 //  5. The checkpoint is consistent with the largest one seen before: audit.CompareSeals, and a consistency proof.
 //  6. The first checkpoint seen from a log agrees with the witnesses' checkpoints, and enough witnesses responded:
-//     [EnoughWitnessesResponded]. They responded after the node did, or have caught up with its checkpoint: [WitnessesCaughtUp].
+//     [EnoughWitnessesResponded]. If they responded before the node did, they had reached its checkpoint: [WitnessesCaughtUp].
 //  7. No restore has replaced the log: [CurrentLog.Next].
 //  8. No subject has fewer entries than before: [HighWaterMark.Merge]. Any change that a restore lost was signed again:
 //     [Decide], [OutstandingRepairs].

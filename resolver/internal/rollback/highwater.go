@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// HighWaterMark is the high-water mark of one subject: the newest state that the resolver has seen proved. Its stored form is:
+// HighWaterMark is the newest state of one subject for which the resolver has verified a proof. Its stored form is:
 //
 //	chain (32 bytes) ‖ status (1 byte) ‖ count (varint) ‖ timeline number (varint) ‖ iat (varint)
 type HighWaterMark struct {
@@ -43,7 +43,7 @@ func ParseHighWaterMark(raw []byte) (c HighWaterMark, ok bool) {
 var ErrFewerEntries = errors.New("the proof has fewer entries than an earlier one")
 
 // Merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. Merge accepts a
-// lower count from a later timeline, so call Decide first.
+// lower count from a later timeline, so first call Decide to find out whether a restore has lost a change.
 func (c HighWaterMark) Merge(proved HighWaterMark) (HighWaterMark, error) {
 	switch {
 	case proved.Count < c.Count && proved.TimelineNumber <= c.TimelineNumber:

@@ -41,11 +41,11 @@ func IsLogOf(origin string, country registry.Country) bool {
 // IsRecent reports whether a seal is at most maxAge old.
 func IsRecent(sealed, now time.Time, maxAge time.Duration) bool { return now.Sub(sealed) <= maxAge }
 
-// EnoughWitnessesResponded reports whether enough witnesses have responded for a resolver to trust a log. seen[i] is the checkpoint that
-// witness i returned, or zero if it has none. errs[i] is the error if its request failed.
+// EnoughWitnessesResponded reports whether enough witnesses have responded for a resolver to trust a log. seen[i] is the
+// checkpoint that witness i returned, or zero if it has none. errs[i] is the error if its request failed.
 //
 // One checkpoint is enough. Witnesses are not required to publish checkpoints, so it is also enough if all of them respond that
-// they have none. If the trust file requires cosignatures, one such response is enough.
+// they have none. If the trust file requires cosignatures, a single witness that responds without a checkpoint is enough.
 func EnoughWitnessesResponded(seen []proof.Checkpoint, errs []error, needsCosignatures bool) bool {
 	hasCheckpoint := slices.ContainsFunc(seen, func(c proof.Checkpoint) bool { return c.Size > 0 })
 	allResponded := !slices.ContainsFunc(errs, func(err error) bool { return err != nil })
@@ -72,12 +72,12 @@ type CurrentLog struct {
 	Restarted      string `json:"restarted,omitzero"` // origin of the previous log
 }
 
-// Next returns the current log after a proof against the checkpoint c. ok is false if a restore has replaced c's log. Such a
-// proof must be rejected, or a registry could continue both logs. stillTrusted reports whether the trust file still lists l.
+// Next returns the current log after a proof against the checkpoint c. It returns false if a restore has replaced c's log. Such a
+// proof must be rejected, or a registry could continue both logs. Pass stillTrusted if the trust file still lists the log l.
 func (l CurrentLog) Next(c proof.Checkpoint, stillTrusted bool) (next CurrentLog, ok bool) {
 	next = CurrentLog{c.Origin, c.Epoch, l.Restarted}
 	switch {
-	case l.Origin == c.Origin: // a different stored timeline number came from a key that is no longer trusted
+	case l.Origin == c.Origin: // if the timeline numbers differ, the stored one came from a key that is no longer trusted
 	case l.TimelineNumber > c.Epoch && stillTrusted:
 		return l, false
 	case l.TimelineNumber != c.Epoch:

@@ -8,7 +8,8 @@ import (
 )
 
 // This file checks that a passport's histories in several countries are consistent. A stay is one period that a passport spends
-// in a country. A source registry is one that the passport has left. It closes the passport's history, and later purges it.
+// in a country. A source registry is one that the passport has left. The source closes the passport's history, and later purges
+// it.
 
 // History summarises a moved passport's history, as proved by one country.
 type History struct {
@@ -34,7 +35,7 @@ const (
 	Contradicts
 )
 
-// ContinuityWith compares the history a with the history that a source registry had when the passport left it.
+// ContinuityWith compares this history with the history that a source registry had when the passport left it.
 func (a History) ContinuityWith(source History) Continuity {
 	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
 	closed := source.Openings[source.Country] // the same part, as the source registry has it
@@ -48,8 +49,8 @@ func (a History) ContinuityWith(source History) Continuity {
 	return Contradicts
 }
 
-// continuesRepeated reports whether the history a continues a repeated move. A move is repeated if the source registry lost it in
-// a restore, and then closed the passport again in a later timeline. The source's history may then have any length. The source's
+// continuesRepeated reports whether this history continues a repeated move. A move is repeated if the source registry lost it in
+// a restore, and then closed the passport again in a later timeline. The source's new history may then have any length. Its
 // original history is still valid, because the source's earlier log signed it.
 func (a History) continuesRepeated(source History) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
@@ -63,23 +64,23 @@ func (a History) continuesRepeated(source History) bool {
 // the backup contains the transfer but not its closing. The restored leader closes the transfer before it starts the new
 // timeline, so ClosedIn still names the old timeline.
 //
-// An operation's ID commits to all earlier operations. The history a therefore contains everything that the holder signed in the
-// source's history.
+// An operation's ID commits to all earlier operations. If a.Transfers has the source's head, this history therefore contains
+// everything that the holder signed in the source's history.
 func (a History) continuesReclosed(source History) bool {
 	closedIn, livedThere := a.ClosedIn[source.Country]
 	if !livedThere || closedIn >= source.TimelineNumber {
 		return false
 	}
 
-	// If the source's closing is later than the closing that a records, it replaces a closing that was lost. Otherwise the
-	// original closing survived the restore.
+	// If the source's closing is later than the one in this history, it replaces a closing that was lost. Otherwise the original
+	// closing survived the restore.
 	closedAgain := source.ClosedAt[source.Country] > a.ClosedAt[source.Country]
 	return closedAgain && slices.Contains(a.Transfers, source.Head)
 }
 
-// includesLaterStay reports whether a, a source registry's history, includes a stay in another country that the destination's
-// history lacks. If so, the passport has returned to the source, and the destination's history predates that return. The result
-// is false after a purge.
+// includesLaterStay is called on a source registry's history. It reports whether that history includes a stay in another country
+// that the destination's history lacks. If so, the passport has returned to the source, and the destination's history predates
+// that return. The result is false after a purge.
 func (a History) includesLaterStay(destination History) bool {
 	for country, opening := range a.Openings {
 		if country != a.Country && opening.Count > destination.Openings[country].Count {
@@ -89,17 +90,17 @@ func (a History) includesLaterStay(destination History) bool {
 	return false
 }
 
-// restoredSince reports whether the registry that serves the history a was restored after it closed the passport's earlier stay.
-// The source registry's history records that closing. If the source has purged its history, restoredSince reports whether a's
+// restoredSince reports whether a.Country's registry was restored after it closed the passport's earlier stay. The source
+// registry's history records that closing. If the source has purged its history, restoredSince reports whether a.Country's
 // registry was ever restored.
 func (a History) restoredSince(source History) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
 	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
 }
 
-// PredatesMoveFrom reports whether the history a is outdated: it ends with a move abroad, but predates the passport's move out of
-// the source registry. This happens when a passport returns to a country, and a lagging node there still serves the "moved"
-// pointer from the first stay.
+// PredatesMoveFrom reports whether this history, which ends with a move abroad, is older than the passport's move out of the
+// source registry. That happens when a passport returns to a country, and a lagging node there still serves the "moved" pointer
+// from the first stay.
 func (a History) PredatesMoveFrom(source History) bool {
 	shown := a.Openings[a.Country]
 	known := source.Openings[a.Country]
@@ -109,9 +110,9 @@ func (a History) PredatesMoveFrom(source History) bool {
 	return shown.Count <= known.Count
 }
 
-// lacksStay reports whether the history a lacks the passport's last stay in a source registry. If the source has purged its
-// history, lacksStay is true only if a has no stay there at all. The resolver's repair.Mark may then be from an earlier stay, and
-// would accept a truncated history.
+// lacksStay reports whether this history lacks the passport's last stay in a source registry. If the source has purged its
+// history, the resolver's repair.Mark may be from an earlier stay, and would accept a truncated history. So in that case,
+// lacksStay is true only if all stays in the source are missing.
 func (a History) lacksStay(source History) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {
@@ -120,8 +121,8 @@ func (a History) lacksStay(source History) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// CountLostMoves returns how many leading elements of sources are missing from the history a. They are missing if a restore has lost
-// the passport's return from those countries.
+// CountLostMoves returns the number of moves, counted from the start of sources, that this history lacks. Moves are missing if a
+// restore has lost the passport's return from those countries.
 func (a History) CountLostMoves(sources []History) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

@@ -66,7 +66,8 @@ func TestLostMovesAreCountedAfterDestinationIsRestored(t *testing.T) {
 	}
 }
 
-// The source registry xa has a different closing than the history that xb serves. Both closings belong to xa's first timeline.
+// The source registry xa and the history that xb serves disagree on how xa closed the passport. Both closings belong to xa's
+// first timeline.
 func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := History{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},

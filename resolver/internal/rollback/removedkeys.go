@@ -23,8 +23,8 @@ func (r RemovedKeys) SignedLastStatus(entries []proof.Entry) bool {
 	return false
 }
 
-// ApplyPolicies updates r from a sequence of policies: it adds the keys that a policy removes, and deletes the keys that a policy lists
-// again. listed holds the accreditation keys before the first policy.
+// ApplyPolicies updates r from a sequence of policies. A key enters r when a policy removes it, and leaves r when a policy lists
+// it again. The parameter listed holds the accreditation keys before the first policy.
 func (r RemovedKeys) ApplyPolicies(listed []jws.Multikey, policies []proof.Entry) error {
 	for _, e := range policies {
 		p, err := registry.ParseSignedPolicy([]byte(e.JWS))

@@ -71,9 +71,9 @@ func Decide(f Facts) Verdict {
 	return Ignore
 }
 
-// RequiredMarks returns the marks (summaries of proved history) that a record must satisfy, oldest first. stored is the stored mark, or
-// nil. The high-water mark known can be newer than stored if an earlier release wrote known, or if a provider was proved without
-// its history. The record must then satisfy both.
+// RequiredMarks returns the marks (summaries of proved history) that a record must satisfy, oldest first. The stored mark may be
+// nil. If the high-water mark is newer than the stored mark, the record must satisfy both. That can happen if an earlier release
+// wrote the high-water mark, or if a provider was proved without its history.
 func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 	counted := repair.Mark{Opening: known.Opening, TimelineNumber: known.TimelineNumber}
 	switch {
@@ -85,13 +85,13 @@ func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 	return []repair.Mark{*stored}
 }
 
-// OutstandingRepairs returns the changes that must be signed again before a record satisfies its marks. abroad is the record's mark from
-// the last other country that hosted it, or zero.
+// OutstandingRepairs returns the changes that must be signed again before a record satisfies its marks. The parameter abroad is
+// the record's mark from the last other country that hosted it, or zero.
 func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, abroad repair.Mark) (all repair.NeededRepairs) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
-		// A passport that has returned cannot repeat the lost move out of this country. Check it against the later mark from the
-		// other country instead.
+		// Once a passport has returned to this country, its lost move abroad cannot be repeated. Check the passport against the
+		// later mark from the other country instead.
 		if !needs.IsEmpty() && mark.MoveSupersededBy(abroad) {
 			needs = abroad.Check(record)
 		}
@@ -101,8 +101,7 @@ func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, abroad repai
 }
 
 // MarkApplies reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
-// country also applies to a log that was never restored, because a thief may have moved the passport there from the restored
-// country.
+// country applies even if this log was never restored, because a thief may have moved the passport here from a restored country.
 func MarkApplies(mark repair.Mark, timeline uint64) bool {
 	return mark.TimelineNumber < timeline || mark.IsForDestination()
 }

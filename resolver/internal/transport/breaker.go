@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// BreakerThreshold is the number of distinct records whose fetches must fail in a row, without reaching a node, to open the
-	// breaker.
+	// BreakerThreshold is the number of consecutive failed fetches that opens the breaker. Only fetches that reach no node count,
+	// and each record counts once.
 	BreakerThreshold = 3
 
 	// The bounds of the backoff. After a fault has ended, callers may still get its error for up to MaxBackoff.
@@ -107,8 +107,8 @@ func (b *Breaker) IsDown(scope any) bool {
 	return b.scope == scope && b.country.continuesAt(b.probeStart())
 }
 
-// expectsFailure reports whether the next or running probe is likely to fail. It is true under steady traffic, because a probe
-// then follows each pause, so the outage has just been confirmed. After an idle period, the outage may have ended.
+// expectsFailure reports whether the next or running probe is likely to fail. Under steady traffic it is, because a probe follows
+// each pause, and so the outage has just been confirmed. After an idle period, the outage may have ended.
 func (b *Breaker) expectsFailure(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,7 +126,7 @@ func (b *Breaker) probeAge(scope any) (age time.Duration, running bool) {
 }
 
 // Admit blocks until a fetch may start. After the country's pause, the first fetch is the probe, and the others wait for its
-// result. When the fetch ends, the caller must call done. Any call to Report must come before done. The error is a *Rejection or
+// result. When the fetch ends, the caller must call the returned function, after any call to Report. The error is a *Rejection or
 // ctx.Err().
 func (b *Breaker) Admit(ctx context.Context, scope any, record string) (done func(), _ error) {
 	b.enterScope(scope)
@@ -189,8 +189,8 @@ func (b *Breaker) leave(p *probe) {
 		return
 	}
 
-	// A probe can end without a Report. The next probe then starts with no pause and no rejection, so record here that
-	// traffic is steady.
+	// A probe can end without a Report. The next probe then starts without a pause, so no rejected fetch shows that traffic is
+	// steady. Record that here instead.
 	if p != nil && p.began.Sub(b.rejected) <= steadyGap {
 		b.rejected = b.now()
 	}

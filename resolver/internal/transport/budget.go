@@ -6,7 +6,7 @@ import (
 )
 
 // A budget allows a burst of hedgeBurst unnecessary hedges, and then one per responsesPerHedge responses. Duplicate requests and
-// attempts at other nodes have separate budgets, so together they add at most 10% load.
+// attempts at other nodes each have their own budget. Together they add at most 10% load.
 const (
 	hedgeBurst        = 5
 	responsesPerHedge = 20
@@ -20,7 +20,7 @@ const (
 // full.
 type budget struct {
 	mu        sync.Mutex
-	debt      int // tokens in use, as the number of responses needed to refill them
+	debt      int // the number of responses needed to replace the tokens in use
 	lastStall time.Time
 	total     uint64 // hedges so far, with or without a token
 }

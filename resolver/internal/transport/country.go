@@ -74,9 +74,8 @@ func (c *Country) ProbeIdleTime(scope any, urls []string) (silent time.Duration,
 	return silent, true
 }
 
-// ProbeWait is how long a caller waits for a probe that gets no response and is expected to fail. If the outage has
-// just ended, this is enough time for a distant node to respond on a new connection, or for a nearby node to respond to
-// the first duplicate request.
+// ProbeWait is how long a caller waits for a silent probe that is expected to fail. If the outage has just ended, a distant node
+// can respond on a new connection in this time, and a nearby node can respond to the first duplicate request.
 const ProbeWait = shortestStall + 250*time.Millisecond
 
 // WithProbeTimeout returns a context that is cancelled after ProbeWait, if the breaker expects its probe to fail and these nodes

@@ -119,8 +119,8 @@ func isFinalRefusal(response *http.Response) bool {
 	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests
 }
 
-// trace counts the steps of connection setup as progress of this request, but not of the node. A hedge's DNS lookup and
-// TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process that hangs.
+// trace counts the steps of connection setup as progress of this request, but not as progress of the node. A hedge's DNS lookup
+// and TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process that hangs.
 func (t *httpCall) trace() *httptrace.ClientTrace {
 	connecting := func() {
 		t.advance(0)

@@ -10,8 +10,8 @@ import (
 // This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a node that is only
 // slow, so the node would look dead for as long as it is slow.
 
-// idleStretch is the maximum factor by which a request's idle timeout may exceed Sender.IdleTimeout. The result is capped at
-// hangsAfter.
+// idleStretch is the maximum factor by which a request's idle timeout may exceed Sender.IdleTimeout. The stretched timeout is
+// capped at hangsAfter.
 const idleStretch = 5
 
 // idleState tracks a node's idle timeouts. Node.mu guards it.
@@ -21,8 +21,9 @@ type idleState struct {
 }
 
 // withIdleTimeout returns a context for one request. The context is cancelled once both the node and the request have been idle
-// for the timeout. The timeout adapts to the node's response times, and least is its minimum. After a timeout, the response times
-// are unknown. One request at a time then gets the longest timeout, while the others still fail early.
+// for the timeout. The timeout adapts to the node's response times, but is never below the given minimum. Once a request has
+// timed out, the response times are unknown. One request at a time then gets the longest timeout, while the others still fail
+// early.
 func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.Activity) (_ context.Context, stop func()) {
 	limit, measures := n.takeIdleLimit(least)
 	ctx, stopTimer := stall.WithTimeout(ctx, limit, request, &n.activity)
@@ -47,7 +48,8 @@ func (n *Node) takeIdleLimit(least time.Duration) (limit time.Duration, measures
 
 	longest := max(least, min(idleStretch*least, hangsAfter))
 
-	// Stay in doubt for slowMemory even after a response, because the node may be slow only for some requests.
+	// Keep distrusting the response times for slowMemory after a timeout, even if the node responds. It may be slow only for some
+	// requests.
 	inDoubt := n.idle.lastTimeout.After(n.all.lastDone) || time.Since(n.idle.lastTimeout) < slowMemory
 	if inDoubt && !n.idle.measuring && longest > least {
 		n.idle.measuring = true

@@ -34,7 +34,8 @@ func newLimits() *Limits {
 	return &Limits{slots: make(chan struct{}, MaxRunning), long: make(chan struct{}, 1)}
 }
 
-// Enqueue counts a fetch against MaxQueued until leave is called. It returns ErrQueueFull if the limit is reached.
+// Enqueue counts a fetch against MaxQueued until the returned function is called. It returns ErrQueueFull if the limit is
+// reached.
 func (l *Limits) Enqueue() (leave func(), _ error) {
 	if !addWithin(&l.queued, MaxQueued) {
 		return nil, ErrQueueFull
@@ -42,8 +43,8 @@ func (l *Limits) Enqueue() (leave func(), _ error) {
 	return func() { l.queued.Add(-1) }, nil
 }
 
-// TakeSlot waits until fewer than MaxRunning fetches are running, and takes a slot. A fetch can outlive its caller, so
-// the wait has its own timeout. release may be called more than once. The error is ErrBusy.
+// TakeSlot waits until fewer than MaxRunning fetches are running, and takes a slot. A fetch can outlive its caller, so the wait
+// has its own timeout. The returned function frees the slot, and may be called more than once. The error is ErrBusy.
 func (l *Limits) TakeSlot(ctx context.Context, timeout time.Duration) (release func(), _ error) {
 	if ctx.Err() != nil {
 		return nil, ErrBusy

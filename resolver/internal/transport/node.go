@@ -13,8 +13,8 @@ const (
 	shortestStall = time.Second
 	longestStall  = 3 * time.Second
 
-	// waitingStall is the minimum stall time of a LongPoll request. It exceeds the usual wait for a checkpoint, and leaves a
-	// hedge time to finish within a server's deadline of 3 s.
+	// waitingStall is the minimum stall time of a LongPoll request. It exceeds the usual wait for a checkpoint, but is short
+	// enough for a hedge to finish within a server's deadline of 3 s.
 	waitingStall = 1500 * time.Millisecond
 )
 
@@ -57,9 +57,9 @@ type flow struct {
 	lastSlow           time.Time // when latency was last at least shortestStall
 }
 
-// slowMemory is how long a node is still treated as slow after its measured latency has dropped. The latency drops before the
-// node's longest queue has drained, because duplicate requests overtake that queue. Allowing duplicates beyond the budget at that
-// point would fill the other queues again.
+// slowMemory is how long a node is still treated as slow after its measured latency has dropped. Duplicate requests bypass the
+// node's longest queue, so the latency drops before that queue has drained. Allowing duplicates beyond the budget so early would
+// refill the shorter queues.
 const slowMemory = 30 * time.Second
 
 // isSlow reports whether the average latency is high enough to look like a stall, or has been that high within the last
@@ -109,7 +109,7 @@ func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 		f.latency += (latency - f.latency) / 8
 		if f.latency >= shortestStall {
 			f.lastSlow = time.Now()
-		} else if wasSlow { // the slow period has used up the tokens; keep one in case the node hangs next
+		} else if wasSlow { // the slow period has used up the tokens; restore one in case the node hangs next
 			n.country.attempts.allowOne()
 		}
 	}

@@ -25,13 +25,13 @@ type BulkRequestSizer struct {
 	largest int
 }
 
-// NewBulkRequestSizer returns the Pace for a new batch. largest is the maximum number of records in a group.
+// NewBulkRequestSizer returns the sizer for a new batch whose groups may have up to the given number of records.
 func NewBulkRequestSizer(largest int) BulkRequestSizer {
 	return BulkRequestSizer{Size: largest, largest: largest}
 }
 
-// Observe adjusts the size of later groups after a bulk request has ended. records is the number of records that the request
-// delivered, and deliveredBefore is p.Delivered at its start.
+// Observe adjusts the size of later groups after a bulk request has ended. The parameter records is the number of records that
+// the request delivered, and deliveredBefore is the value of p.Delivered when the request began.
 //
 // The concurrent groups on a slow link should together hold as many records as the link delivers in TargetGroupDuration. The
 // link's rate is measured over all groups that arrived during the request. A fast request never reduces the size, because a small

@@ -13,8 +13,8 @@ import (
 // This file retries requests that a node's rate limit has rejected. The first attempt is always sent, so that no quota is left
 // unused. Retries of single lookups also need a token (retrybudget.go), so that they cannot multiply the load.
 
-// limitMemory is used for two periods. A node counts as rate-limited for this long after its Retry-After time, and as up for this
-// long after a successful response.
+// limitMemory is how long a node still counts as rate-limited after its Retry-After period ends. It is also how long a node
+// counts as up after a successful response.
 const limitMemory = 3 * time.Second
 
 // RateLimitRetrier is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time and
@@ -97,9 +97,9 @@ func (n *Node) hasJustResponded() bool {
 	return time.Since(n.all.lastDone) < limitMemory
 }
 
-// leastLimited returns preferred, unless that node is rate-limited. It then returns the index of the node whose rate
-// limit ends first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently:
-// they may be down, and hedging will try them.
+// leastLimited returns the index of the preferred node, unless that node is rate-limited. It then picks the node whose rate limit
+// ends first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently: they may be down,
+// and hedging will try them.
 func (c *Country) leastLimited(urls []string, preferred int) int {
 	best := preferred
 	if !c.Node(urls[best]).IsRateLimited() {
@@ -116,9 +116,9 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 	return best
 }
 
-// AwaitFailover reports whether a fetch may make another attempt at n. first is the node at which the fetch started. If both
-// nodes are rate-limited, the attempt is treated as a retry, so AwaitFailover waits for n's Retry-After and a retry token. Only
-// ctx's deadline bounds that wait.
+// AwaitFailover reports whether a fetch that started at the node first may make another attempt at n. If both nodes are
+// rate-limited, the attempt is treated as a retry, so AwaitFailover waits for n's Retry-After and a retry token. Only ctx's
+// deadline bounds that wait.
 func (n *Node) AwaitFailover(ctx context.Context, first *Node) bool {
 	if !hasRetryBudget(ctx) || !first.IsRateLimited() || !n.IsRateLimited() {
 		return true

@@ -38,7 +38,7 @@ func hasRetryBudget(ctx context.Context) bool { return ctx.Value(retryBudgetKey{
 // about to give up, so serving it would waste quota.
 type retryBudget struct {
 	mu        sync.Mutex
-	debt      int // tokens in use, as the number of responses needed to refill them
+	debt      int // the number of responses needed to replace the tokens in use
 	streak    int // successful responses since the last 429
 	lastRetry time.Time
 	waiting   []chan struct{} // one channel per request, oldest first; a send wakes that request

@@ -55,8 +55,8 @@ func (c *Country) TryNodes(ctx context.Context, urls []string, first int, attemp
 // hangsAfter is how long a node must be unresponsive to be considered failed, even if no other node is known to be faster.
 const hangsAfter = 10 * time.Second
 
-// hangs reports whether urls[i] has probably failed, so that trying another node is a failover and needs no hedging
-// budget. began is when the caller started waiting for the node.
+// hangs reports whether urls[i] has probably failed. If so, trying another node is a failover and needs no hedging budget. The
+// parameter began is the time at which the caller started waiting for the node.
 func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 	silent := min(c.Node(urls[i]).activity.IdleFor(), time.Since(began))
 	if silent >= hangsAfter || c.Node(urls[i]).hasTimedOut() {

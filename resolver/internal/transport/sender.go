@@ -20,8 +20,8 @@ type HedgingTransport struct {
 	Next http.RoundTripper
 	Kind Kind
 
-	// IdleTimeout fails the request when the node has sent no data, for any request, for this long. The timeout is extended if
-	// the node may be slow: see idle.go. 0 means no limit.
+	// IdleTimeout is how long the node may send no data, for this or any other request, before this request fails. The timeout is
+	// extended if the node may be slow: see idle.go. 0 means no limit.
 	IdleTimeout time.Duration
 
 	// MaxBytes is the size at which a response body is truncated. Bodies are buffered, because they can stall too.
@@ -115,8 +115,8 @@ func (x *exchange) check(ctx context.Context) {
 	x.start(ctx)
 }
 
-// hedgesWereNeedless reports whether the original request would have succeeded without hedges. That is always assumed
-// at a slow node, where a hedge that wins has probably only found a shorter queue.
+// hedgesWereNeedless reports whether the original request would have succeeded without hedges. At a slow node, even a hedge that
+// wins counts as needless, since it has probably only found a shorter queue.
 func (x *exchange) hedgesWereNeedless(result *httpCall) bool {
 	if !result.decides() {
 		return false

@@ -246,8 +246,8 @@ func TestFailoverFromHungNodeNeedsNoHedgeBudget(t *testing.T) {
 	})
 }
 
-// If a long-poll request is lost, it is hedged within a server's deadline. If the node is really waiting, the request is hedged
-// at most once in that time, and only while the budget lasts.
+// A lost long-poll request is hedged before a server's deadline would pass. If the request is not lost and the node is only
+// waiting, it is hedged at most once in that time, and only while the budget lasts.
 func TestLongPollIsHedgedAtMostOnceWithinBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := usually(roundTrip)

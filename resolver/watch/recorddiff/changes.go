@@ -144,8 +144,8 @@ func (f Facts) present() Facts {
 	return f
 }
 
-// Compare returns the changes between two lookup results, and the facts to compare the next result with. was is nil for an
-// identifier's first result, which has no changes.
+// Compare returns the changes between two lookup results, and the facts to compare the next result with. For an identifier's
+// first result, the earlier facts are nil, and there are no changes.
 //
 // If the record is not active, only the change of status is reported. The other facts are kept unless the record is erased, so
 // that a record that comes back is compared with its earlier content.

@@ -141,7 +141,7 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "state")
 
 	// run stores a status with Update, and returns the callback's arguments as text: whether it is the first result, and the
-	// changes. The callback returns the error failure.
+	// changes. The callback returns the given error.
 	run := func(status string, failure error) (reported string) {
 		s, err := Open(path)
 		if err != nil {

@@ -11,10 +11,10 @@ import (
 )
 
 // SharedFile is the path of a file that carries the last results over from one version of an unnamed list, such as a pipe, to the
-// next. The Store of such a list is named after its identifiers, and so starts empty whenever they change.
+// next. The Store of such a list is named after the list's identifiers, and so starts empty whenever they change.
 //
-// The shared file cannot replace those stores: two jobs with different lists must both report a change to a customer who is on
-// both lists. Such jobs may run concurrently, so the file is open only during a call. If the path is empty, nothing is stored.
+// Each list still needs its own Store: two jobs with different lists must both report a change to a customer who is on both
+// lists. Such jobs may run concurrently, so the shared file is open only during a call. If the path is empty, nothing is stored.
 type SharedFile string
 
 func (path SharedFile) use(do func(*Store) error) error {
@@ -29,8 +29,8 @@ func (path SharedFile) use(do func(*Store) error) error {
 	return errors.Join(err, s.Close())
 }
 
-// LoadLast returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, or another job may
-// have stored a newer result.
+// LoadLast returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups, so that it cannot
+// return a result that another job has fetched after them.
 func (path SharedFile) LoadLast(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {
@@ -55,8 +55,8 @@ func (path SharedFile) Save(answers []Observation) error {
 	})
 }
 
-// since is like Compare, but against two earlier results: own and s.Shared. The user may have seen either one last, so a
-// difference from either is a change.
+// since is like Compare, but compares with two earlier results: the list's own, and s.Shared. The user may have seen either one
+// last, so a difference from either is a change.
 func (s Observation) since(own Facts) (changes []Change, keep Facts) {
 	changes, keep = Compare(s.Shared, s.Facts)
 	if own == nil {

@@ -20,7 +20,8 @@ import (
 // Store keeps the facts of each identifier's last lookup result in a file. Only one process at a time can open the file.
 type Store struct{ db *bolt.DB }
 
-// The file has a single bucket, which maps each identifier to its facts as JSON, and versionKey to the format version.
+// The file has a single bucket, which maps each identifier to its facts as JSON. The bucket also holds the format version, under
+// versionKey.
 var (
 	bucket     = []byte("dcann-watch")
 	versionKey = []byte("v")
@@ -31,7 +32,7 @@ const version = 1
 // Open opens the state file at path, creating it if needed.
 func Open(path string) (*Store, error) { return open(path, time.Millisecond) }
 
-// open is like Open, but waits up to wait if another process has locked the file.
+// open is like Open, but if another process has locked the file, it waits for up to the given duration.
 func open(path string, wait time.Duration) (*Store, error) {
 	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
@@ -94,13 +95,13 @@ type Observation struct {
 	ID    registry.ID
 	Facts Facts
 
-	// Shared is the last result that any version of the list has stored, or nil: see the type Shared.
+	// Shared is the last result that any version of the list has stored, or nil: see SharedFile.
 	Shared Facts
 }
 
-// Update compares new results with the stored ones. It calls tell for each result, passing the result's index, whether it is the
-// identifier's first result, and the changes. The results are stored only after all calls to tell have succeeded. After a crash,
-// a change may therefore be reported twice, but is never lost.
+// Update compares new results with the stored ones. For each result it calls the callback with the result's index, whether it is
+// the identifier's first result, and the changes. The results are stored only after all those calls have succeeded. After a
+// crash, a change may therefore be reported twice, but is never lost.
 func (s *Store) Update(answers []Observation, tell func(i int, first bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 
 const strandClass = "PurchasesAndSpendingHabit"
 
-// passport is one of the measured passports. As in a wallet, it has a stronger rotation key than the one that signs its changes.
+// passport is one of the measured passports. As in a wallet, a weaker rotation key signs its changes, and a stronger one is kept
+// in reserve.
 type passport struct {
 	operations, strands int
 
@@ -35,8 +36,8 @@ func (p *passport) expand(text string) string {
 		"$COUNT", fmt.Sprint(p.operations)).Replace(text)
 }
 
-// populate registers the passports, and returns them in order of history length. longest is the number of operations in the
-// longest history.
+// populate registers the passports, and returns them in order of history length. The longest history has the given number of
+// operations.
 func (s *site) populate(ctx context.Context, longest int) ([]*passport, error) {
 	c, err := client.New(s.node, client.Options{Retry: time.Minute})
 	if err != nil {
@@ -65,7 +66,7 @@ func (s *site) populate(ctx context.Context, longest int) ([]*passport, error) {
 	return passports, nil
 }
 
-// register creates p with public strands that the provider accepts. Each later operation replaces its grant key.
+// register creates p with public strands that the provider accepts. Each later operation replaces the passport's grant key.
 func (s *site) register(ctx context.Context, c *client.Client, p *passport) error {
 	device := testkit.Key()
 	if err := wallet.CreateKey(s.Path(p.name+".pem"), device); err != nil {

@@ -100,8 +100,8 @@ func fetch(ctx context.Context, url string) (*sample, error) {
 
 	header := answer.Header
 	maps.DeleteFunc(header, func(name string, _ []string) bool { return slices.Contains(hop, name) })
-	// As the node does, let net/http set Content-Length for a short body. Setting it here would make it the ninth header, which
-	// would slow down only this handler.
+	// As the node does, let net/http set Content-Length for a short body. Setting it here would add a ninth entry to the header
+	// map, which would slow down this handler but not the node's.
 	const autoLengthBytes = 2048
 	if len(answer.TransferEncoding) == 0 && len(body) > autoLengthBytes {
 		header["Content-Length"] = []string{fmt.Sprint(len(body))}

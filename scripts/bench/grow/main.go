@@ -1,5 +1,5 @@
 // Grow adds passports to the state of a stopped single node, many times faster than a node accepts them over HTTP.
-// scripts/bench.sh --size uses it to build large registries. It prints a sample of the identifiers.
+// "scripts/bench.sh --size" uses it to build large registries. It prints a sample of the identifiers.
 //
 //	grow -data DIR -provider DID -n COUNT [-sample COUNT] [-population FILE]
 //
@@ -112,7 +112,7 @@ type writer struct {
 // perEntry is the number of creates per Raft entry. At about 1.6 KB each, they stay within state.MaxBatchBytes.
 const perEntry = 256
 
-// create applies the create operations of these passports and then a seal. It prints the IDs that are in the sample.
+// create applies these passports' create operations, followed by a seal. It prints the IDs that are in the sample.
 func (w *writer) create(numbers []int) error {
 	out := bufio.NewWriter(os.Stdout)
 	done := 0

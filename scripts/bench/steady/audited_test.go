@@ -34,8 +34,8 @@ const (
 // BenchmarkAuditorCrash runs a node whose witness quorum requires one auditor, under a load of writes and verified lookups. It
 // kills and restarts the auditor. A single failed lookup fails the benchmark.
 //
-// DCANN_BENCH_REGISTRY names the directory of a registry that scripts/bench.sh --size has grown. The run modifies that registry.
-// Without the variable, the node starts empty.
+// DCANN_BENCH_REGISTRY names the directory of a registry that "scripts/bench.sh --size" has grown. The run modifies that
+// registry. Without the variable, the node starts empty.
 func BenchmarkAuditorCrash(b *testing.B) {
 	c := startAuditedCountry(b)
 
@@ -45,7 +45,7 @@ func BenchmarkAuditorCrash(b *testing.B) {
 	b.ReportMetric(time.Since(began).Seconds(), "first-audit-s")
 	b.ReportMetric(float64(rogue.Must(c.auditor.PeakMemory())>>20), "auditor-peak-MiB")
 
-	// The load lasts longer than 30 s, after which a leader would publish a checkpoint without its witness quorum.
+	// The load must outlast the 30 s after which a leader would publish a checkpoint without its witness quorum.
 	beforeCrash, duration := 20*time.Second, 90*time.Second
 	if testing.Short() {
 		beforeCrash, duration = time.Second, 3*time.Second

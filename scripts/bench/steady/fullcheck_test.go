@@ -67,8 +67,8 @@ func BenchmarkFullCheck(b *testing.B) {
 	b.ReportMetric(measure.Median(after), "p99-after-ms")
 }
 
-// fillWithChangedPassports creates size passports, changes each once, and waits until the changes are published. It writes the
-// identifiers to the file "ids".
+// fillWithChangedPassports creates the given number of passports, changes each once, and waits until the changes are published.
+// It writes the identifiers to the file "ids".
 func fillWithChangedPassports(node *measure.Node, size int) {
 	people := rogue.Must(population.New("xz", registry.NewID("xz", registry.OpIDOf([32]byte{1})), size))
 	ids := make([]string, size)

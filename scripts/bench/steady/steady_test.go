@@ -92,7 +92,7 @@ func (r *run) reportWrites(kind string, c measure.Cost) {
 // roundSize returns the number of writes in a round: few enough that a small registry stays small.
 func (r *run) roundSize() int { return min(maxRound, r.size/5+1) }
 
-// creates reports the steady-state cost of creating a passport.
+// creates measures and reports the steady-state cost of creating a passport.
 func (r *run) creates() error {
 	steady, err := measure.RepeatUntilCostIsSteady(r.createSeries)
 	if err != nil {
@@ -129,8 +129,8 @@ func (r *run) createSeries() (total measure.Cost, err error) {
 	return total, nil
 }
 
-// changes reports the cost of replacing a key, for passports that are spread over the whole state. It runs a single round, after
-// the creates.
+// changes measures the cost of replacing a key, for passports that are spread over the whole state. It runs a single round, after
+// the passports are created.
 func (r *run) changes() error {
 	count := min(r.roundSize(), r.grown.Size)
 	distance := r.grown.Size / count

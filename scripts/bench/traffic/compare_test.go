@@ -92,8 +92,8 @@ func (r *run) lookupRound(n *measure.Node) ([]float64, error) {
 	return []float64{1e6 / cost.PerSecond, cost.Micros, cost.Allocated}, err
 }
 
-// mixedRound is longer than the other rounds, so that it includes several garbage collections and a flush. It waits for the
-// resulting compactions, which would otherwise disturb the other node's round.
+// mixedRound runs a round of lookups and writes. It is longer than the other rounds, so that it includes several garbage
+// collections and a flush. It waits for the resulting compactions, which would otherwise disturb the other node's round.
 func (r *run) mixedRound(n *measure.Node) ([]float64, error) {
 	mixed, err := n.MeasureMixedLoad(r.grownAt(n), 3*r.roundTime())
 	if err != nil {

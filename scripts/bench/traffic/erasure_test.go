@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// removals is large enough that an erasure scrub rewrites every table of records, as it would in production.
+	// removals is the number of strands to remove: enough that an erasure scrub rewrites every table of records, as in
+	// production.
 	removals = 3000
 
 	// The defaults of a node, from docs/reference/configuration.md.
@@ -23,8 +24,8 @@ const (
 	logBytes       = 256 << 20
 )
 
-// passInterval returns the time between two erasure scrub passes over the tables, with the default settings. A pass takes half of
-// that time.
+// passInterval returns how often an erasure scrub starts a pass over the tables, with the default settings. A pass takes half of
+// that interval.
 func passInterval(stateBytes int64) time.Duration {
 	return min(time.Duration(stateBytes/bytesPerPeriod+1)*scrubEvery, eraseWithin/3)
 }

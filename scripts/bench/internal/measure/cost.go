@@ -34,7 +34,7 @@ func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Cost
 	return n.CostOf(count, func() error { return n.SubmitAll(count, operation) })
 }
 
-// CostOf runs load, which makes count writes, waits for the resulting compactions, and returns the total cost.
+// CostOf runs the load function, which makes count writes. It waits for the resulting compactions, and returns the total cost.
 //
 // Bytes are counted at write system calls, because the kernel's count of written pages overstates Bolt's small rewrites. Bytes
 // that went neither to the state's files nor to this client are attributed to the Raft log.
@@ -74,9 +74,9 @@ const (
 	quietTime    = 2 * time.Second        // compactions are considered done after this long without table writes
 )
 
-// watchTables runs load, and then waits until the state's files stop growing. It returns their total growth, including files that
-// were later deleted, and the time at which the work ended. Growth equals bytes written, because Pebble only appends to its
-// files. While load runs, the callback meanwhile is called at each poll.
+// watchTables runs the load function, and then waits until the state's files stop growing. It returns their total growth,
+// including files that were later deleted, and the time at which the work ended. Growth equals bytes written, because Pebble only
+// appends to its files. While the load runs, the second callback is called at each poll.
 func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
 	previous, err := n.tableSizes()
 	if err != nil {

@@ -62,7 +62,7 @@ func (n *Node) MeasureMixedLoad(like *population.Population, duration time.Durat
 	}, nil
 }
 
-// machineTicks is the CPU time of all cores since the boot. idle includes the time spent waiting for the disk.
+// machineTicks is the CPU time of all cores since the boot. The idle time includes waiting for the disk.
 type machineTicks struct{ idle, total int64 }
 
 func (t machineTicks) idlePercentSince(before machineTicks) float64 {

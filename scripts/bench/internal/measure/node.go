@@ -55,7 +55,7 @@ func (n *Node) URL() string { return n.url }
 // Start starts the node's process, and waits until it is ready.
 func (n *Node) Start() { n.client = newClient(n.Process.StartAndAwaitReady()) }
 
-// BenchResult is the output of dcann bench.
+// BenchResult is the output of "dcann bench".
 type BenchResult struct {
 	Requests, PerSecond  float64
 	P50Micros, P99Micros float64

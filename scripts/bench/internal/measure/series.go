@@ -4,9 +4,9 @@ import "log"
 
 const maxSeries = 5
 
-// RepeatUntilCostIsSteady calls series until its cost stops rising, and returns the last cost. It checks written bytes as well as CPU time,
-// because a machine that speeds up could hide a rise in CPU time. The bytes have a larger tolerance, because compactions are few
-// and large.
+// RepeatUntilCostIsSteady calls the series function until its cost stops rising, and returns the last cost. It checks written
+// bytes as well as CPU time, because a machine that speeds up could hide a rise in CPU time. The bytes have a larger tolerance,
+// because compactions are few and large.
 func RepeatUntilCostIsSteady(series func() (Cost, error)) (Cost, error) {
 	var previous Cost
 	for range maxSeries {

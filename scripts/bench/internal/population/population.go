@@ -97,7 +97,7 @@ type Passport struct {
 	of      *Population
 	keys    [kinds]*key
 	strand  []byte      // the disclosure
-	digests [8][43]byte // of the strand and seven decoys, sorted
+	digests [8][43]byte // digests of the strand and of seven decoys, sorted
 	noise   [jws.SignatureLen]byte
 }
 
@@ -178,7 +178,7 @@ func (p *Passport) createInput() []byte {
 	return p.signingInput(members, "grant-1", p.keys[grantKey])
 }
 
-// signingInput returns the JWS header and payload of an operation. members holds the JSON members that precede its record.
+// signingInput returns the JWS header and payload of an operation. In the payload, the given JSON members precede the record.
 func (p *Passport) signingInput(members, grantID string, grant *key) []byte {
 	signer := p.keys[signingKey].public
 	header := fmt.Appendf(nil, `{"alg":"Ed25519","kid":"%s","typ":"%s"}`, signer, registry.TypOperation)
