@@ -98,7 +98,7 @@ func checkHiddenNames(s *scene, shop *vault.Session, names []string) {
 		s.equal("status class of "+odd, answer.StatusCode/100, 4)
 	}
 
-	// A folder with only files outside the grant is listed exactly like an empty folder.
+	// If the grant covers none of a folder's files, the listing is identical to that of an empty folder.
 	_, empty := s.send(s.holder(), "GET", s.path+"/none/", "")
 	for _, folder := range []string{"viewing/", "transaction/", "old/", "old/purchase/", "Purchase/", "purchase/2026-05.amazon.ndjson/",
 		"purchase/?prefix=2025", "purchase/?prefix=notes", "purchase/?after=2026-04", "?prefix=a", "?after=purchase/"} {
@@ -166,7 +166,8 @@ func (d caseInsensitiveDir) OpenFile(ctx context.Context, name string, flag int,
 	return d.Dir.OpenFile(ctx, d.find(name), flag, perm)
 }
 
-// A file whose stored name has capitals is outside the grant, even if the upstream server finds it in lower case.
+// The grant does not cover a file that is stored with capitals in its name, even if the upstream serves that file for the
+// lower-case name.
 func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &webdav.Handler{FileSystem: caseInsensitiveDir{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
@@ -283,7 +284,8 @@ func TestGrantWithShapesSurvivesRestart(t *testing.T) {
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
 
-		// The row stores the actions of a grant with shapes outside Content, so an earlier release sees no actions.
+		// For a grant that is limited to shapes, the row stores the actions in a separate field. An earlier release reads only
+		// Content, so it finds no actions.
 		row := decodeAsLegacy[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
 		s.equal("issuer", row.Content.Iss, s.alice.ID)
 		s.equal("actions", len(row.Content.Actions), 0)

@@ -136,7 +136,7 @@ func (s storeScene) restore(backup []byte, c gate.Config) {
 	s.noError(s.vault.Gate.RunMaintenance(s.Context()))
 }
 
-// checkWrongStoreRefused checks that a gate which has had customers starts neither on an empty store nor on a replaced one.
+// checkWrongStoreRefused checks that once a gate has had customers, it refuses to start on an empty or replaced store.
 func checkWrongStoreRefused(s storeScene) {
 	first := s.vault.Config
 	backup := s.backup(true)
@@ -158,7 +158,7 @@ func checkWrongStoreRefused(s storeScene) {
 	s.start(first)
 	s.equal("lost spans", len(s.lostSpans()), 0)
 
-	// The empty store is also refused if the ".seen" file is in an earlier release's format, with one line or none.
+	// The gate also refuses the empty store if an earlier release wrote the ".seen" file, which then has one line or is empty.
 	must(s.holder().Revoke(s.Context(), s.giveGrant(nil).Name))
 	s.stop()
 	seen := first.Revocations + ".seen"
@@ -177,7 +177,8 @@ func checkWrongStoreRefused(s storeScene) {
 	s.wantStartRefused(first, "another store")
 }
 
-// checkWrongFilesRefused checks that a gate with the right database notices file storage that is empty or of the wrong kind.
+// checkWrongFilesRefused checks that a gate refuses empty file storage, or the wrong kind of file storage, even if its database
+// is correct.
 func checkWrongFilesRefused(s storeScene) {
 	right := s.vault.Config
 	other := s.vault.Config
@@ -199,7 +200,7 @@ func checkWrongFilesRefused(s storeScene) {
 	s.noError(s.read(s.holder()))
 	s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(ctx))), 0)
 
-	// The gate must not mistake file storage that the holder has emptied for the wrong storage.
+	// If the holder deletes all files, the file storage is empty but still correct, so the gate must accept it.
 	s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 	s.noError(s.vault.Gate.AddLegacyFolderRow(ctx, s.path))
 	s.start(right)
@@ -251,7 +252,7 @@ func checkAcceptLoss(s storeScene) {
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
 	// Go back to the first stores, which lack the file b. The time in between is reported as lost.
-	s.AdvanceClock(time.Second) // this store has already consumed an AcceptLoss with the current time
+	s.AdvanceClock(time.Second) // AcceptLoss needs a new time, because each value works only once
 	first.AcceptLoss, first.LostParts = s.Now(), []string{gate.PartStore, gate.PartFiles}
 	s.start(first)
 	s.noError(s.read(s.shopSession(live)))
@@ -288,7 +289,8 @@ func checkAcceptLossIsScoped(s storeScene) {
 	s.wantStartRefused(withFiles, "Z/journal")
 }
 
-// checkStaleMigrationRefused checks that a write after the backup invalidates both the backup and a store migrated from it.
+// checkStaleMigrationRefused checks that a backup becomes stale when the gate accepts a later write. The backup can then not be
+// migrated, and a store that was already migrated from it is refused.
 func checkStaleMigrationRefused(s storeScene) {
 	migrate := func(backup []byte, c gate.Config) error {
 		s.stop()
@@ -298,7 +300,7 @@ func checkStaleMigrationRefused(s storeScene) {
 	writable, readOnly := s.vault.Config, s.vault.Config
 	readOnly.ReadOnly = true
 	writes := []func(){func() { s.giveGrant(nil) }, func() { s.invite(gate.Profile{}) }}
-	if writable.Blobs != nil { // a migration does not lose files that are at an upstream
+	if writable.Blobs != nil { // file uploads count only without an upstream, where a migration would lose them
 		writes = append(writes, func() { s.noError(s.put("b", "b")) })
 	}
 

@@ -44,7 +44,7 @@ type outcomes struct {
 // grantRefused returns the outcomes in which every action that needs a grant fails with r.
 func grantRefused(r grant.Reason) outcomes { return outcomes{token: r, read: r, add: r, deposit: r} }
 
-// The method "and" returns a copy of o in which the rejections in more override those of o.
+// and returns a copy of o, overridden by the non-empty fields of more.
 func (o outcomes) and(more outcomes) outcomes {
 	return outcomes{cmp.Or(more.token, o.token), cmp.Or(more.read, o.read), cmp.Or(more.add, o.add), cmp.Or(more.deposit, o.deposit),
 		cmp.Or(more.folder, o.folder), cmp.Or(more.own, o.own), cmp.Or(more.list, o.list), cmp.Or(more.revoke, o.revoke)}
@@ -68,8 +68,7 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	s.strand = d
 }
 
-// retire marks r.Keys[key] as having been retired the given duration ago. Alice's key 0 signs grants, and her key 1
-// authenticates.
+// retire sets the retirement time of r.Keys[key] to ago before now. Alice signs grants with key 0, and authenticates with key 1.
 func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
 	r.Update()
@@ -227,8 +226,8 @@ func TestAccessDecisionForEveryStateAndAction(t *testing.T) {
 	}
 }
 
-// A thief with the holder's phone replaces the passport's keys, and destroys the files. A recovery of the passport makes the
-// grants work again, and the gate's trash has the files.
+// A thief with the holder's phone replaces the passport's keys, and deletes the files. After the holder recovers the passport,
+// the grants work again, and the files can be undeleted from the gate's trash.
 func TestGrantsAndFilesAreRecoverableAfterDeviceTheft(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -264,7 +263,7 @@ func TestGrantsAndFilesAreRecoverableAfterDeviceTheft(t *testing.T) {
 		for _, d := range must(holder.Deleted(ctx)) {
 			s.noError(holder.Undelete(ctx, d.ID))
 		}
-		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // immediate: the holder's sign-in refreshed the cached record
+		s.wantReason(grant.KeyGone, errOf(thief.Holder(ctx))) // rejected at once, because the holder's sign-in refreshed the cached record
 
 		sender.Close()
 		if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
@@ -317,7 +316,7 @@ func TestTokenRequestForUnknownGrantSkipsRegistryLookup(t *testing.T) {
 		g := s.giveGrant(nil)
 		stranger := s.Company(nil)
 
-		// Another company's grant and one that does not exist get the same response.
+		// The response is the same for another company's grant as for a grant that does not exist.
 		var answers []string
 		for _, name := range []grant.Name{g.Name, grant.Name(jws.NameOf(nil))} {
 			_, body := s.post(tokenForm(vault.ScopeOf(name), must(grant.Assert(stranger.Signer, s.vault.URL, s.Now()))))

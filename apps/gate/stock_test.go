@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// These tests send what stock JWT libraries and generated clients send.
+// The tests in this file send the kinds of request that off-the-shelf JWT libraries and generated clients produce.
 
 func TestGrantWithHighSSignatureIsNormalisedToLowS(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
@@ -64,8 +64,8 @@ func TestPercentEncodedSlashesAreTreatedAsPathSeparators(t *testing.T) {
 				s.equal("status class of GET "+path, answer.StatusCode/100, 4)
 			}
 
-			// Compare with the plain path's status, because the gate's own storage accepts some names that an upstream reserves
-			// (.acl).
+			// Expect the same status as for the unencoded path. That status depends on the backend: an upstream reserves names
+			// such as ".acl", which the gate's own storage accepts.
 			plain, _ := s.send(s.holder(), "PUT", strings.ReplaceAll(path, "%2F", "/"), "changed")
 			encoded, _ := s.send(s.holder(), "PUT", path, "changed")
 			s.equal("status class of PUT "+path, encoded.StatusCode/100, plain.StatusCode/100)

@@ -55,8 +55,8 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 		})
 	}
 
-	// A restore waits half a minute to watch the bucket for writes, so the rules run in parallel, each with a small connection
-	// pool.
+	// Each restore watches the bucket for writes for half a minute. To save time, the checks run in parallel, each with a small
+	// connection pool.
 	var running sync.WaitGroup
 	defer running.Wait()
 	rules := maps.Clone(storeRules)
@@ -101,7 +101,8 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	})
 }
 
-// checkReplayAtSibling sends one client assertion to both gates, eight times at once. Only one request may get a token.
+// checkReplayAtSibling sends the same client assertion in eight parallel requests, four to each gate. Only one request may get a
+// token.
 func checkReplayAtSibling(s *scene, gates [2]*gate.Gate) {
 	g := s.giveGrant(nil)
 	for range 5 {
@@ -199,7 +200,7 @@ func TestRevocationSurvivesPostgresFailover(t *testing.T) {
 	shop := s.signedIn(s.shopSession(g))
 	s.noError(s.read(shop))
 
-	// Fail over to a standby that lacks the revocation, so that only the gate's revocation journal has it.
+	// Fail over to a standby database that missed the revocation. The revocation is then only in the gate's revocation journal.
 	pair.StopReplication(t)
 	must(s.holder().Revoke(t.Context(), g.Name))
 	pair.Failover(t)

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A gate can store its files on an upstream WebDAV server. Listings report the files that the gate cannot serve as omitted.
+// A gate can store its files on an upstream WebDAV server. If the gate cannot serve a file, the listing reports it as omitted.
 func TestGateInFrontOfWebDAVServer(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
@@ -34,8 +34,7 @@ func TestGateInFrontOfWebDAVServer(t *testing.T) {
 	})
 }
 
-// quirksOf runs the checks of "dcann gate check" on an upstream, and returns the quirks they report. It fails the test if a check
-// fails.
+// quirksOf runs "dcann gate check" against an upstream, and returns the reported quirks. It fails the test if any check fails.
 func quirksOf(t *testing.T, v *upstream.Client) (quirks string) {
 	for _, f := range v.Check(t.Context()) {
 		quirks += f.Test + ": " + f.Quirk + "\n"
@@ -62,7 +61,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 	s.equal("upstream items before the deletion", len(must(behind.List(t.Context(), other.Path))), 1)
 	deleteFolder := func() error { return s.holder().DeletePlace(t.Context(), "other", other.Path) }
 	err := deleteFolder()
-	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") { // no sleep: each attempt blocks
+	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") { // no sleep: attempts block
 		s.ExpireCaches()
 		err = deleteFolder()
 	}
@@ -73,7 +72,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 		checkFileNames, checkBytesUnchanged, checkFailedUploadKeepsFile, checkPreconditions, checkFileFolderConflicts, checkRevisions,
 		checkMoveAndErasure,
 	} {
-		s.ExpireCaches() // on a busy machine, a step against Solid outlasts the registry proofs
+		s.ExpireCaches() // on a busy machine, the registry proofs can expire during one step against Solid
 		step(s)
 	}
 
@@ -81,8 +80,8 @@ func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 	return s
 }
 
-// checkMoveAndErasure completes a second customer's move to another vault, which must delete only the files that the wallet
-// names. It then erases that customer.
+// checkMoveAndErasure ends a second customer's move to another vault. The gate must delete only the files that the wallet lists
+// as copied. The check then erases that customer.
 func checkMoveAndErasure(s *scene) {
 	ctx := s.Context()
 	bob := s.Passport()

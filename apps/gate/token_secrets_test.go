@@ -62,7 +62,8 @@ func TestNewStoreAcceptsNoPermanentTokenSecret(t *testing.T) {
 	})
 }
 
-// Two gates issue tokens in turn, for over two hours. Each token must work at both gates, at once and four minutes later.
+// Two gates take turns to issue tokens for over two hours. Each token must work at both gates, immediately and again four minutes
+// later.
 func TestTokenSecretRotatesWithoutFailingRequests(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)

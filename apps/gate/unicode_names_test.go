@@ -33,7 +33,7 @@ func checkSpellings(s *scene) {
 	s.noError(s.holder().Delete(ctx, s.path, typed+"/b"))
 	s.noError(s.holder().Delete(ctx, s.path, typed+"/"+typed))
 
-	// One name may mix the two.
+	// A single name may contain both spellings.
 	s.noError(s.put(typed+mac, "mixed"))
 	s.equal("file with a mixed name", must(s.get(shop, mac+typed)), "mixed")
 	s.noError(s.holder().Delete(ctx, s.path, mac+mac))

@@ -242,7 +242,8 @@ func TestUpstreamCheckDetectsEachContractViolation(t *testing.T) {
 	}
 }
 
-// aliceFiles returns how many files newContractScene puts in Alice's folder. It is more than a truncated listing returns.
+// aliceFiles returns how many files newContractScene puts in Alice's folder. The number is large enough to trigger the server's
+// truncation of listings.
 func aliceFiles(mistake string) int {
 	if mistake == stopsAt1000 {
 		return 1003
@@ -266,7 +267,8 @@ func newContractScene(t *testing.T, mistake string, recursive bool) (*scene, *co
 	return s, server
 }
 
-// moveAway performs the requests that a wallet sends to the old vault during a move. It returns the number of files it listed.
+// moveAway sends the requests that a wallet sends to the old vault during a move. It returns the number of files in the vault's
+// listing.
 func (s *scene) moveAway() (copied int, _ error) {
 	holder := s.holder()
 	to := vault.End{Provider: s.shop.ID, Path: "s/new"}
@@ -287,8 +289,8 @@ func (s *scene) moveAway() (copied int, _ error) {
 	return len(files), holder.DeleteMoved(s.Context(), "purchases", s.path, names, vault.CopiedAll)
 }
 
-// Even if the operator never ran "dcann gate check", the gate's automatic test of a faulty upstream must stop a move, and an
-// erasure must report the folders in which files may remain.
+// The gate tests its upstream automatically, even if the operator never ran "dcann gate check". If the upstream is faulty, a move
+// must fail, and an erasure must report the folders in which files may remain.
 func TestFaultyUpstreamCausesNoDataLossInMoveOrErasure(t *testing.T) {
 	t.Parallel()
 	for mistake := range mistakes {
@@ -299,7 +301,7 @@ func TestFaultyUpstreamCausesNoDataLossInMoveOrErasure(t *testing.T) {
 			t.Run(fmt.Sprint(mistake, ", recursive ", recursive), func(t *testing.T) {
 				gatetest.RunInSynctest(t, func(t *testing.T) {
 					s, server := newContractScene(t, mistake, recursive)
-					if mistake == noFolders || mistake == onlyRoot { // such a server would never have reported the folder
+					if mistake == noFolders || mistake == onlyRoot { // the gate could never have seen the folder on such a server
 						s.noError(s.vault.Config.Rows.Update(t.Context(), forgetFolder(s.path)))
 					}
 					checkMoveIsRefused(s, mistake)
@@ -335,7 +337,7 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 	customers := s.vault.Gate.Customers()
 	for run := range 2 {
 		_, err := customers.BeginErase(ctx, s.alice.ID)
-		if run > 0 && err == nil { // the quick upstream test passes, and suffices to confirm that the folder is empty
+		if run > 0 && err == nil { // the quick upstream test passed, which is enough to trust an empty listing
 			s.equal("mistake of a server that completes an erase", server.mistake, stopsAt1000)
 			s.equal("files after the erase", server.count("/s/"), 0)
 			return
@@ -367,8 +369,8 @@ func TestMoveProbesUpstreamOnceAndDeletesFilesIndividually(t *testing.T) {
 	})
 }
 
-// A small folder can move immediately. A large one must wait for the full upstream test, which outlasts the request that starts
-// it.
+// A small folder can move immediately. A large one must wait for the full upstream test, which continues after the request that
+// started it has returned.
 func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})
@@ -380,7 +382,7 @@ func TestMoveWaitsForSlowTestOfUpstream(t *testing.T) {
 	})
 }
 
-// An upstream that passed the quick test, when a small folder was deleted, still needs the full test before a large folder moves.
+// Deleting a small folder runs only the quick upstream test. The gate must still run the full test before a large folder moves.
 func TestLargeFolderNeedsFullTestOfUpstream(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
@@ -404,8 +406,8 @@ func (c *contractServer) fillUp(files int) {
 	})
 }
 
-// A full upstream has no room for the gate's test files. The holder can still copy the files to another vault, but the old folder
-// is kept until the upstream test shows that listings are complete.
+// An upstream that is out of space cannot store the gate's test files. The holder can still copy the files to another vault, but
+// the gate keeps the old folder until the upstream test shows that listings are complete.
 func TestMoveFromFullUpstreamKeepsOldFolder(t *testing.T) {
 	t.Parallel()
 	for _, room := range []int{0, 50} {

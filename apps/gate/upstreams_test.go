@@ -123,7 +123,7 @@ func checkFailedUploadKeepsFile(s *scene) {
 			r.Header.Set("Authorization", "Bearer "+token)
 			r.ContentLength = size
 			w := httptest.NewRecorder()
-			s.vault.Gate.ServeHTTP(w, r) // called directly, to wait for the gate's cleanup
+			s.vault.Gate.ServeHTTP(w, r) // a direct call returns only after the gate's cleanup
 			s.equal("status of the broken upload of "+name, w.Code, http.StatusBadRequest)
 		}
 
@@ -191,7 +191,7 @@ func checkFileFolderConflicts(s *scene) {
 	s.equal("content of folder/file", must(s.get(s.holder(), "folder/file")), "kept")
 }
 
-// revision returns a file's revision: its number in an unbroken series of writes through the gate.
+// revision returns a file's revision. Revisions number the consecutive writes that the gate has made to the file.
 func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	answer := must(as.Get(s.Context(), s.path, name))
 	defer answer.Body.Close()
@@ -278,7 +278,7 @@ func checkUpstreamOutage(s *scene) {
 	}
 }
 
-// newInterceptedScene returns a scene with a WebDAV upstream. Every upstream request is passed to the function through.
+// newInterceptedScene returns a scene with a WebDAV upstream. The "through" callback intercepts every upstream request.
 func newInterceptedScene(t *testing.T, through func(w http.ResponseWriter, r *http.Request, dav http.Handler)) *scene {
 	dav := webDAV(t.TempDir())
 	return newUpstreamScene(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { through(w, r, dav) }))

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Paths on the admin socket. Each accepts a POST with a Call as JSON. PathInvite, PathCustomer, PathSetCustomer, PathBlock and
-// PathErase are supported for providers' own programs (docs/apps/gate-admin.md), so they must stay compatible.
+// Paths on the admin socket. Each accepts a POST with a Request as JSON. Providers' own programs may call PathInvite,
+// PathCustomer, PathSetCustomer, PathBlock and PathErase (docs/apps/gate-admin.md), so those must stay compatible.
 const (
 	PathInvite           = "/v1/invite"
-	PathInviteList       = "/v1/invitations/add" // returns an array with one Invitation for each of Call.Invitations
+	PathInviteList       = "/v1/invitations/add" // returns an array with one Invitation for each of Request.Invitations
 	PathInvitations      = "/v1/invitations"     // returns an array of gate.Invitation, in any order
 	PathCancelInvitation = "/v1/invitations/cancel"
 	PathCustomers        = "/v1/customers" // returns an array of gate.Customer
@@ -50,7 +50,7 @@ type Request struct {
 	Gone         bool           `json:"gone,omitzero"`
 	Blocked      bool           `json:"blocked,omitzero"`
 	WithoutFiles bool           `json:"withoutFiles,omitzero"`
-	Stale        bool           `json:"stale,omitzero"` // back up even if the gate seems to have been rolled back
+	Stale        bool           `json:"stale,omitzero"` // make the backup even if the gate seems to have been rolled back
 	Scrub        bool           `json:"scrub,omitzero"`
 	Quick        bool           `json:"quick,omitzero"` // do not wait for a scan of a large vault's storage
 	FilesDeleted bool           `json:"filesDeleted,omitzero"`
@@ -72,7 +72,7 @@ type Invitation struct {
 	Until time.Time `json:"until"`
 	ID    string    `json:"id"`
 
-	Refusal string `json:"refusal,omitzero"` // set only by PathInviteList, which also omits Code for an existing invitation
+	Refusal string `json:"refusal,omitzero"` // only from PathInviteList, which omits Code if the invitation existed
 }
 
 // AddFolderResponse is the response to PathAddFolder.

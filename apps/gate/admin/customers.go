@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// customerRoutes adds the calls about customers and invitations.
+// customerRoutes registers the handlers for customers and invitations.
 func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context, Request) (any, error))) {
 	reply(PathInvite, func(ctx context.Context, c Request) (any, error) {
 		request := gate.InvitationRequest{Secret: c.Secret, Folders: c.Folders}
@@ -70,8 +70,8 @@ func invitationOf(result gate.InvitationResult) Invitation {
 	return Invitation{Code: result.Code, Until: result.Until, ID: result.ID}
 }
 
-// listCustomers writes a JSON array with the customer c.Passport or, if that is empty, with all customers as of c.Month. It
-// streams the array without holding it in memory.
+// listCustomers writes a JSON array that contains the customer named by c.Passport. If c.Passport is empty, the array contains
+// everyone who had joined by c.Month. The array is streamed, not held in memory.
 func listCustomers(ctx context.Context, cs *gate.Customers, c Request, w io.Writer) error {
 	if c.Passport != "" {
 		one, err := cs.Get(ctx, c.Passport)

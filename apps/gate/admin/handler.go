@@ -99,7 +99,8 @@ func writeArray[V any](w io.Writer, each func(write func(V) error) error) error 
 	return out.WriteToken(jsontext.EndArray)
 }
 
-// logged returns c without anything that identifies a customer or a file, because the server log outlives an erasure.
+// logged returns a copy of c for the server log. It omits anything that identifies a customer or a file, because the server log
+// is kept after an erasure.
 func (c Request) logged(route string) Request {
 	if c.Passport != "" {
 		c.Passport = registry.ID(gate.PassportAlias(c.Passport))
@@ -107,7 +108,7 @@ func (c Request) logged(route string) Request {
 	if c.After != "" {
 		c.After = registry.ID(gate.PassportAlias(c.After))
 	}
-	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // generated paths are random
+	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // generated paths identify nobody
 		c.Path = ""
 	}
 	c.Profile.Label = nil
@@ -117,7 +118,7 @@ func (c Request) logged(route string) Request {
 	return c
 }
 
-// handleCall returns a handler that decodes and logs a Call, and passes it to do, which writes the response.
+// handleCall returns a handler that decodes and logs a Request. The "do" callback then handles it and writes the response.
 func handleCall(do func(*http.Request, Request, http.ResponseWriter) error) http.Handler {
 	return adminrpc.Stream(adminrpc.StallTimeout, func(w http.ResponseWriter, r *http.Request) error {
 		var c Request

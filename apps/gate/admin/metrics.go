@@ -42,7 +42,7 @@ const backlogTimeout = 2 * time.Second
 
 // backlogMetrics exports gate.Backlog as gauges.
 func backlogMetrics(g *gate.Gate) metric.Func {
-	var reads singleflight.Group // a hung disk blocks only one goroutine
+	var reads singleflight.Group // so that a hung disk blocks only one goroutine
 	return func(s metric.Scrape) {
 		ctx, cancel := context.WithTimeout(context.Background(), backlogTimeout)
 		defer cancel()

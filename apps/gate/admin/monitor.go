@@ -25,8 +25,8 @@ import (
 //go:embed openapi.yaml
 var openAPI []byte
 
-// The monitor checks the gate's readiness every readyEvery, and each check may take readyTimeout. /readyz serves the cached
-// result, so that unauthenticated requests cannot put load on the store.
+// The monitor checks the gate's readiness at intervals of readyEvery, and allows readyTimeout for each check. /readyz serves the
+// cached result, so that unauthenticated requests cannot put load on the store.
 const (
 	readyEvery   = time.Second
 	readyTimeout = 10 * time.Second

@@ -24,7 +24,7 @@ type journals struct {
 	backupTime  time.Time // zero if the backup's name has no date
 }
 
-// isLive reports whether one of js.Live already contains the journal up to the end of the change file p.
+// isLive reports whether one of the files in js.Live contains the journal up to the point where change file p ends.
 func (js *journals) isLive(p changeFile) bool {
 	return slices.ContainsFunc(js.Live, func(f *os.File) bool {
 		id, err := JournalID(f)
@@ -32,8 +32,8 @@ func (js *journals) isLive(p changeFile) bool {
 	})
 }
 
-// lacking selects from the change files of one timeline. It returns one file for each journal that is not yet in js, and whose
-// entries are not all in js.Live.
+// lacking returns one change file for each journal that js is missing. A journal is missing if js has none of its change files
+// and js.Live does not contain all its entries. The given change files must belong to one timeline.
 func (js *journals) lacking(changeFiles []changeFile) (lacked []changeFile) {
 	for _, ofJournal := range byJournal(changeFiles) {
 		added := slices.ContainsFunc(js.changeFiles, func(p changeFile) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })
@@ -72,7 +72,7 @@ func changeFilesOf(c backups.Catalog, timeline string) []changeFile {
 	return backups.FilterJournalChangeFiles(c.JournalChanges, func(p changeFile) bool { return p.Timeline == timeline })
 }
 
-// replayFlags returns the --replay flags that would add the journal entries of timeline t that js lacks, or "" if it lacks none.
+// replayFlags returns the --replay flags that would add timeline t's missing journal entries to js, or "" if none are missing.
 func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 	var flags []string
 	for _, p := range js.lacking(changeFilesOf(c, t.ID)) {
@@ -83,10 +83,10 @@ func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 
 const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s"
 
-// addOwnJournals is used instead of addJournals when the backup's name has no timeline. It adds the journals of the timeline
-// given by --timeline. Without that flag, it adds the journals of the timelines listed in served. It then fails if another
-// timeline has entries that js lacks: only the operator knows whether those come from a test restore or from a gate whose machine
-// is lost. If served is empty, a plan or a test restore only warns, because neither changes anything.
+// addOwnJournals replaces addJournals when the backup's name has no timeline. It adds the journals of the timeline given by
+// --timeline or, by default, of the timelines in served. Without the flag, it fails if js lacks entries from any other timeline:
+// only the operator knows whether they come from a test restore or from a gate whose machine was lost. If served is empty and
+// changesNothing is set (for a plan or a test restore), it warns instead of failing.
 func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, changesNothing bool, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
@@ -126,9 +126,9 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 		"from your gate or from a test restore: %s. %s. To leave out all stored journals, add --no-changes", backups.FormatTimelines(others), choose)
 }
 
-// addJournals adds the journals of the backup's timeline to js. If another timeline has entries from after the backup, the
-// operator must choose whether to replay them: file names cannot distinguish a test restore from a real one, whose revocations
-// must be kept.
+// addJournals adds the journals of the backup's timeline to js. If another timeline has entries that are newer than the backup,
+// the operator must choose whether to replay them. File names do not show whether that timeline began with a test restore or with
+// a real restore, and a real gate's revocations must be kept.
 func addJournals(ch *backups.RestoreSelector, plan backups.Plan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
 	c := plan.Catalog.WithSeriesPrefix(plan.Timeline.Owner)
@@ -158,7 +158,7 @@ func addJournals(ch *backups.RestoreSelector, plan backups.Plan, b backups.Backu
 	return nil
 }
 
-// undecidedError returns an error with the command-line arguments for including and for excluding the other timelines.
+// undecidedError returns an error that tells the operator which arguments include the other timelines, and which exclude them.
 func undecidedError(b backups.Backup, others []backups.Timeline, replay string) error {
 	without := "--timeline " + b.Timeline
 	with := without + " " + replay
@@ -172,8 +172,8 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 		"If that gate served your customers, repeat the command with %s", backups.FormatTimelines(others), without, with)
 }
 
-// warnOfPlainCopies warns about plain copies of journals that have no change files, such as those written by 0.14.0. A restore
-// does not select such copies, because they do not identify their owner.
+// warnOfPlainCopies warns about each plain journal copy, such as 0.14.0 wrote, whose journal has no change files. A restore does
+// not select plain copies automatically, because they do not say which provider they belong to.
 func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	stored := byJournal(c.JournalChanges)
 	for _, f := range c.UnencryptedJournalCopies() {

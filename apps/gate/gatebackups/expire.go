@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-// ExpiredChangeFiles returns the change files that no restore needs, and that predate the oldest backup in the same series as
-// newest. The change files of another timeline expire only when that timeline has no backup left, and all of its files predate
-// the provider's oldest backup.
+// ExpiredChangeFiles returns the change files that may be deleted. A file in the newest backup's timeline expires if no restore
+// needs it and it predates the oldest backup of that series. Any other timeline expires as a whole, once it has no backups left
+// and all its change files predate the provider's oldest backup.
 func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, newest backups.Backup) []changeFile {
 	owner := backups.SeriesOwner(newest.Series)
 	oldestOfSeries := newest.Time
@@ -45,9 +45,9 @@ func ExpiredChangeFiles(changeFiles []changeFile, remaining []backups.Backup, ne
 	return old
 }
 
-// unneededChangeFiles returns the change files of one journal that are older than cutoff, except those that later files build on
-// or that a restore would read. A journal's last copy therefore never expires, because file names do not show whether its gate is
-// retired.
+// unneededChangeFiles returns the change files of one journal that are older than cutoff. It leaves out any that a later file
+// builds on or that a restore would read. A journal's last copy thus never expires: file names do not show whether the gate is
+// still in use.
 func unneededChangeFiles(changeFiles []changeFile, cutoff time.Time) []changeFile {
 	tree := linkChangeFiles(changeFiles)
 	kept := backups.FilterJournalChangeFiles(tree.changeFiles, func(p changeFile) bool { return !p.Time.Before(cutoff) })

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// This file compares stored change files with a live revocation journal, and links them into the journal's versions.
+// This file compares stored change files with a live revocation journal, and links them to reconstruct each version of the
+// journal.
 
 type (
 	changeFile = backups.JournalChangeFile
@@ -35,7 +36,7 @@ func positionAt(journal io.ReaderAt, offset int64) (position, error) {
 	return position{Offset: offset, Digest: binary.BigEndian.Uint64(sum[:])}, nil
 }
 
-// isIn reports whether the journal contains the position p, that is, has p's digest at p's offset.
+// isIn reports whether the journal contains position p, which means that its digest at p.Offset matches p's digest.
 func isIn(p position, journal io.ReaderAt) bool {
 	found, err := positionAt(journal, p.Offset)
 	return err == nil && found == p
@@ -70,7 +71,7 @@ func byJournal(changeFiles []changeFile) map[string][]changeFile {
 	return groups
 }
 
-// changeFileTree holds the change files of one journal that are linked without a gap to its first byte. It branches where the
+// changeFileTree holds the change files that form gapless chains from the start of one journal. The tree branches wherever the
 // journal was rolled back.
 type changeFileTree struct {
 	changeFiles []changeFile            // oldest first
@@ -116,9 +117,9 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 	}
 }
 
-// FindChangeFileAheadOfJournal returns the name of a change file that has entries which the live journal lacks, or "". The candidates are
-// names and runs.Lacked. It ignores files of other timelines, files dated in the future, and files for which runs.Excuses is
-// true.
+// FindChangeFileAheadOfJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
+// none. It checks the named files and runs.BackupAheadOfData. It skips files from other timelines, files dated in the future, and
+// files whose time runs.IsExpectedBackupTime accepts.
 func FindChangeFileAheadOfJournal(names []string, journal io.ReaderAt, origin backups.JournalOrigin, runs *lastbackup.UptimeHistory) string {
 	files := append(backups.FilesFromNames(names...), backups.File{Name: runs.BackupAheadOfData()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {

@@ -211,7 +211,7 @@ func TestJournalGapIsReportedAndRefilled(t *testing.T) {
 			f.expect("first 00:04 123")
 
 			check(t, fault(whole))
-			f.expect("first 00:00 ") // the zero time, so the operator cannot accept this copy
+			f.expect("first 00:00 ") // the copy's time is zero, so the operator cannot accept it
 			f.copy(firstGate, "123")
 			f.expect("first 00:05 123")
 		})
@@ -237,7 +237,7 @@ func TestRestoreSkipsDamagedFileButFailsOnWrongKey(t *testing.T) {
 	f.expectRefusal("does not open")
 }
 
-// A copy that is encrypted to another key represents any change file that is unreadable but may be intact.
+// To simulate a change file that is unreadable but may be intact, the test encrypts one to a different key.
 func TestRestoreBypassesUnreadableChangeFile(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
@@ -276,7 +276,7 @@ func TestJournalOfStoppedGateIsSavedOnlyIfItGrew(t *testing.T) {
 
 	stopped := JournalSource{Origin: firstGate, Stopped: true}
 	f.save(stopped, "12")
-	f.save(stopped, "12") // no growth, so this must not extend the timeline
+	f.save(stopped, "12") // the journal has not grown, so the timeline must not be extended
 	f.expect("first 00:02 12")
 }
 

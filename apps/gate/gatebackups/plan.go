@@ -21,8 +21,8 @@ import (
 // AcceptJournalCopyFlag is the name of the flag that sets Options.AcceptedCopyTime.
 const AcceptJournalCopyFlag = "accept-journal-copy"
 
-// CancelledInvitationsWarning tells the operator of a gate with an upstream that restoring without the whole revocation journal cancels
-// open invitations.
+// CancelledInvitationsWarning warns the operator that a restore without the complete revocation journal cancels open invitations.
+// It applies to gates with an upstream.
 const CancelledInvitationsWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
@@ -52,7 +52,7 @@ type Plan struct {
 	backups.PlanSummary               // if the operator named the backup file, only Backup is set
 	Journals            []string      `json:"journals"` // the paths of the live journals
 	Copies              []JournalCopy `json:"journalCopies"`
-	Accept              time.Time     `json:"acceptJournalCopy,omitzero"` // the value of AcceptJournalCopyFlag that avoids pausing the grants
+	Accept              time.Time     `json:"acceptJournalCopy,omitzero"` // pass this to AcceptJournalCopyFlag to avoid pausing the grants
 
 	// Alternative is the path of a second backup that a real restore might choose. A test restore checks it too.
 	Alternative string `json:"-"`
@@ -93,7 +93,7 @@ func NewPlan(ctx context.Context, ch *backups.RestoreSelector, gate Options) (*P
 	if len(needed) == 0 && len(p.Journals) == 0 {
 		needed = p.Copies
 	}
-	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // its change files are more recent
+	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // the journal's change files are more recent
 		return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == plain.ID })
 	})
 	p.Accept = OldestCopyTime(append(needed, p.plain...))
@@ -137,7 +137,7 @@ func (p *Plan) Close() {
 	}
 }
 
-// chooseBackup sets the plan's outline, and adds the journals that are stored with that backup.
+// chooseBackup selects the backup, fills in p.PlanSummary, and adds the journals that are stored with that backup.
 func (p *Plan) chooseBackup(ctx context.Context) error {
 	ch := p.choice
 	if ch.File != "" {
@@ -162,8 +162,8 @@ func (p *Plan) chooseBackup(ctx context.Context) error {
 
 func (p *Plan) changesNothing() bool { return p.gate.IsTestRestore || p.choice.PlanOnly }
 
-// checkIsOwn returns an error if there are several timelines and the latest may come from a test restore that ran while the gate
-// was down.
+// checkIsOwn returns an error if there are several timelines and the latest may not be this gate's. A test restore could have
+// created it while the gate was down.
 func (p *Plan) checkIsOwn(plan backups.Plan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
@@ -180,8 +180,8 @@ func (p *Plan) checkIsOwn(plan backups.Plan) error {
 	return nil
 }
 
-// withFurtherChangeFiles adds to c the change files in the gate's backup-dir and beside each plain journal copy. Without them,
-// restoring a backup that was copied elsewhere would undo later erasures.
+// withFurtherChangeFiles returns c plus the change files that it finds in the gate's backup-dir and next to each plain journal
+// copy. Without those files, restoring a backup that was copied elsewhere would undo later erasures.
 func (p *Plan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
 	if more := ch.ListBackupDir(ctx, c); len(more.JournalChanges) > 0 {
@@ -267,9 +267,9 @@ func (p *Plan) addJournalsBeside(c backups.Catalog, b backups.Backup) error {
 	return addJournals(p.choice, backups.Plan{Catalog: c, Timeline: own}, b, &p.sources)
 }
 
-// bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest
-// files. It skips backups without file content if the files were on the gate's own disk. If the gate's stores are unknown,
-// it puts the newest backup with files in p.Alternative.
+// bestBackup returns the newest backup, even if it is damaged, because an older one would lose every customer's latest files. If
+// the gate keeps the files on its own disk, backups without file content are skipped. If it is not known where the gate keeps
+// them, p.Alternative is set to the newest backup with file content.
 func (p *Plan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	lacksFiles := func(b backups.Backup) bool { return strings.HasSuffix(b.Series, withoutFilesSuffix) }
 	withFiles := slices.DeleteFunc(slices.Clone(newestFirst), lacksFiles)
@@ -322,7 +322,7 @@ func (p *Plan) addJournal(ctx context.Context, location string) error {
 // directories, where change files may have later entries.
 func (p *Plan) findPlainCopies() {
 	for _, f := range p.sources.Live {
-		id, err := JournalID(f) // the replay reports a file that is not a journal
+		id, err := JournalID(f) // if this is not a journal, the replay will report it
 		if err != nil || p.hasOriginal(id) {
 			continue
 		}
@@ -356,11 +356,11 @@ func (p *Plan) accepts(copied time.Time) bool {
 	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }
 
-// distrusts reports whether a journal file must be treated as incomplete. That is the case if the file is a plain copy or lacks
-// entries that a stored copy has, unless the operator has accepted that copy. A journal that was rolled back is incomplete even
-// if it has since grown longer than the stored copy.
+// distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy, or if a
+// stored copy has entries that it lacks. So a rolled-back journal stays incomplete even after it outgrows the stored copy. The
+// operator can override this with AcceptJournalCopyFlag.
 func (p *Plan) distrusts(live *os.File) bool {
-	id, _ := JournalID(live) // the replay reports a file that is not a journal
+	id, _ := JournalID(live) // if this is not a journal, the replay will report it
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 
@@ -418,8 +418,8 @@ func (p *Plan) describeCopy(c JournalCopy) string {
 
 const withoutFilesSuffix = "-without-files"
 
-// BackupSeriesName returns the name of a gate's backup series. Backups without files form a separate series, so that retention never
-// deletes a backup with files in their favour.
+// BackupSeriesName returns the name of a gate's backup series. Backups without files form a separate series, so that they never
+// cause a backup with files to expire.
 func BackupSeriesName(provider registry.ID, withFiles bool) string {
 	if withFiles {
 		return backups.OrganisationSeries("gate", provider)

@@ -59,8 +59,9 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 	return strings.Join(all, " ")
 }
 
-// Restoring with a plain copy of the journal pauses the grants, as any copy does. A plain copy can also be outdated: rsync
-// --ignore-existing never updates it, while new change files arrive beside it. Here the change files hold the entries 1 and 2.
+// Like any journal copy, a plain copy makes the restore pause the grants. A plain copy can also be outdated: "rsync
+// --ignore-existing" never updates it, although it adds new change files beside it. Here the change files hold the entries 1 and
+// 2.
 func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 	const leftOut = "is left out"
 	for name, test := range map[string]struct {
@@ -125,8 +126,8 @@ func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 	}
 }
 
-// Backups made in quick succession are each named after the next unused second, and retention frees earlier seconds again. A
-// restore must still choose the last backup.
+// When backups are made in quick succession, each is named after the next unused second. Retention deletes old backups, so
+// earlier names become free again. A restore must still choose the backup that was made last.
 func TestRestoreChoosesLastOfRapidBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newJournalFixture(t)
@@ -258,7 +259,8 @@ func TestRestoreDoesNotAutoSelectLaterForeignTimeline(t *testing.T) {
 	_, err := f.plan(Options{IsTestRestore: true})
 	check(t, err)
 
-	// No choice is needed if the gate ran on the latest timeline, or on one without a backup yet, as just after a restore.
+	// The operator need not choose if the gate ran on the latest timeline. The same holds if its timeline has no backup yet, as
+	// happens just after a restore.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
 		_, err := f.plan(Options{ServedTimelines: []string{served}})
 		check(t, err)

@@ -82,7 +82,7 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 	}
 }
 
-// Verify reads the change files that Copies needs, and marks damaged ones so that Copies then skips them.
+// Verify reads the change files that js.Copies selects. It marks damaged files, so that later calls to js.Copies skip them.
 //
 // An unreadable file is an error, with two exceptions. The first is a file whose bytes are also in other change files. The second
 // is a file that the given key cannot decrypt, on a branch that ended long before the backup. Such a branch never expires, so it
@@ -117,8 +117,8 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		}
 	}
 
-	// The substitutes for an unreadable change file may have turned out to be damaged. In that case fail, rather than drop a file
-	// that may be intact.
+	// If an unreadable change file was bypassed, the files that replace it may since have proved damaged. In that case fail: the
+	// unreadable file may be intact, and must not be dropped.
 	for _, p := range bypassed {
 		if len(js.detour(p.changeFile)) == 0 {
 			return p.err
@@ -160,8 +160,8 @@ func (js *journals) detour(p changeFile) (files []backups.File) {
 	return files
 }
 
-// uncheckedBranch returns the first branch in js.Copies that has change files whose paths are not in checked. The result contains
-// only those files.
+// uncheckedBranch returns the first branch in js.Copies that has unchecked change files, reduced to just those files. The checked
+// map is keyed by path.
 func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
 	for _, c := range js.Copies(now) {
 		for _, b := range c.branches {
@@ -226,7 +226,7 @@ func copyChangeFile(ctx context.Context, in *backups.Input, w io.Writer, f backu
 
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
 func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions []io.ReadCloser) {
-	if len(c.branches) == 0 { // the backup may not list this journal, but the restore must still notice its loss
+	if len(c.branches) == 0 { // return an empty journal, so the restore notices the loss even if the backup does not list it
 		return []io.ReadCloser{io.NopCloser(strings.NewReader(emptyJournal(c.ID)))}
 	}
 

@@ -17,8 +17,8 @@ import (
 
 // This file stores the next change file of a gate's revocation journal.
 
-// wholeEvery is the longest interval between complete copies of a journal. It bounds how many change files SaveJournal must list
-// for a gate that makes no nightly backups, such as the second gate on a shared store.
+// wholeEvery is the longest interval between complete copies of a journal. It limits how many change files SaveJournal must list,
+// even if the gate makes no nightly backups. The second gate on a shared store is such a gate.
 const wholeEvery = 26 * time.Hour
 
 // JournalSource describes the live revocation journal that SaveJournal backs up.
@@ -43,7 +43,8 @@ type JournalSource struct {
 	Whole bool
 }
 
-// ErrUnknownJournal is returned for a Stopped or Incomplete journal that has no earlier copy in its timeline.
+// ErrUnknownJournal is returned if JournalSource.Stopped or Incomplete is set, and the timeline has no earlier copy of the
+// journal.
 var ErrUnknownJournal = errors.New("the first copy of a journal needs its running gate")
 
 // saver holds the state of one SaveJournal call.
@@ -112,8 +113,8 @@ func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrig
 	return append([]changeFile{base}, later...), err
 }
 
-// nextChangeFile describes the next change file to store. It starts at the furthest stored position that a restore can reach and
-// that still matches the live journal.
+// nextChangeFile describes the next change file to store. The file starts at the last stored position that is restorable and
+// still matches the live journal.
 func (s saver) nextChangeFile(from JournalSource, stored []changeFile) (changeFile, error) {
 	next := changeFile{JournalOrigin: from.Origin, Time: s.Now()} // read the clock before the size
 	if from.Incomplete {
@@ -143,8 +144,8 @@ func (s saver) nextChangeFile(from JournalSource, stored []changeFile) (changeFi
 	return next, nil
 }
 
-// warnOfRollback warns if the live journal does not match its last change file. If the rollback started a new timeline, that file
-// is in the previous timeline.
+// warnOfRollback warns if the live journal does not match its last change file. If the rollback started a new timeline, the last
+// change file is looked up in the previous timeline.
 func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []changeFile) (err error) {
 	if len(stored) == 0 {
 		stored, err = s.recentChangeFiles(ctx, backups.JournalOrigin{Journal: from.Origin.Journal})
@@ -175,7 +176,8 @@ func (s saver) putChangeFile(ctx context.Context, p changeFile, journal io.Reade
 		return nil
 	}
 
-	// Encrypt once just to measure the size: the name contains it, and a bucket needs the name in advance.
+	// Encrypt once just to measure the size, because the file's name includes the size, and a bucket needs the name before the
+	// upload.
 	size, err := s.to.MeasureSize(copyTo)
 	if err != nil {
 		return "", err

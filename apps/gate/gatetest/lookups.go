@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// underWay counts the registry lookups that a world's gates have in flight, including background lookups. If the clock jumped
-// during a lookup, the response would be stale, and the gate would return that cached failure to the test.
+// underWay counts the in-flight registry lookups of a world's gates, including background lookups. The clock must not jump during
+// a lookup: the gate would reject the response as stale, cache that failure, and return it to the test.
 type underWay struct {
 	mu    sync.Mutex
 	count int

@@ -15,7 +15,8 @@ func RunInSynctest(t *testing.T, test func(*testing.T)) {
 	RunSerialInSynctest(t, test)
 }
 
-// RunSerialInSynctest is Bubble for a test that sets environment variables, and so cannot run in parallel.
+// RunSerialInSynctest is like RunInSynctest, but does not run the test in parallel. Use it for tests that set environment
+// variables.
 func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 	makeCoders.Do(func() {
 		w := NewInBubble(t)
@@ -28,9 +29,9 @@ func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 // and their channels must not belong to a bubble.
 var makeCoders sync.Once
 
-// NewWithHTTPS is like NewInBubble, but its gates have https URLs. Tests of companies need that, because company code dials
-// http://localhost on real sockets, whatever its transport. World.Transport reaches these gates without TLS, and the gates send
-// their notices through it.
+// NewWithHTTPS is like NewInBubble, but its gates have https URLs. Tests of company code need them, because that code ignores its
+// transport for http://localhost and dials real sockets. World.Transport reaches these gates without TLS, and also carries their
+// notices.
 func NewWithHTTPS(t testing.TB) *World {
 	w := NewInBubble(t)
 	w.public = true

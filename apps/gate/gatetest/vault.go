@@ -29,8 +29,8 @@ type Vault struct {
 	serving atomic.Int64 // the number of requests in progress
 }
 
-// Vault creates a provider and starts its gate. configure may be nil. Stores that configure does not set are created in a
-// temporary directory.
+// Vault creates a provider and starts its gate. The optional configure callback can change the gate's config. Any store that it
+// leaves unset is created in a temporary directory.
 func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	v := new(Vault)
 	server := w.Server(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
@@ -63,7 +63,7 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	return v
 }
 
-// CreateMissingStores creates, in a temporary directory, the database and the file storage that c lacks.
+// CreateMissingStores fills in c's database and file storage if they are unset. It creates them in a temporary directory.
 func (w *World) CreateMissingStores(c *gate.Config) {
 	if c.Rows == nil {
 		rows, err := boltdb.Open(filepath.Join(w.T.TempDir(), "rows"))
@@ -79,8 +79,8 @@ func (w *World) CreateMissingStores(c *gate.Config) {
 	}
 }
 
-// StartAnotherGate starts another gate with v.Config, which shares only the stores with the vault's other gates. Unless v.Config
-// names a revocation journal, the gate gets a new one.
+// StartAnotherGate starts another gate with v.Config. The new gate shares only the stores with the vault's other gates. It gets a
+// new revocation journal, unless v.Config names one.
 func (v *Vault) StartAnotherGate() *gate.Gate {
 	c := v.Config
 	if c.Revocations == "" {

@@ -1,6 +1,6 @@
 // Package gatetest provides fixtures for tests of gates and their clients: a registry with real proofs, passports, companies, and
-// real gates, on loopback or in memory. Unlike with a real node, a test can advance the clock, and make the registry fail or lie.
-// The tests in cmd/dcann/clitest use real nodes instead.
+// real gates, on loopback or in memory. The registry is a fake, so a test can advance its clock, and make it fail or lie. The
+// tests in cmd/dcann/clitest use real nodes instead.
 package gatetest
 
 import (
@@ -54,7 +54,7 @@ type World struct {
 
 	mu       sync.Mutex
 	registry *rogue.Registry
-	sealed   time.Time // when view was made
+	sealed   time.Time // when the view field was last built
 	view     rogue.View
 	faults   map[registry.ID]http.HandlerFunc
 	lookups  map[registry.ID]int
@@ -111,7 +111,6 @@ func (w *World) settle() {
 	}
 }
 
-// resolverOptions returns the options for a resolver in this world.
 func (w *World) resolverOptions() resolver.Options {
 	o := resolver.Options{Now: w.Now, Timeout: time.Minute}
 	if w.inBubble {
@@ -158,7 +157,7 @@ func (w *World) seal() {
 // Now returns the current time of the registry and of all gates.
 func (w *World) Now() time.Time {
 	now := time.Now().Add(time.Duration(w.ahead.Load()))
-	if w.inBubble { // a bubble's clock stands still during work, but a gate orders its rows by the microsecond
+	if w.inBubble { // synctest's clock stops while code runs, but a gate orders rows by their microsecond timestamps
 		now = now.Add(time.Duration(w.readings.Add(1)) * time.Microsecond)
 	}
 	return now
@@ -184,8 +183,8 @@ func (w *World) Resolver() *resolver.Resolver {
 	return r
 }
 
-// EventStreamID is a pseudo record ID with which SetFault installs a handler for the registry's event stream. The fake registry
-// has no event stream of its own.
+// EventStreamID is a placeholder record ID. Pass it to SetFault to install a handler for the event stream, which the fake
+// registry otherwise lacks.
 const EventStreamID registry.ID = "events"
 
 // SetFault makes fault handle the registry's lookups of one record. A nil fault restores normal responses.
@@ -195,8 +194,8 @@ func (w *World) SetFault(id registry.ID, fault http.HandlerFunc) {
 	w.faults[id] = fault
 }
 
-// LaggingNodeFault returns a fault for SetFault that keeps serving the registry's current state, like a node that has fallen behind.
-// If catchesUp is set, it serves linearizable reads from the newest state.
+// LaggingNodeFault returns a fault for SetFault that imitates a node that has fallen behind: it keeps serving the state from the
+// time of this call. If catchesUp is set, linearizable reads get the newest state.
 func (w *World) LaggingNodeFault(catchesUp bool) http.HandlerFunc {
 	newest := func() http.Handler {
 		w.mu.Lock()
@@ -238,7 +237,7 @@ type Record struct {
 	w  *World
 }
 
-// create publishes a record with its first key, which also makes its identifier unique.
+// create publishes a new record with one generated key. The key also makes the record's identifier unique.
 func (w *World) create(content registry.Record, keyID string, use registry.Use) (*Record, grant.Signer) {
 	r := &Record{Record: content, w: w}
 	key := testkit.Key()
@@ -285,8 +284,7 @@ func (w *World) organisation(content registry.Record) Organisation {
 	return o
 }
 
-// Company registers a company with the domain shop.example. The argument sets the bounds of the company's accredited use, and may
-// be nil.
+// Company registers a company with the domain shop.example. The optional bounds limit the use for which it is accredited.
 func (w *World) Company(most *registry.Bounds) Organisation {
 	return w.CompanyWithDomain("shop.example", most)
 }

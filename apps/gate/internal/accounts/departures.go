@@ -46,7 +46,8 @@ func MarkLeftIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
 }
 
 const (
-	// departureWorkers is the number of concurrent lookups. It keeps a store walk at full pace with 300 ms of registry latency.
+	// departureWorkers is the number of concurrent registry lookups. It is high enough that 300 ms of latency does not slow down
+	// a store walk.
 	departureWorkers = 64
 
 	// skipUnreachable is how long a walk skips a country's customers after its registry has failed to respond.
@@ -63,9 +64,9 @@ type DepartureChecker struct {
 	unreachable sync.Map // maps a country to the time.Time at which its registry last failed to respond
 }
 
-// Each visits the customers whose passports sort after the given one, in order. It updates each customer's absences, and calls
-// fn. It stops at the first error, and holds one page of customers in memory at a time. unchecked means that the passport could
-// not be verified, so that customer's absences are unchanged.
+// Each visits the customers in passport order, starting after the given passport. It updates each customer's absences, and calls
+// fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with unchecked set. Each stops at the first
+// error, and holds one page of customers in memory at a time.
 func (d *DepartureChecker) Each(ctx context.Context, after registry.ID, fn func(id registry.ID, unchecked bool) error) error {
 	for {
 		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
@@ -143,8 +144,8 @@ func (d *DepartureChecker) lookUp(ctx context.Context, id registry.ID) *lookups.
 	}
 }
 
-// updateAbsence records whether a customer is away. A customer is present while their registry record lists the strand of one of
-// their folders. A change is dated to the record's last update.
+// updateAbsence records whether a customer is away. A customer is present while their registry record lists a strand for at least
+// one of their folders. A departure or return is recorded at the time of the record's last update.
 func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRecord, now time.Time) error {
 	at := holder.Updated
 	if at.Unix() <= 0 { // an erased passport has no history
@@ -152,7 +153,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRe
 	}
 
 	inUse := func(p rows.Folder) bool {
-		// A wallet creates the folder first, and adds its strand to the record afterwards. In between, the folder is treated as
+		// A wallet creates a folder before it adds the folder's strand to the record. Between the two steps, the folder counts as
 		// in use.
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
 		return p.Deleted == "" && (awaitsStrand || p.StrandInRecord(holder.Record) != nil)

@@ -59,15 +59,15 @@ type InvitationRow struct {
 	Folders                  []Folder    `cbor:",omitempty"`
 }
 
-// readInvitation returns an invitation's row, with expireIfInDoubt applied.
+// readInvitation reads an invitation's row, and calls expireIfInDoubt on it.
 func readInvitation(t *rows.Txn, hash string) (row InvitationRow, found bool) {
 	found = t.Get(rows.PrefixInvitationInfo+hash, &row)
 	row.expireIfInDoubt(t)
 	return row, found
 }
 
-// expireIfInDoubt expires an invitation with folders if it predates a restore that lacked a revocation journal. The missing
-// journal may have recorded that the invitation was redeemed or cancelled.
+// expireIfInDoubt expires an invitation that carries folders, if the gate has since been restored without one of its revocation
+// journals. The missing journal may have recorded that the invitation was redeemed or cancelled.
 func (row *InvitationRow) expireIfInDoubt(t *rows.Txn) {
 	if len(row.Folders) == 0 {
 		return
@@ -133,10 +133,11 @@ func eachInvitation(ctx context.Context, s rows.Store, fn func(hash string, row 
 	}
 }
 
-// invitationsAfter returns the page of invitations that follows the given hash, keyed by hash. It skips damaged rows. last is the
-// hash at which the page ends, or "" if no page follows.
+// invitationsAfter returns the next page of invitations after the given hash, as a map keyed by hash. It skips damaged rows. It
+// also returns the hash at which the page ends, or "" if this is the final page.
 func invitationsAfter(t *rows.Txn, after string) (page map[string]InvitationRow, last string) {
-	// An invitation may have only one of its two rows, so scan both prefixes, and end the page at the lower of their last keys.
+	// An invitation may have only one of its two rows, so scan both prefixes. The page ends where the first of the two scans
+	// ends, in key order.
 	infos := rows.Scan[rows.RawValue](t, rows.PrefixInvitationInfo, after, rows.PageSize)
 	end := ""
 	if len(infos) == rows.PageSize {
@@ -262,8 +263,8 @@ var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 var ErrBadCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 
-// AdmitCustomer checks that a passport, whose account is a, may get a new folder. For a new or removed customer, it redeems the
-// invitation code and applies the invitation's profile. If the gate does not require invitations, it ignores an invalid code.
+// AdmitCustomer checks that the passport with account a may create a folder. For a new or removed customer, it redeems the
+// invitation code and applies the invitation's profile. If the gate does not require invitations, an invalid code is ignored.
 func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
 	if a.Blocked {
 		return rows.ErrBlocked

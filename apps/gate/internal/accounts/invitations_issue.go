@@ -12,14 +12,14 @@ import (
 )
 
 // This file stores new invitations, and maintains two indexes of them. The folder index ensures that a folder is in at most one
-// open invitation. The account index is keyed by the label in a bulk invitation list, and prevents duplicates if the list is
-// submitted again. The lock rows.PrefixStrandFolder guards both indexes. An index entry is valid only while its invitation
-// exists, because a 0.21.0 gate deletes an invitation but leaves its index entries.
+// open invitation. The account index maps each account label from a bulk list to its invitation, so that submitting the list
+// again creates no duplicates. The lock rows.PrefixStrandFolder guards both indexes. An index entry is valid only while its
+// invitation exists, because a 0.21.0 gate deletes an invitation but leaves its index entries.
 
 // Folder is an existing upstream folder that an invitation assigns to the customer who redeems it.
 type Folder struct {
 	Path   string   `json:"path"`
-	Strand string   `json:"strand,omitzero"` // the new strand's ID, unless the passport already uses that ID
+	Strand string   `json:"strand,omitzero"` // the new strand's ID, if the passport does not already use it
 	Class  []string `json:"class"`           // the new strand's data classes
 }
 
@@ -49,8 +49,9 @@ func (r InvitationRequest) matches(row InvitationRow) bool {
 	return slices.EqualFunc(r.Folders, row.Folders, Folder.equal) && (r.Profile == row.Profile || row.By != "")
 }
 
-// hasFolders is stored instead of the expiry time under rows.PrefixInvitation if an invitation carries folders. A 0.21.0 gate
-// cannot decode it, and so fails the request instead of admitting the customer without the folders.
+// hasFolders is the value of the rows.PrefixInvitation row for an invitation that carries folders. That row normally holds the
+// expiry time. A 0.21.0 gate cannot decode this value, so it fails the request instead of admitting the customer without the
+// folders.
 const hasFolders = "has folders"
 
 // listedAccount is an entry in the account index. It holds the hash of the account's latest invitation, and the ID of the last
@@ -61,8 +62,8 @@ func accountKey(label string) string {
 	return rows.PrefixInvitedAccount + rows.HashedAlias("account", label)
 }
 
-// Issue stores a new invitation. For a bulk invitation list, run is a random ID that all invitations from one submission of the
-// list share. For a single invitation, it is empty.
+// Issue stores a new invitation. The run argument is a random ID that identifies one submission of a bulk invitation list. It is
+// empty for a single invitation.
 func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, valid time.Duration, run string) Invitation {
 	now := is.Now()
 	hash := hashOfCode(code)
@@ -71,7 +72,7 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 	} else {
-		row.Created = max(row.Created, rollback.ReadLossHistory(t).PurgeHoldStart()+1) // strictly after a restore in the same second
+		row.Created = max(row.Created, rollback.ReadLossHistory(t).PurgeHoldStart()+1) // always later than the last restore
 		t.Put(rows.PrefixInvitation+hash, hasFolders)
 	}
 	t.Put(rows.PrefixInvitationInfo+hash, row)
@@ -96,9 +97,9 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest)
 	return row.toAPI(hash, is.Now()), found, nil
 }
 
-// FindByAccount returns the open or redeemed invitation that an earlier bulk run issued for r's account, which is identified by
-// r.Profile.Label. It records that the current run has seen the account. It fails if the account appears twice in this run, or if
-// the invitation differs from r.
+// FindByAccount looks up the account named by r.Profile.Label, and returns the open or redeemed invitation that an earlier bulk
+// run issued for it. It records that the current run has seen the account. It fails if the account appears twice in this run, or
+// if the invitation differs from r.
 func (is *Invitations) FindByAccount(t *rows.Txn, r InvitationRequest, run string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {
@@ -157,7 +158,7 @@ func (is *Invitations) CheckFolderNotInInvitation(t *rows.Txn, folder string) er
 	}
 }
 
-// checkEntry checks one path, other, that overlaps with folder. It returns an error if an open invitation carries that path.
+// checkEntry returns an error if an open invitation carries the path "other", which overlaps the given folder.
 func (is *Invitations) checkEntry(t *rows.Txn, folder, other string) error {
 	var hash string
 	if !t.Get(rows.PrefixInvitedFolder+other, &hash) {

@@ -85,7 +85,8 @@ func (m *UsageMeter) Save(ctx context.Context) error {
 	return nil
 }
 
-// saveBatch stores the counts of some holders in one transaction. mayBeStored is false if it certainly wrote nothing.
+// saveBatch stores the counts of some holders in one transaction. The result mayBeStored is false only if it is certain that
+// nothing was written.
 func (m *UsageMeter) saveBatch(ctx context.Context, month string, holders []registry.ID,
 	counts map[registry.ID]traffic) (mayBeStored bool, _ error) {
 	reachedCommit := false
@@ -119,8 +120,8 @@ func (m *UsageMeter) MonthlyPass() storewalk.Pass {
 	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyPassStages}
 }
 
-// DueMonth returns the current month if its MonthlyPass is still due. It returns "" if that pass has finished, or if no registry
-// proof has yet confirmed that the month has begun.
+// DueMonth returns the current month if MonthlyPass still has to run for it. It returns "" if the pass has finished, or if no
+// registry proof has yet confirmed that the month has begun.
 func (m *UsageMeter) DueMonth(ctx context.Context) (string, error) {
 	month := m.now().UTC().Format(MonthLayout)
 	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months

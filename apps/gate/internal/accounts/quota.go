@@ -20,8 +20,8 @@ import (
 // Deleted and overwritten data stays in the trash for TrashRetention, so that the holder can undelete it. An account therefore
 // has two totals: Live without the trash, and Held with it.
 
-// TrashRetention is how long deleted data stays in the trash. It outlasts the three days that a holder has to recover a stolen
-// passport.
+// TrashRetention is how long deleted data stays in the trash. It is longer than the three days in which a holder can recover a
+// stolen passport.
 const TrashRetention = 4 * 24 * time.Hour
 
 // Profile holds a provider's settings for one customer. The gate shows Label and Plan only to the provider. The JSON tags also
@@ -92,8 +92,8 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 }
 
 // CheckGrowth returns an error if adding growth to an account would exceed the quota. Live data must stay within the limit, and
-// live data plus trash within twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will
-// have been purged.
+// live data plus trash within twice the limit. If only the second rule is broken, the error's text and its RetryAfter say when
+// enough trash will have been purged.
 func (q Quota) CheckGrowth(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
@@ -158,8 +158,8 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 
-// AddFolderUsage adds liveChange to a folder's usage, and to its holder's Live total unless the folder is in the trash. It adds
-// heldChange to the holder's Held total. It stores the folder and the account.
+// AddFolderUsage updates the usage of a folder and of its holder's account, and stores both. It adds liveChange to the folder
+// and, unless the folder is in the trash, to the account's Live total. It adds heldChange to the account's Held total.
 func AddFolderUsage(t *rows.Txn, p rows.Folder, liveChange, heldChange rows.Usage) {
 	a := t.Account(p.Holder)
 	p.Usage.Add(1, liveChange)

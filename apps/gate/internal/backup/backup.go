@@ -40,7 +40,7 @@ type Header struct {
 	Time     int64
 	Files    bool  // the backup includes the blobs
 	ReadOnly bool  `cbor:",omitempty"` // the gate was read-only
-	Written  int64 `cbor:",omitempty"` // time of the last write of customer data, in Unix microseconds; 0 in older backups
+	Written  int64 `cbor:",omitempty"` // when customer data was last written, in Unix microseconds; 0 in older backups
 
 	// Journal and JournalSize are the ID and size of the revocation journal of the gate that made the backup. Older backups have
 	// neither. The rows also record every journal's size, but only as of each gate's last heartbeat.
@@ -56,8 +56,8 @@ func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDi
 		return err
 	}
 
-	// The blobs are copied after the snapshot has ended, to keep the snapshot short. There may be very many, so their names
-	// are collected in a temporary file.
+	// Copy the blobs after the snapshot has ended, to keep the snapshot short. Their names may not fit in memory, so collect them
+	// in a temporary file.
 	names, err := createTemp(tempDirs)
 	if err != nil {
 		return err
@@ -113,8 +113,8 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 				listErr = list.Encode(listedFile{[]byte(key), v.File})
 			}
 
-			// Restore rejects malformed CBOR, so wrap a damaged row in a byte string. It is then restored, and still reads as
-			// damaged.
+			// Restore rejects malformed CBOR, so wrap a damaged row in a CBOR byte string. The row can then be restored, and is
+			// still recognised as damaged.
 			if err := cbor.Wellformed(value); err != nil {
 				s.LogDamaged(key, err)
 				value, _ = cbor.Marshal(value)
@@ -128,8 +128,8 @@ func backUpRows(ctx context.Context, s rows.Store, out *frames.Writer, names io.
 	})
 }
 
-// omittedFromBackup reports whether backups exclude a row. They exclude the row with the gate's secret, the integrity check's
-// progress, the used sign-in assertions and, if withFiles is set, the damage rows.
+// omittedFromBackup reports whether backups exclude a row. They exclude the gate's secret, the integrity check's progress, and
+// used sign-in assertions. If withFiles is set, they also exclude the damage rows.
 func omittedFromBackup(key string, withFiles bool) bool {
 	if key == rows.KeyGate || key == rows.KeyIntegrityCheck || strings.HasPrefix(key, rows.PrefixAssertion) {
 		return true
@@ -138,7 +138,7 @@ func omittedFromBackup(key string, withFiles bool) bool {
 }
 
 // backUpBlobs copies each blob listed in names. For a damaged blob, it copies what remains, and writes a damage row before the
-// blob's last frame. That row lets a restore keep a better copy that the target store already has.
+// blob's last frame. The damage row tells a restore not to overwrite a better copy in the target store.
 func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file restores a backup (backup.go) into an empty store. A backup is a stream of frames, each with one row of the store or
-// one chunk of a blob, the content of a file. A damage row records that a blob is corrupt or missing.
+// This file restores a backup (backup.go) into an empty store. A backup is a stream of frames. Each frame holds one row of the
+// store or one chunk of a blob. A blob is the content of a file, and a damage row records that a blob is corrupt or missing.
 //
 // A restore must not bring back what was revoked or deleted after the backup. Each gate therefore writes these operations to its
 // revocation journal, a file outside the store, and the restore replays the journals on top of the backup.
@@ -64,8 +64,8 @@ type Options struct {
 	// and verifies it.
 	IsTestRestore bool
 
-	// JournalCopies are replayed like Journals, but may lack the last entries. If the restore has only a copy of a journal,
-	// or a copy that is longer than the file in Journals, it pauses all grants as for a missing journal.
+	// JournalCopies are replayed like Journals, but may lack the last entries. A journal therefore counts as missing if the
+	// restore has only a copy of it, or if the copy is longer than the file in Journals. The restore then pauses all grants.
 	JournalCopies []io.Reader
 }
 
@@ -84,7 +84,8 @@ func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	}
 	defer f.Close()
 
-	// The marker file beside the journal records the time of the gate's last write. Reading it needs the journal's ID.
+	// Read the journal's ID first. It is needed to read the marker file beside the journal, which records the time of the gate's
+	// last write.
 	const maxHeader = 1 << 10
 	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
 	if err != nil {
@@ -204,7 +205,7 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 
 	if r.migrating {
-		// If the header lacks the time of the last write, take the end of the backup's second, in microseconds.
+		// If the header lacks the time of the last write, use the end of the second in which the backup was made.
 		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
 	}
 	if r.migrating && (!h.ReadOnly || r.lastWrite > r.migrated) {
@@ -257,7 +258,7 @@ func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
 	return r.flush(ctx)
 }
 
-// copyRows restores the rows. It stops at the first other frame, which begins a blob or ends the backup.
+// copyRows restores the rows. It stops at the first frame that is not a row, which is either a blob or the end of the backup.
 func (r *restore) copyRows(ctx context.Context) error {
 	for {
 		if err := r.backup.Next(); err != nil {
@@ -293,8 +294,8 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 }
 
 // isUploadJob reports whether a row is the cleanup job of an upload that was in progress during the backup. A restore drops such
-// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. They are recognised by their due
-// time: other blob deletions are due within an hour.
+// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. Only these jobs are due more than an
+// hour ahead, which distinguishes them from other blob deletions.
 func (r *restore) isUploadJob(key string) bool {
 	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
 	if !isJob || r.migrating {

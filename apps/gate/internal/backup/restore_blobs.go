@@ -44,7 +44,7 @@ func (r *restore) copyBlobs(ctx context.Context) error {
 	return r.flush(ctx)
 }
 
-// copyBlob restores the blob that begins with the current frame, or the damage row in that frame.
+// copyBlob restores the blob that begins at the current frame. If the frame holds a damage row instead, it restores that row.
 func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 	key := r.backup.Key
 	value := r.backup.Value
@@ -81,8 +81,8 @@ func (r *restore) checkBlobs(ctx context.Context) error {
 		return err
 	}
 
-	// Count only changed files. The backup already has a damage row for each file that was really missing, and any other missing
-	// file was purged while the backup was being made.
+	// Count changed files, but not missing ones. A missing file either has a damage row in the backup already, or was purged
+	// while the backup was being made.
 	changed := 0
 	err := damages.Each(ctx, func(_ damage.FileVersion, f damage.File) error {
 		if f.Why != string(damage.Missing) {
@@ -99,7 +99,7 @@ type blobFrames struct {
 	*restore
 	name         string
 	ended        bool // the empty frame that ends the blob has been read
-	keptExisting bool // the backup's copy is damaged, so the copy that the blob store already has was left in place
+	keptExisting bool // the store's existing copy was kept, because the backup's copy is damaged
 
 	hash hash.Hash // nil if the content is not checked
 	want string    // the digest in the file's row
@@ -128,8 +128,8 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 			return n, nil
 		}
 
-		// The blob is complete. Let the store commit it, unless it may be damaged and would overwrite an existing
-		// copy.
+		// The whole blob has been read. Let the store commit it, unless that would overwrite an existing copy with one that may
+		// be damaged.
 		matchesRow := b.hash == nil || hex.EncodeToString(b.hash.Sum(nil)) == b.want
 		if b.damaged != b.name && matchesRow {
 			return 0, io.EOF
@@ -195,7 +195,7 @@ func (l *digestList) next(blob string) string {
 }
 
 func (l *digestList) all(yield func(string) bool) {
-	_ = l.lines.Each(0, func(line string) error { // on error the digests are unknown, so no blob is overwritten
+	_ = l.lines.Each(0, func(line string) error { // on error the digests are unknown, so existing blobs are kept
 		if !yield(line) {
 			return rows.ErrStopIteration
 		}

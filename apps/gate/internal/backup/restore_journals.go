@@ -60,8 +60,8 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	r.result.Revoked = all.AppliedEndings
 	r.result.Replayed = all.AppliedOthers
 
-	// A replay normally leaves an unfinished erasure for the gate to complete. Complete it now, so that the customer's files are
-	// not restored from this backup.
+	// A replay normally leaves an unfinished erasure for the gate to complete. Complete it here instead, so that the erased
+	// customer's files are not restored from this backup.
 	if r.result.Files {
 		for _, passport := range r.erasing {
 			if err := erase.Replay(ctx, r.store, time.Now, passport); err != nil {
@@ -103,8 +103,9 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 // now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
-// pauseIfJournalMissing pauses all live grants until their holders confirm them, and postpones trash purges, unless the restore
-// had every needed journal in full. The missing entries could be revocations or undeletes. A migration fails instead.
+// pauseIfJournalMissing acts if a needed journal was missing or incomplete. The lost entries could be revocations or undeletes,
+// so it pauses all live grants until their holders confirm them, and postpones trash purges. In a migration, it returns an error
+// instead.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
 	for _, j := range r.result.Journals() {

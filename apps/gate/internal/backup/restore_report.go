@@ -33,8 +33,8 @@ type JournalReport struct {
 	SizeAtBackup int64        `json:"sizeAtBackup"` // 0 if the backup does not record it
 }
 
-// Journals reports on the revocation journals that were in use in the hour before the backup, and on the given journals that were
-// created or have grown since. The result is sorted by ID.
+// Journals returns a report for each revocation journal that was in use in the hour before the backup. It also reports each
+// journal passed to the restore that was created or has grown since the backup. The result is sorted by ID.
 func (r Result) Journals() []JournalReport {
 	if r.journals == nil {
 		return nil
@@ -54,7 +54,7 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 		return
 	}
 
-	// If a journal's gate has not run since an earlier restore, the journal has no offset row, so use the replayed position.
+	// A journal has no offset row if its gate has not run since an earlier restore. In that case, use the replayed position.
 	// Offset rows sort first, so they have all been read by now.
 	id := strings.TrimPrefix(key, rows.PrefixReplayed)
 	var replayed journal.ReplayPosition
@@ -63,8 +63,8 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 	}
 }
 
-// longestByID returns the longest input for each journal ID, and the first one in a tie. All inputs must have been read to the
-// end.
+// longestByID returns the longest input for each journal ID. In a tie, the first input wins. All inputs must have been read to
+// the end.
 func longestByID(journals []journalInput) map[string]journalInput {
 	longest := map[string]journalInput{}
 	for _, j := range journals {

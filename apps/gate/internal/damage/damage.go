@@ -62,7 +62,7 @@ func asDamage(err error) error {
 	return err
 }
 
-// Row is the stored row that records a file's damage. It applies only while the file's own row still refers to Blob.
+// Row records that a file is damaged. It is valid only while the file's row still refers to the same Blob.
 type Row struct {
 	Blob  string
 	Why   Kind
@@ -251,7 +251,7 @@ func (d *Tracker) Each(ctx context.Context, fn func(FileVersion, File) error) er
 // Count returns the number of damaged files, without I/O.
 func (d *Tracker) Count() int64 { return d.count.Load() }
 
-// Recount updates the result of Count from the store.
+// Recount counts the damaged files in the store, and updates the value that Count returns.
 func (d *Tracker) Recount(ctx context.Context) error {
 	var n int64
 	err := d.Each(ctx, func(FileVersion, File) error { n++; return nil })

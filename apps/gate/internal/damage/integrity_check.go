@@ -49,12 +49,12 @@ func (s *IntegrityCheck) RunAll(ctx context.Context) (failure error) {
 }
 
 // page checks the next batch of rows after the given key. It returns the key of the last row checked, or "" if no row was left.
-// It stops at a row whose check fails, and treats that row as done, so that one file cannot block the pass.
+// If a row's check fails, page stops there but treats the row as done, so that one file cannot block the pass.
 func (s *IntegrityCheck) page(ctx context.Context, after string) (string, error) {
 	// The prefixes must be listed in key order.
 	for _, prefix := range []string{rows.PrefixAccount, rows.PrefixFile, rows.PrefixGrant, rows.PrefixTrash} {
-		// Skip the prefixes that the pass has finished. Resume inside the prefix that it has reached, and begin later ones
-		// at their start.
+		// Skip the prefixes that the pass has finished. Resume in the middle of the current prefix, and scan each later prefix
+		// from its start.
 		from, within := strings.CutPrefix(after, prefix)
 		if !within && after > prefix {
 			continue
@@ -128,8 +128,8 @@ func (s *IntegrityCheck) checkRow(ctx context.Context, key string, value, buffer
 	return nil
 }
 
-// addChecksum rewrites a row that has no checksum, which adds one. It logs a damaged row, and leaves it unchanged. lock returns
-// the name of the lock that guards the row.
+// addChecksum adds a checksum to a row that lacks one, by rewriting the row. If the row is damaged, it only logs that. The lock
+// callback returns the name of the lock that guards the row.
 func addChecksum[V any](ctx context.Context, s *IntegrityCheck, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := rows.DecodeRow(key, value, &row); err != nil {
@@ -210,7 +210,7 @@ func (s *IntegrityCheck) addDigest(ctx context.Context, v FileVersion, sum []byt
 	})
 }
 
-// pause sleeps for d, scaled by the current pace. d is the length of the pause at the slowest pace. It returns ctx's error.
+// pause sleeps for d at the slowest pace, and proportionally less at a faster pace. It returns ctx's error.
 func (s *IntegrityCheck) pause(ctx context.Context, d time.Duration) error {
 	if s.pace.pauses > 0 {
 		timeutil.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))

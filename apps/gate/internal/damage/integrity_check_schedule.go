@@ -18,8 +18,8 @@ const (
 	IntegrityCheckDelay = 10 * time.Second // between the gate's start and the first check
 	recheckInterval     = time.Hour        // between two checks of a damaged file, which the provider may have repaired
 
-	// These set the slowest pace. If a pass at this pace would take over a quarter of gate.Config.ScrubEvery, the check runs
-	// faster.
+	// These constants set the slowest pace. The check runs faster if a pass at this pace would take more than a quarter of
+	// gate.Config.ScrubEvery.
 	checkPause = 10 * time.Millisecond // the pause for each file, and for each row that gets a checksum
 	checkRate  = 16 << 20              // bytes per second
 
@@ -46,7 +46,7 @@ func paceFor(size rows.Usage, period time.Duration) checkPace {
 type BackgroundIntegrityCheck struct {
 	*IntegrityCheck
 	period    time.Duration // gate.Config.ScrubEvery
-	journal   string        // the ID of this gate's revocation journal, which identifies it in the lease
+	journal   string        // the revocation journal's ID, which identifies this gate in the lease
 	rechecked time.Time     // when the damaged files were last checked
 }
 
@@ -94,8 +94,8 @@ func (s *BackgroundIntegrityCheck) recheckDamaged(ctx context.Context) error {
 	return s.Each(ctx, func(v FileVersion, _ File) error { return s.checkFile(ctx, v, buffer) })
 }
 
-// mayRun reports whether a new pass is due, or a pass is in progress and not leased by another gate. If the last pass has a start
-// time in the future, a new pass is due.
+// mayRun reports whether this gate may run the check: either a new pass is due, or a pass is in progress and no other gate holds
+// its lease. A new pass is also due if the last pass's start time is in the future.
 func (s *BackgroundIntegrityCheck) mayRun(row rows.IntegrityCheckProgress) bool {
 	if row.After != "" {
 		return !row.Lease.HeldByOther(s.journal, s.Now())

@@ -32,7 +32,8 @@ type Cleanup struct {
 	Log      *slog.Logger
 }
 
-// cleanupRest is the pause after a pass through a large store, which lets further erasures accumulate into one batch.
+// cleanupRest is the pause after a pass through a large store. Erasures accumulate during the pause, so the next pass handles
+// them in one batch.
 const cleanupRest = time.Hour
 
 // erasureBatch holds the queued erasures that one run of a pass handles, by row key.
@@ -55,8 +56,8 @@ func (c *Cleanup) Passes() []storewalk.Pass {
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
-// pass returns the cleanup pass for the queue with this key prefix. Each run uses a random string as its goal, and begins by
-// tagging the queued erasures with that string. The tagged erasures form the run's batch.
+// pass returns the cleanup pass for the queue with this key prefix. Each run generates a random string as its storewalk goal, and
+// first tags all queued erasures with that string. The run then handles only the tagged erasures.
 func (c *Cleanup) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
@@ -92,7 +93,7 @@ func (c *Cleanup) DrainQueue(ctx context.Context, queue string) error {
 	return storewalk.RunStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
 }
 
-// bind returns the stages for a queue, each bound to the batch that load returns.
+// bind returns a queue's cleanup stages as storewalk stages. Each stage gets its batch of erasures from the load callback.
 func (c *Cleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []storewalk.Stage) {
 	for _, run := range append(c.stagesOf(queue), c.dequeue) {
 		stages = append(stages, func(ctx context.Context, after string, step storewalk.StepFunc) error {

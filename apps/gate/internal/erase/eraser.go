@@ -66,8 +66,8 @@ func (er *Eraser) MarkErasing(ctx context.Context, passport registry.ID) error {
 
 		now := er.Now()
 
-		// The journal may contain a block of this passport. Record an unblock, or a replay would block the customer after they
-		// join again.
+		// The journal may contain an entry that blocks this passport. Record an unblock entry, so that a replay does not block
+		// the customer if they join again.
 		if a.BlockAct != 0 {
 			journal.RecordEntry(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.HashedAlias(string(passport))})
 		}
@@ -127,8 +127,8 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 }
 
 // EraseUnknown erases a passport that is not a customer in the store, for example after a rollback. It deletes the passport's
-// reserved folders, and queues the deletion of the passport's orphans. If search is set, it first scans for orphans, and queues
-// nothing if there are none.
+// reserved folders, and queues its orphaned files for deletion. If search is set, it first scans for orphans, and queues nothing
+// if it finds none.
 func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search bool) (found bool, _ error) {
 	found, err := er.deleteReservedFolders(ctx, er.Deleter.ForOperatorRequest(), passport)
 	if err != nil {
@@ -153,9 +153,9 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, search
 	})
 }
 
-// CheckDeletionAllowed returns the reason why an erased customer's files cannot be deleted now, or nil. Blobs are deleted by
-// jobs, which a gate suspends while it may be running on a copy of its database. Upstream files are deleted directly by the
-// provider's request.
+// CheckDeletionAllowed returns an error if an erased customer's files cannot be deleted now. That can happen for blobs: jobs
+// delete them, and a gate suspends those jobs while it may be running on a copy of its database. Upstream files need no job,
+// because the provider's request deletes them directly.
 func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
 	return er.Deleter.ForOperatorRequest().CheckAllowed(ctx)
 }

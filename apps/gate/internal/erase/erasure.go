@@ -20,8 +20,8 @@ import (
 // Only rows are removed here. The contents of the customer's files are deleted later, by background jobs that the erasure
 // schedules.
 
-// keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
-// passport, and the last one tells the company that the grant has ended.
+// keepEndings is how long a company can still list its receipts after the grant's holder was erased. The receipts contain no
+// passport, and the last receipt tells the company that the grant has ended.
 const keepEndings = 30 * 24 * time.Hour
 
 // erasure removes all rows that belong to one customer. It uses only the store, and can be retried after a failure.
@@ -36,8 +36,8 @@ type erasure struct {
 	replayed bool
 }
 
-// Replay removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. If one of the customer's
-// grants is still live after the journal replay, the original erasure was waiting to verify the passport. Replay then removes
+// Replay removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant that is still live
+// after the journal replay shows that the original erasure was still waiting to verify the passport. In that case, Replay removes
 // only the files, and leaves the rest to a job.
 func Replay(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
@@ -61,7 +61,7 @@ func Replay(ctx context.Context, s rows.Store, now func() time.Time, passport re
 	})
 }
 
-// QueuedErasure is the row of an erased customer whose residual data Cleanup has yet to scan for.
+// QueuedErasure is a row in a cleanup queue. It identifies an erased customer whose residual data Cleanup still has to find.
 type QueuedErasure struct {
 	Customer, Period string // as in files.NameOwner; Period is empty if the store had no such customer
 	Replayed         bool
@@ -94,8 +94,8 @@ func (e erasure) run(ctx context.Context) error {
 	}
 }
 
-// dropFiles removes the customer's files and their deleted versions. It keeps the folders, whose strands are still needed to
-// decide how the grants end.
+// dropFiles removes the customer's files, including those in the trash. It keeps the folders, because their strands are still
+// needed to decide how the grants end.
 func (e erasure) dropFiles(ctx context.Context) error {
 	for done := false; !done; {
 		if err := e.update(ctx, func(t *rows.Txn) { done = e.dropFilesBatch(t) }); err != nil {
@@ -143,7 +143,7 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 	if ownFolders := t.FoldersOf(e.holder); len(ownFolders) > 0 {
 		p := ownFolders[0]
 
-		// Delete the damage rows of the folder's files first, and the folder itself once none is left.
+		// First delete the damage rows of the folder's files. When none is left, delete the folder itself.
 		if !t.DeleteBatch(rows.PrefixDamage + rows.PrefixFile + p.Path + "/") {
 			e.trash.DropFolder(t, p)
 		}
@@ -160,8 +160,8 @@ func (e erasure) dropBatch(t *rows.Txn) bool {
 	return t.DeleteBatch(rows.PrefixReceipt + holderKey)
 }
 
-// isCompany reports whether id is a company, whose receipts belong to grants that others gave to it. A provider can give a
-// company a folder by mistake, and then erase that customer. The company's receipts must survive this.
+// isCompany reports whether id is a company. A provider can make a company a customer by mistake, and then erase that customer.
+// The company's receipts must survive the erasure, because they belong to grants that other customers gave to the company.
 func isCompany(t *rows.Txn, id registry.ID) bool {
 	var text string
 	var row rows.Grant
@@ -215,7 +215,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 			t.DeleteLeftovers(e.holder, remains.Key)
 		}
 	}
-	if e.replayed { // the original erasure may have missed a folder; if not, the journal releases the claim
+	if e.replayed { // the original erasure may have missed a folder; the journal releases the claims of the rest
 		for _, c := range t.ClaimsOf(e.holder) {
 			c.Reserved = true
 			t.PutClaim(c)

@@ -12,7 +12,7 @@ import (
 
 // This file deletes an erased customer's folders at an upstream.
 
-// deleteReservedFolders deletes the folders that claims reserve for a passport, and reports whether it has found any.
+// deleteReservedFolders deletes the folders that are reserved for a passport by a claim. It reports whether there were any.
 func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Deleter, passport registry.ID) (found bool, _ error) {
 	folders, err := er.Upstream.ReservedFolders(ctx, passport)
 	if err != nil {

@@ -19,8 +19,8 @@ func (c *Cleanup) origins(ctx context.Context, batch erasureBatch) (files.NameOw
 
 	set := files.NewNameOwnerSet(c.Provider)
 	for _, w := range batch {
-		// After lost writes, the store may not know that the customer has joined again. Their newer files then look like orphans,
-		// but must be kept.
+		// If the store has lost writes, it may have no record that the customer joined again. The customer's newer files then
+		// look like orphans, but must be kept.
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
 		case w.Customer == "", w.Replayed && c.Deleter.UsesUpstream(): // a replay never contacts an upstream
@@ -58,8 +58,8 @@ func (c *Cleanup) findOrphans(ctx context.Context, batch erasureBatch, after str
 	return err
 }
 
-// deleteOrphans deletes the candidates from findOrphans that no row refers to. That check is needed because another customer's
-// name can match by chance.
+// deleteOrphans deletes each candidate from findOrphans, unless a row refers to it. That check is needed because the name of
+// another customer's file can match by chance.
 func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.StepFunc) error {
 	var names, keys []string
 	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.RawValue) error {
@@ -76,7 +76,8 @@ func (c *Cleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _
 		return err
 	}
 
-	// The scan may have outlasted this gate's lease. Finish anyway, or two gates could keep restarting the scan in turn.
+	// This gate's lease may have expired during the scan. Finish anyway, or two gates could take turns restarting the scan
+	// forever.
 	for _, orphan := range orphans {
 		if err := c.Deleter.DeleteOrphan(ctx, orphan.Name); err != nil {
 			return err

@@ -26,8 +26,9 @@ type Backend interface {
 	Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error
 	// list returns a page of a folder's listing, in the gate's format.
 	list(ctx context.Context, at rows.FileLocation, q listQuery) (vault.Listing, error)
-	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
-	// that ignores case. For a target that does not exist, either result is allowed.
+	// hasExactName reports whether a read of the target is certain to use its exact name. It returns false if the read could
+	// return a file or folder with another name, as can happen at a case-insensitive upstream. If the target does not exist,
+	// either result is allowed.
 	hasExactName(ctx context.Context, at rows.FileLocation) (bool, error)
 	// Write serves a holder's PUT or DELETE of a file. body is nil for a DELETE.
 	Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) error
@@ -35,8 +36,8 @@ type Backend interface {
 	add(ctx context.Context, at rows.FileLocation, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at rows.FileLocation) error
-	// ClearFolder disposes of a folder's files after the folder was deleted, other than by a move. It returns ErrFilesMayRemain if it
-	// cannot confirm that the files are gone.
+	// ClearFolder disposes of a deleted folder's files. It is not used for moves. It returns ErrFilesMayRemain if it cannot
+	// confirm that the files are gone.
 	ClearFolder(ctx context.Context, p rows.Folder) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at rows.FileLocation) (bool, error)

@@ -122,7 +122,7 @@ func (s *BlobBackend) Serve(w http.ResponseWriter, r *http.Request, at rows.File
 	return nil
 }
 
-// list scans only the rows in the range of the query's prefix, so its cost does not grow with the folder.
+// list scans only the rows that match the query's prefix, so its cost does not grow with the folder.
 func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuery) (l vault.Listing, _ error) {
 	after := q.after
 	end := ""
@@ -225,8 +225,8 @@ func changedSinceRead(h http.Header, old *rows.File) bool {
 // proxySuffix matches what a compressing proxy, such as Apache, appends to an ETag.
 var proxySuffix = regexp.MustCompile(`-(gzip|br|deflate|zstd)"$`)
 
-// listsTag reports whether a header, which is a comma-separated list of ETags, contains one of tags. Clients echo the ETag that
-// they received, so it also accepts ETags without quotes, as some upstreams send them, and ETags with a proxy's suffix.
+// listsTag reports whether the named header, a comma-separated list of ETags, contains one of the given tags. It also accepts
+// ETags that lack quotes or have a proxy's suffix. Some upstreams and proxies send such ETags, and clients echo them.
 func listsTag(h http.Header, name string, tags ...string) bool {
 	for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
 		tag = strings.TrimSpace(tag)
@@ -248,10 +248,10 @@ func (s *BlobBackend) add(ctx context.Context, at rows.FileLocation, body *uploa
 	return err
 }
 
-// put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a
-// crash leaves nothing behind.
+// put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a crash
+// leaves nothing behind.
 //
-// given is the modification time that the holder set, or nil. check is the precondition. done may be nil.
+// The argument "given" is the modification time that the holder set, or nil. "check" is the precondition, and "done" may be nil.
 func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploads.Upload, given *int64, check func(old *rows.File) error,
 	done *completion) (rows.File, error) {
 	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}
@@ -313,9 +313,8 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 	return f, err
 }
 
-// explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the new
-// error says when that space will be free. Since the upload's size is unknown, it assumes the largest size that the quota could
-// allow.
+// explainFull improves the error for an upload of unknown size that has exceeded the quota. If the space is taken by the trash,
+// the new error says when it will be free. For that estimate, the upload is assumed to be as large as the quota allows.
 func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, body *uploads.Upload) {
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)
@@ -326,7 +325,7 @@ func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, bod
 	}
 }
 
-// quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
+// quotaFor returns the holder's account and quota. The account's usage excludes the file that is currently at the target.
 func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.FileLocation) (rows.Account, accounts.Quota) {
 	a := t.Account(at.Holder)
 	if old := t.File(at); old != nil {

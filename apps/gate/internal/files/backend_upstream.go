@@ -21,8 +21,8 @@ import (
 // UpstreamBackend is the Backend of a gate whose files are on an upstream WebDAV or Solid server. The gate's store holds only a
 // row for each customer's folder, and a revision number for each file that the gate has written.
 //
-// An upstream that has lost its disk looks like one with no files. To distinguish the two, RecordFolder remembers folders that
-// the upstream has, and verify fails if all of them are gone.
+// An upstream that has lost its disk looks the same as an upstream with no files. To distinguish the two, RecordFolder remembers
+// folders that were seen at the upstream, and the verify method fails if all of them are gone.
 type UpstreamBackend struct{ UpstreamFolders }
 
 // Values for the last argument of RecordFolder. They say whether the caller expects the folder to exist at the upstream.
@@ -31,8 +31,8 @@ const (
 	expectNoFolder = false
 )
 
-// toUpstream translates a target's path to the path at the upstream. The two differ only if the provider has assigned the
-// customer an existing upstream folder whose name is not a valid path, such as anna@example.org.
+// toUpstream translates a target's path to the path at the upstream. The two are normally equal. They differ if the provider has
+// assigned the customer an existing upstream folder with a name like anna@example.org, which is not a valid path.
 func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.FileLocation) (_ rows.FileLocation, err error) {
 	if strings.HasPrefix(at.Path, rows.MappedPathPrefix) {
 		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.UpstreamFolder(at.Path) })
@@ -151,7 +151,7 @@ func (p UpstreamBackend) list(ctx context.Context, at rows.FileLocation, q listQ
 			break
 		}
 
-		// Omit, but count, the names that could not be requested through the gate.
+		// Omit the names that a client could not request through the gate, and count how many were omitted.
 		validAtGate := vault.CheckStoredName(strings.TrimSuffix(at.Name+item.Name, "/")) == nil
 		if !validAtGate || upstream.CheckPath(at.Route()+item.Name) != nil {
 			l.Omitted++
@@ -248,8 +248,8 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 	return f, created, wrapUpstreamError(err)
 }
 
-// deadlineLifter is an upload that removes the response's write deadline at the end of the body. Some uploads are first
-// buffered on disk, and sent to the upstream only when they are complete. That can take longer than the deadline allows.
+// deadlineLifter wraps an upload, and clears the response's write deadline once the body has been read. Some uploads are buffered
+// on disk, and sent to the upstream only when they are complete, which can take longer than the deadline allows.
 type deadlineLifter struct{ *uploads.Upload }
 
 func (a deadlineLifter) Read(b []byte) (int, error) {

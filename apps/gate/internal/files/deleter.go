@@ -37,7 +37,8 @@ func (d *Deleter) CheckAllowed(ctx context.Context) error { return d.mayDelete(c
 func (d *Deleter) UsesUpstream() bool { return d.blobs == nil }
 
 // ForOperatorRequest returns the deleter for an erasure that the operator has just requested. At an upstream, this deleter skips
-// the check, and so deletes even on a copy of the gate. Background jobs must not call ForOperatorRequest.
+// the mayDelete check, so it deletes even if the gate runs on a copy of the database. Background jobs must not call
+// ForOperatorRequest.
 func (d *Deleter) ForOperatorRequest() *Deleter {
 	if !d.UsesUpstream() {
 		return d
@@ -45,8 +46,8 @@ func (d *Deleter) ForOperatorRequest() *Deleter {
 	return NewDeleter(func(context.Context) error { return nil }, nil, d.upstream, d.backend)
 }
 
-// ifAllowed runs deletion if the gate may delete, and otherwise returns ErrDeletionOnHold. If the check itself fails, it returns
-// that error unwrapped.
+// ifAllowed calls the deletion function if the gate may delete, and otherwise returns ErrDeletionOnHold. If the permission check
+// itself fails, its error is returned unchanged.
 func (d *Deleter) ifAllowed(ctx context.Context, deletion func() error) error {
 	err := d.CheckAllowed(ctx)
 	if ownership.IsDeletionBlocked(err) {
@@ -76,8 +77,8 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
 	})
 }
 
-// DeleteFolder deletes a customer's folder from the upstream. It does nothing for blobs, each of which has its own deletion job.
-// It ignores ErrFilesMayRemain, because a retry would not help, and UpstreamFolders.CheckFilesErased reports such folders.
+// DeleteFolder deletes a customer's folder from the upstream. Without an upstream it does nothing, because each blob has its own
+// deletion job. It ignores ErrFilesMayRemain: a retry would not help, and UpstreamFolders.CheckFilesErased reports such folders.
 func (d *Deleter) DeleteFolder(ctx context.Context, p rows.Folder) error {
 	if !d.UsesUpstream() {
 		return nil

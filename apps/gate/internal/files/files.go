@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A holder has one folder for each strand. A route is the folder's path, a slash and a file's name. A target is a route that has
-// been split into these parts, together with the holder.
+// A holder has one folder for each strand. A route is the folder's path, a slash and a file's name. A target (rows.FileLocation)
+// holds the holder, the folder's path and the file's name as separate fields.
 
 // Service implements the file operations that are the same for both backends: locating a file, appending a file under a grant, and
 // removing a file for the provider.
@@ -82,7 +82,8 @@ func (fs *Service) Append(ctx context.Context, a *grants.Access, name string,
 	return at, receipt, err
 }
 
-// addWithReceipt stores an appended file together with its receipt, or neither. usedUp is the error for a grant at its limit.
+// addWithReceipt stores an appended file together with its receipt, or stores neither. It returns the usedUp error if the grant
+// has reached its limit.
 func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows.FileLocation, body *uploads.Upload,
 	usedUp error) (receipt string, _ error) {
 	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}

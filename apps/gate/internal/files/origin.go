@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NameOwner identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The origin is encoded
-// in the object's name, so that erasing a customer finds their objects even if the store has lost the rows that refer to them. A
+// NameOwner identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The owner is encoded
+// in the object's name, so that an erasure finds a customer's objects even if the store has lost the rows that refer to them. A
 // name has 26 characters:
 //
 //	12 random, 4 for the provider, 7 for the customer, 3 for the period as a customer
@@ -36,15 +36,15 @@ const (
 
 var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
-// NameOwnerFor returns the origin for a holder's new blobs and folders.
+// NameOwnerFor returns the NameOwner for a holder's new blobs and folders.
 func NameOwnerFor(t *rows.Txn, provider, holder registry.ID) NameOwner {
 	return NameOwner{provider, rows.PassportAlias(holder), accounts.ReadCustomer(t, holder).Alias(holder)}
 }
 
-// NewName returns a new random name with this origin. All fields of o must be set.
+// NewName returns a new random name that encodes this owner. All fields of o must be set.
 func (o NameOwner) NewName() string { return o.extend(rows.RandomName()[:randomChars]) }
 
-// Matches reports whether a name has this origin.
+// Matches reports whether a name encodes this owner.
 func (o NameOwner) Matches(name string) bool {
 	return storage.CheckBlobName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
 }
@@ -66,7 +66,7 @@ func (o NameOwner) extend(name string) string {
 	return name
 }
 
-// NameOwnerSet matches names against many origins of one provider.
+// NameOwnerSet matches names against many owners that have the same provider.
 type NameOwnerSet struct {
 	provider registry.ID
 	periods  map[string][]string // by customer
@@ -78,13 +78,13 @@ func NewNameOwnerSet(provider registry.ID) NameOwnerSet {
 
 func (s NameOwnerSet) Empty() bool { return len(s.periods) == 0 }
 
-// Add adds an origin, given as in Origin.Customer and Origin.Period. An empty period matches any.
+// Add adds an owner with the given NameOwner.Customer and NameOwner.Period. An empty period matches any period.
 func (s NameOwnerSet) Add(customer, period string) {
 	s.periods[customer] = append(s.periods[customer], period)
 }
 
-// Matches reports whether a name has one of the origins. Each name has its own salt, so this costs one hash per customer, and the
-// loop therefore avoids allocations.
+// Matches reports whether a name encodes one of the owners. Each name has its own salt, so every call computes one hash per
+// customer. The loop therefore avoids allocations.
 func (s NameOwnerSet) Matches(name string) bool {
 	if !(NameOwner{Provider: s.provider}).Matches(name) {
 		return false

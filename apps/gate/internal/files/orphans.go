@@ -17,15 +17,15 @@ import (
 )
 
 // This file finds stored data that no row refers to. Rows refer to blobs (the contents of files), or to customers' folders at an
-// upstream. The names of both contain hashes that identify the customer: see Origin.
+// upstream. The names of both contain hashes that identify the customer: see NameOwner.
 
 // Orphan is a blob, or a customer's folder at an upstream, that no row refers to. If a restore or a failover rolls the store
 // back, the files stored since then become orphans. So an orphan may be a customer's only copy of a file.
 type Orphan struct {
 	Name string `json:"name"` // the blob's name, or the folder's path
 
-	// Traceable is true if the orphan can be attributed to a customer, either by the Origin in its name or by a folder claim in
-	// the revocation journal. Erasing that customer then removes the orphan.
+	// Traceable is true if the orphan can be attributed to a customer, either by the NameOwner in its name or by a folder claim
+	// in the revocation journal. Erasing that customer then removes the orphan.
 	Traceable bool `json:"traceable"`
 }
 
@@ -37,8 +37,8 @@ type OrphanFinder struct {
 	Provider registry.ID
 }
 
-// List calls fn for every blob, or for every customer's folder at the upstream, orphaned or not. The error is
-// errors.ErrUnsupported if the upstream cannot list the folders. position resumes a listing, as in storage.Blobs.
+// List calls fn for every blob, or for every customer's folder at the upstream, orphaned or not. It returns errors.ErrUnsupported
+// if the upstream cannot list the folders. A non-empty position resumes an earlier listing, as in storage.Blobs.
 func (o *OrphanFinder) List(ctx context.Context, position string, fn func(name, position string) error) error {
 	if o.Blobs != nil {
 		return o.Blobs.ListFrom(ctx, position, fn)
@@ -49,7 +49,8 @@ func (o *OrphanFinder) List(ctx context.Context, position string, fn func(name, 
 	}
 	items, err := o.Upstream.Vault.List(ctx, rows.GeneratedPathPrefix)
 	if err != nil {
-		// The gate may have permissions only inside its customers' folders. It then cannot see their parent, or list it.
+		// The gate may have permissions only inside its customers' folders, in which case it can neither see nor list the parent
+		// folder.
 		if visible, failure := o.Upstream.Vault.HasFolder(ctx, rows.GeneratedPathPrefix); !visible && failure == nil {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 		}
@@ -122,8 +123,8 @@ func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool)
 	return o.FindAmong(ctx, names)
 }
 
-// FindAmong returns the given names that are orphans, sorted. The names must come from a listing made before the call. A row is
-// written before its blob or folder, so a new upload is then never mistaken for an orphan.
+// FindAmong returns those of the given names that are orphans, sorted. The names must come from a listing made before the call.
+// Since a row is written before its blob or folder, that order ensures that a new upload is never mistaken for an orphan.
 func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (found []Orphan, _ error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -157,7 +158,7 @@ func (o *OrphanFinder) FindByPassport(ctx context.Context, passport registry.ID)
 	return o.Find(ctx, func(name string) bool { return !referenced(name) })
 }
 
-// ofPassport returns the orphans whose names have the passport's Origin, plus the unused folders that a claim reserves for it.
+// ofPassport returns the orphans whose names match the passport's NameOwner, plus any unused folders reserved for that passport.
 func (o *OrphanFinder) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	found, err := o.Find(ctx, NameOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.Matches)
 	if err != nil {

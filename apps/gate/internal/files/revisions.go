@@ -13,12 +13,11 @@ import (
 )
 
 // This file numbers the versions of a file that the gate writes to an upstream (apps/FORMAT.md, "Files"). A revision is a random
-// series name and a number. Within one series, a higher number tells the holder's wallet that this version supersedes the one
-// that it has.
+// series name and a number. Within one series, a higher number tells the holder's wallet that its own version is outdated.
 //
 // Other programs can write to the upstream without the gate's knowledge. So the gate continues a series only if the file is
-// unchanged since the gate's last write. A missing or stale revision only makes the wallet keep an old version needlessly, so no
-// failure here fails a request.
+// unchanged since the gate's last write. Failures here never fail a request: at worst, a missing or stale revision makes the
+// wallet keep an old version needlessly.
 
 // revisionRow describes the gate's last write of a file at an upstream.
 type revisionRow struct {
@@ -49,8 +48,8 @@ func validatorOf(t *rows.Txn, f upstream.File) string {
 		strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
-// recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
-// begins a new one.
+// recordRevision records a write. It continues the file's series if the gate itself wrote the replaced version, and otherwise
+// begins a new series.
 func recordRevision(ctx context.Context, s rows.Store, at rows.FileLocation, replaced, written upstream.File, sum []byte) {
 	_ = s.Update(ctx, at.Holder, func(t *rows.Txn) error {
 		// Leave no row behind if the file's folder was deleted meanwhile, or its holder is being erased.

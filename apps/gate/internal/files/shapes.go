@@ -18,8 +18,9 @@ import (
 // purchase/current.ndjson. The gate therefore filters by name, and never reads content. Permission.Shows reports whether a grant
 // covers a name.
 
-// ServeFilteredByShape serves a GET or HEAD under a grant that is limited to certain shapes (record types). A file that p does not cover
-// appears not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
+// ServeFilteredByShape serves a GET or HEAD under a grant that is limited to certain shapes (record types). Files outside the
+// permission p appear not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be
+// filtered.
 func ServeFilteredByShape(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation, p grant.Permission) error {
 	ctx := r.Context()
 	if !at.IsFolder() {

@@ -17,11 +17,11 @@ import (
 // keyboards produce NFC (one code point), and macOS file names are NFD ("e" and an accent). Files are stored under the name
 // that the client sent, so a lookup tries both forms.
 
-// ResolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a
-// folder that has both forms can serve both.
+// ResolveUnicodeName returns the target with its name spelled as it is stored. An exact match wins, so a folder that contains
+// both forms can serve both.
 //
-// If there is no such file, the result is the name for creating it. Folders that exist keep their stored form. The other
-// segments stay as the client sent them, except that a segment which mixes both forms becomes NFC.
+// If there is no such file, the result is the name under which to create it. Existing folders keep their stored form. The other
+// segments stay as the client sent them, but a segment that mixes both forms is converted to NFC.
 func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.FileLocation) (rows.FileLocation, error) {
 	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) { // only one form, as for ASCII
 		return at, nil
@@ -76,8 +76,8 @@ func resolveBelow(ctx context.Context, backend Backend, folder rows.FileLocation
 	return name, false, nil
 }
 
-// normalizeMixed converts each segment that is not in NFD to NFC. No segment then mixes the forms, so resolveBelow finds it
-// under any form.
+// normalizeMixed converts each path segment to NFC, unless it is entirely in NFD. Afterwards no segment mixes the two forms, so
+// resolveBelow can find it whichever form a client sends.
 func normalizeMixed(name string) string {
 	parts := strings.Split(name, "/")
 	for i, part := range parts {

@@ -31,7 +31,8 @@ type UpstreamFolders struct {
 // the check.
 const maxFolders = 16
 
-// maxFolderRows limits how many rows one data-loss check reads, because after an accepted loss all of them may be obsolete.
+// maxFolderRows limits how many rows one data-loss check reads. After an accepted loss, every row may be obsolete, so the scan
+// needs a bound.
 const maxFolderRows = 10 * rows.PageSize
 
 // ExpectedUpstreamFolders returns up to maxFolders folders that the upstream should have.
@@ -46,8 +47,8 @@ func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (known []string,
 			}
 			scanned += len(next)
 			for _, e := range next {
-				// e records when the folder at the path e.Key was seen at the upstream. Expect the folder only if the customer
-				// still has it: earlier releases delete a folder's row and leave e behind.
+				// The row e records when the folder e.Key was seen at the upstream. Expect that folder only if the customer still
+				// has it, because earlier releases delete a folder's own row but leave this one behind.
 				var p rows.Folder
 				after = e.Key
 				if e.Value > lossAcceptedUntil && t.Get(rows.PrefixStrandFolder+e.Key, &p) && p.Deleted == "" {
@@ -77,7 +78,8 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 			}
 		}
 
-		// None was found. If the list has changed, a folder was deleted during the check, so check again.
+		// None of the folders exists. If the list of expected folders has changed, one was deleted during the check, so check
+		// again.
 		still, err := ExpectedUpstreamFolders(ctx, u.Store)
 		if err != nil {
 			return err
@@ -120,15 +122,15 @@ func (u UpstreamFolders) RecordFolder(ctx context.Context, at rows.FileLocation,
 		if !found {
 			t.Delete(rows.PrefixFolderSeen + at.Path)
 		} else if live && !t.Account(at.Holder).Erasing {
-			// Sightings up to the accepted loss are ignored. The folder exists now, so record a later time, even if the loss is
-			// dated ahead of this gate's clock.
+			// A folder that was last seen at or before the accepted loss is ignored. This folder exists, so record a time after
+			// the loss, even if the time of the loss is ahead of this gate's clock.
 			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.LossAcceptedAt()+1))
 		}
 		return nil
 	})
 }
 
-// RecordSampleFolders calls RecordFolder for the first few customers' folders. It initialises the stores of earlier releases,
+// RecordSampleFolders calls RecordFolder for the first few customers' folders. This initialises a store from an earlier release,
 // which recorded no upstream folders.
 func (u UpstreamFolders) RecordSampleFolders(ctx context.Context) {
 	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolder

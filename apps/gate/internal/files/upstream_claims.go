@@ -15,8 +15,8 @@ import (
 
 // This file handles upstream folders whose rows a restore has lost or brought back. See rows/claims.go.
 
-// IsFolderOwnerUncertain reports whether a claimed upstream folder may belong to another customer by now. That is possible if the store
-// lost a revocation journal after the claim was last recorded. created is the folder's creation time, or 0.
+// IsFolderOwnerUncertain reports whether a claimed upstream folder may since have passed to another customer. That is possible if
+// a revocation journal was lost after the claim was last recorded. The argument "created" is the folder's creation time, or 0.
 func IsFolderOwnerUncertain(t *rows.Txn, c rows.FolderClaim, created int64) bool {
 	journalMissed := rollback.ReadLossHistory(t).PurgeHoldStart()
 	lastRecord := max(created, time.UnixMicro(c.Counter).Unix())
@@ -28,8 +28,8 @@ func reservedClaims(t *rows.Txn, passport registry.ID) []rows.FolderClaim {
 	return slices.DeleteFunc(t.ClaimsOf(passport), func(c rows.FolderClaim) bool { return !c.Reserved })
 }
 
-// ReservedFolders returns the upstream folders that claims reserve for a passport. It omits a folder whose name it cannot find,
-// and CheckFilesErased then reports that claim.
+// ReservedFolders returns the upstream folders that are reserved for a passport by a claim. If it cannot find a folder's name, it
+// omits the folder, and CheckFilesErased later reports the claim.
 func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	if u.Vault == nil {
 		return nil, nil

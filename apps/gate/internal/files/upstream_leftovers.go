@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file tracks leftovers: files that may remain at an upstream whose deletions the gate cannot rely on. Their rows outlast an
-// erasure, which is not complete until the files are gone.
+// This file tracks leftovers: files that may remain at an upstream because the gate cannot verify deletions there. The rows that
+// record leftovers survive an erasure, because the erasure is not complete until the files are gone.
 
 // ErrFilesMayRemain means that the gate has deleted a folder, but the upstream may still have its files.
 var ErrFilesMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
@@ -40,8 +40,8 @@ func (u UpstreamFolders) recordLeftovers(ctx context.Context, p rows.Folder, fol
 	return mayRemain([]string{folder}, why)
 }
 
-// CheckFilesErased returns ErrFilesMayRemain, naming the folders, if the upstream may still have files of an erased customer. It stops
-// tracking folders that have a new owner and, if the upstream now passes the gate's test, folders that are empty.
+// CheckFilesErased returns ErrFilesMayRemain, naming the folders, if the upstream may still have files of an erased customer. It
+// stops tracking any folder that has a new owner. If the upstream passes the gate's test, it also stops tracking empty folders.
 func (u UpstreamFolders) CheckFilesErased(ctx context.Context, passport registry.ID) error {
 	if u.Vault == nil {
 		return nil
@@ -57,7 +57,7 @@ func (u UpstreamFolders) checkLeftoverRows(ctx context.Context, passport registr
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		for _, e := range t.LeftoverFoldersOf(passport) {
 			switch erasing := t.Account(passport).Erasing; {
-			case erasing && e.Value == rows.LeftByMove: // the erasure has yet to delete it, and a listing may hide its files
+			case erasing && e.Value == rows.LeftByMove: // the erasure has not deleted this folder yet, and a listing may hide its files
 			case !erasing && t.UpstreamFolderInUse(e.Key):
 				settled = append(settled, e.Key)
 			default:
@@ -103,7 +103,7 @@ func (u UpstreamFolders) isGone(ctx context.Context, folder string) bool {
 }
 
 // ConfirmLeftoversDeleted records the provider's confirmation that an erased customer's leftover files are deleted, and returns
-// their folders. It does nothing before the erasure, which tells the provider what to delete.
+// their folders. It does nothing until the customer has been erased, because only the erasure tells the provider what to delete.
 func (u UpstreamFolders) ConfirmLeftoversDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	err := u.Store.Update(ctx, passport, func(t *rows.Txn) error {
 		folders = nil

@@ -9,8 +9,8 @@ import (
 )
 
 // This file finishes a strand's move out of a vault that has an upstream. Only the wallet knows what it has copied, so the wallet
-// names the files to delete. No folder is deleted, since a server may do that recursively. An incomplete listing can then leave a
-// file behind, but cannot destroy it.
+// names the files to delete. The gate deletes no folders, because a server may delete them recursively. So if a listing was
+// incomplete, a file may be left behind, but it is never destroyed.
 
 // RemoveCopiedFiles deletes the named files, which a move has copied to another vault, from a folder at the upstream.
 func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, p rows.Folder, names []string) error {
@@ -34,8 +34,8 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, p rows.Folder, n
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
 }
 
-// CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error if the wallet
-// reports that it copied everything and the folder is not yet deleted. Otherwise they are only logged.
+// CheckEmptyAfterMove checks whether a folder still has files at the end of its move. It returns an error for remaining files
+// only if the wallet claims to have copied everything and the folder is not yet deleted. Otherwise it just logs them.
 func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, p rows.Folder, copied vault.Copied) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolder(p.Path) })
 	if err != nil {

@@ -66,7 +66,7 @@ type cachedTest struct {
 	result error
 	tested time.Time
 	keep   time.Duration
-	paging int // listing size tested; never shrinks, so a quick test cannot clear a full test's failure
+	paging int // the largest listing size tested, so that a quick test cannot clear a full test's failure
 }
 
 // cachedOrNewResult returns the cached result if it is valid for this folder, and otherwise runs the test. A small folder needs
@@ -91,7 +91,7 @@ func (u UpstreamFolders) cachedOrNewResult(ctx context.Context, m *cachedTest, f
 // runTest tests the upstream, and returns how long the result may be cached. An outage is not cached, because it says nothing
 // about the upstream's behaviour.
 func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int) (keep time.Duration, _ error) {
-	// The test may create a customer's folder, which would hide that the upstream has lost its disk.
+	// Check for data loss first. The test may create a customer's folder, which would hide that the upstream has lost its disk.
 	if err := u.verify(ctx); err != nil {
 		return 0, err
 	}
@@ -118,8 +118,8 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 	return keepFailedTest, fmt.Errorf("%w: %w", errFailedTest, err)
 }
 
-// testResult waits for the result of the upstream test. path names the folder to test for, and may be empty. Use isVerdict to
-// interpret the error.
+// testResult waits for the result of the upstream test. The optional path is the folder that is about to be moved or deleted. Use
+// isVerdict to interpret the error.
 func (u UpstreamFolders) testResult(ctx context.Context, path string) error {
 	r := testRequest{result: make(chan error, 1)}
 	if path != "" {
@@ -161,9 +161,9 @@ var (
 		"because its storage is full or refuses writes: ask its provider to run dcann gate check. The folder was kept")
 )
 
-// CheckMoveAllowed returns an error for the holder if the upstream has failed the gate's test. path is the path of the holder's
-// folder, or empty if there is none yet. A move away from an upstream that is too full to be tested is allowed, since the old
-// folder is then kept.
+// CheckMoveAllowed returns an error for the holder if the upstream has failed the gate's test. The path is that of the holder's
+// folder, or empty if there is none yet. If the upstream is too full to be tested, a move away from it is still allowed, because
+// the gate then keeps the old folder.
 func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) error {
 	err := u.resultForHolder(ctx, path)
 	switch {
@@ -175,9 +175,9 @@ func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) erro
 	return err
 }
 
-// CheckDeletionAllowed is like CheckMoveAllowed, for a holder's deletion of a folder. If the upstream is too full to be tested,
-// it refuses only the deletion that ends a move, which relies on complete listings. An upstream with no listings at all is
-// allowed, because no move can have relied on them.
+// CheckDeletionAllowed is like CheckMoveAllowed, but for a holder's deletion of a folder. If the upstream is too full to be
+// tested, it refuses only a deletion that ends a move, because a move relies on complete listings. If the upstream has no
+// listings at all, deletion is allowed, because no move can have relied on them.
 func (u UpstreamFolders) CheckDeletionAllowed(ctx context.Context, p rows.Folder) error {
 	err := u.resultForHolder(ctx, p.Path)
 	switch {

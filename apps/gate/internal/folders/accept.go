@@ -35,8 +35,8 @@ type AcceptanceSubmitter struct {
 // accept submits an acceptance for the public strand of the folder p. It does nothing if the registry already has an acceptance,
 // or if the provider has withdrawn it.
 //
-// A private strand gets no acceptance. The holder's record hides which provider has such a strand, and an acceptance logged
-// seconds after the strand was added would give the provider away.
+// A private strand gets no acceptance. The holder's record hides which provider stores such a strand, and an acceptance logged
+// seconds after the strand was added would reveal the provider.
 func (ar *AcceptanceSubmitter) accept(ctx context.Context, holder *lookups.ResolvedRecord, p *rows.Folder) error {
 	listed := p.StrandInRecord(holder.Record)
 	if listed == nil || !listed.Public {

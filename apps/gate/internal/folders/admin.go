@@ -21,8 +21,8 @@ import (
 
 // This file holds the provider's operations on customers' folders: list, add and remove.
 //
-// At an upstream, a folder's path is normally also its location on that server. An upstream folder such as anna@example.org is
-// not a valid path, so it gets a random path that is mapped to it.
+// At an upstream, a folder's path is normally also its location on that server. If the location is not a valid path, such as
+// anna@example.org, the folder gets a random path, which the gate maps to the location.
 
 // Info is the provider's view of a customer's folder.
 type Info struct {
@@ -50,8 +50,8 @@ type Assignment struct {
 type Filter struct {
 	Passport registry.ID
 
-	// Gone selects the folders of passports that their registry proves to be deactivated or erased. The listing then resolves
-	// each passport, and fails if one cannot be verified. A gate never deletes such folders by itself.
+	// Gone selects the folders of passports that are deactivated or erased, as proved by their registry. The listing must then
+	// resolve each passport, and fails if one cannot be verified. A gate never deletes such folders by itself.
 	Gone bool
 }
 
@@ -104,9 +104,9 @@ func (ps *Service) Each(ctx context.Context, filter Filter, fn func(Info) error)
 	return err
 }
 
-// RequireActivePassport returns an error unless the registry proves that id is an active passport. No proof is needed if the passport
-// already has the folder. That exception lets the provider confirm the folder's owner after a restore, as an erasure requires,
-// even if the passport is closed.
+// RequireActivePassport returns an error unless the registry proves that id is an active passport. No proof is needed if the
+// passport already has the folder. After a restore, an erasure may require the provider to confirm a folder's owner, and this
+// exception allows that even for a closed passport.
 func (ps *Service) RequireActivePassport(ctx context.Context, id registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
@@ -276,11 +276,12 @@ func (ps *Service) RemoveAt(ctx context.Context, path string) error {
 
 const notRemoved = `the folder has live grants, and was not removed: %v. To stop all access now, use "dcann gate block"`
 
-// UnassignByPath permanently takes the folder with this path or upstream location away from its customer, and leaves the files at the
-// upstream untouched. It leaves no row in the trash, because that row would reserve the folder, and erasing the passport would
-// then delete the files.
+// UnassignByPath permanently unassigns a folder from its customer, and leaves the files at the upstream untouched. The folder is
+// given by its path or upstream location. No row is left in the trash: such a row would reserve the folder, and erasing the
+// passport would then delete the files.
 //
-// It records a deletion and a purge in the revocation journal, which every release replays without contacting the upstream.
+// It records a deletion and a purge in the revocation journal. Every release replays these entries without contacting the
+// upstream.
 func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 	p, err := ps.folderAt(ctx, path)
 	if errors.Is(err, vault.NotFound) {
@@ -310,7 +311,7 @@ func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 		}
 	}
 
-	// Purge the row directly, because Bin.Purge would wait for days after a restore without the whole journal.
+	// Purge the row directly. After a restore with an incomplete journal, Bin.Purge would wait for days.
 	for done := false; !done; {
 		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 			var current rows.Folder
@@ -338,8 +339,8 @@ func errLeftovers(folder string) error {
 		`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, folder)
 }
 
-// releaseClaims is UnassignByPath for an upstream folder that has no row in the store. It returns notFound if no claim reserves the
-// folder.
+// releaseClaims does the work of UnassignByPath for an upstream folder that has no row in the store. It returns the notFound
+// error if no claim reserves the folder.
 func (ps *Service) releaseClaims(ctx context.Context, folder string, notFound error) error {
 	return ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		result := notFound

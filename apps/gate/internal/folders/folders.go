@@ -96,14 +96,14 @@ func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, i
 	return holderView(&p, holder.Party), created, err
 }
 
-// add stores a new folder if the quota allows it, and makes its holder a customer. a is the holder's account.
+// add stores a new folder if the quota allows it, and makes its holder, whose account is a, a customer.
 func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
-	// The account's counter numbers the holder's deletions, which a restore replays from the revocation journal. Setting Act
-	// makes that replay skip the deletion of an earlier folder at this path.
+	// A restore replays the holder's deletions from the revocation journal, where the account's counter numbers them. Record the
+	// current number in Act, so that the replay skips the deletion of an earlier folder at this path.
 	p.Act = a.Counter
 
 	if a.Erasing {
@@ -143,7 +143,7 @@ func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.Resolved
 			return rows.ErrNotYourFolder
 		}
 
-		// A move to another vault freezes the folder. A disclosure unfreezes it if the record still points to it, as when a
+		// A move to another vault freezes the folder. Unfreeze it if the record still points to the folder, as happens when a
 		// recovery has undone the move.
 		if p.StrandInRecord(holder.Record) != nil || strand.In(holder.Record) {
 			p.Frozen = false
@@ -164,8 +164,9 @@ func (ps *Service) StoreDisclosure(ctx context.Context, holder *lookups.Resolved
 
 // addDisclosure adds a disclosure to a folder, and drops the earlier disclosures that are no longer needed.
 //
-// A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a recovery.
-// So an old disclosure is kept until the record has lacked its strand for accounts.TrashRetention, and that change is final.
+// A thief with the holder's key could replace the strand in the record, and the holder then has some days to undo that by a
+// recovery. So an old disclosure is kept until its strand has been absent from the record for accounts.TrashRetention, and the
+// removal is final.
 func (ps *Service) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.ResolvedRecord, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s rows.DisclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, rows.DisclosedStrand{Strand: strand})
@@ -207,9 +208,9 @@ func (ps *Service) SubmitAcceptance(ctx context.Context, path string) error {
 	return ps.Acceptor.accept(ctx, ps.Lookups.GetFresh(ctx, p.Holder), &p)
 }
 
-// Delete deletes a holder's folder. It also succeeds if the holder has no such folder, and so reveals nothing about other
-// holders' folders. copied is set only if the deletion ends a move. Such a deletion removes no file at an upstream: see
-// RemoveCopiedFiles.
+// Delete deletes a holder's folder. It succeeds even if the holder has no such folder, and so reveals nothing about other
+// holders' folders. The argument "copied" is set only if the deletion ends a move. Such a deletion removes no file at an
+// upstream: see RemoveCopiedFiles.
 func (ps *Service) Delete(ctx context.Context, holder registry.ID, id, path string, copied vault.Copied) error {
 	var p rows.Folder
 	var keepFolder bool
@@ -239,7 +240,7 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, id, path stri
 	if !errors.Is(err, files.ErrFilesMayRemain) {
 		return err
 	}
-	if p.Deleted != "" { // a retry: the holder was warned, and the wallet needs a success to drop the strand
+	if p.Deleted != "" { // a retry: the holder has been warned, so succeed and let the wallet drop the strand
 		return nil
 	}
 	return grant.Errorf(vault.FilesRemain, "the folder is removed and its grants are revoked, but the vault's storage may still "+
@@ -263,8 +264,8 @@ func (ps *Service) remove(ctx context.Context, p rows.Folder, by string) error {
 	}
 }
 
-// tryRemove is one attempt of remove. It keeps the folder and returns false if the holder deposited a grant during the attempt,
-// because that grant may not have ended.
+// tryRemove makes one attempt for the remove method. If the holder deposits a grant during the attempt, that grant may still be
+// live, so tryRemove keeps the folder and returns false.
 func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (done bool, _ error) {
 	var before rows.Account
 	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
@@ -343,7 +344,7 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 	list := func(t *rows.Txn) error {
 		ownFolders := t.FoldersOf(holder.ID)
 
-		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
+		// The Lost field lists the periods in which the store lost writes that may concern this holder.
 		all = vault.Holder{Lost: rollback.ReadLossHistory(t).LostSpansFor(ownFolders, ps.Now())}
 		for _, p := range ownFolders {
 			if p.Deleted != "" {

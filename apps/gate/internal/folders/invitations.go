@@ -25,7 +25,7 @@ import (
 )
 
 // This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass Assign's checks
-// both when it is invited and when it is redeemed.
+// twice: when the invitation is issued, and when it is redeemed.
 
 // MaxInvitedFolders is the maximum number of folders in one invitation.
 const MaxInvitedFolders = 16
@@ -35,8 +35,9 @@ type InvitationBatch struct {
 	Requests []accounts.InvitationRequest
 	Valid    time.Duration
 
-	// Run is a random ID that all batches from one submission of a bulk invitation list share. If it is set, each request's label
-	// identifies an account, and an account with an open or redeemed invitation gets no new one.
+	// Run is a random ID that identifies one submission of a bulk invitation list, which may span several batches. If it is set,
+	// each request's label identifies an account, and no new invitation is issued for an account that has an open or redeemed
+	// one.
 	Run string
 
 	// Recover makes the call issue nothing, and only return the invitations that an earlier call issued for these requests.
@@ -277,8 +278,8 @@ func (ps *Service) Redeem(ctx context.Context, holder *lookups.ResolvedRecord, r
 	return redeemed, nil
 }
 
-// assignInvited assigns an invitation's folders to the holder. Each folder gets a new ID, which avoids both the IDs listed in
-// taken and those of the holder's other folders.
+// assignInvited assigns an invitation's folders to the holder. Each folder gets a new ID, which is neither in the "taken" list
+// nor used by another of the holder's folders.
 func (ps *Service) assignInvited(t *rows.Txn, holder *lookups.ResolvedRecord, folders []accounts.Folder, taken []string) error {
 	a := t.Account(holder.ID)
 	holder.CopyKeysTo(&a)

@@ -16,11 +16,11 @@ import (
 )
 
 // Moves records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand") in the row of the strand's
-// folder. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout for it.
+// folder. The holder's wallet drives the move: the gate contacts no other gate, and a move never times out.
 //
 // The wallet requests a folder from the new vault, and names the source (From) and the space needed (Room). It tells the old
-// vault the destination (To), and freezes the old folder, which then refuses writes. When the files are copied, it tells the new
-// vault that they have arrived. Cancel undoes To and the freeze.
+// vault the destination (To), and freezes the old folder, which then refuses writes. After copying the files, the wallet tells
+// the new vault that the copy is complete. Cancel clears To and unfreezes the folder.
 type Moves struct {
 	Store        rows.Store
 	Limits       accounts.Limits
@@ -30,7 +30,7 @@ type Moves struct {
 	Folders      files.UpstreamFolders
 }
 
-// checkEnd validates the source or the destination of a move. member is the field's name, for the error.
+// checkEnd validates the source or the destination of a move. The member argument names the JSON member in error messages.
 func checkEnd(member string, e vault.End) error {
 	if _, err := registry.ParseID(string(e.Provider)); err != nil || !registry.ValidPath(e.Path) {
 		return grant.Errorf(vault.Invalid, "the field '%s' is invalid: "+
@@ -80,8 +80,8 @@ func (ms *Moves) applyRequest(t *rows.Txn, p *rows.Folder, r vault.PlaceRequest)
 			return err
 		}
 
-		// The gate automatically removes a folder that is not marked as used. Files that did not come from this move's source may
-		// have no other copy, so mark the folder as used.
+		// If the folder has files that did not come from this move's source, they may be the only copies. Mark the folder as
+		// used, so that the gate does not remove it automatically.
 		hadOtherSource := p.From != nil && *p.From != r.From
 		hasOwnFiles := p.From == nil && p.Usage.Files > 0
 		if hadOtherSource || hasOwnFiles {
@@ -116,8 +116,8 @@ func (ms *Moves) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) error {
 	return err
 }
 
-// ApplyStep applies one step of a move to an existing folder. It holds the holder's lock, as every write does when it commits, so no
-// write is acknowledged after the folder is frozen.
+// ApplyStep applies one step of a move to an existing folder. It holds the holder's lock, which every write also takes to commit.
+// No write can therefore be acknowledged after the folder is frozen.
 func (ms *Moves) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, id string, r vault.PlaceRequest) (vault.Place, error) {
 	if err := ms.allow(ctx, holder.ID, id, r); err != nil {
 		return vault.Place{}, err
@@ -147,8 +147,8 @@ func (ms *Moves) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, 
 	return holderView(&p, holder.Party), err
 }
 
-// allow refuses a step that starts a move or freezes its source, if the upstream has failed the gate's test. Steps that unfreeze
-// a folder or end a move are always allowed.
+// allow returns an error if the upstream has failed the gate's test and the step would start a move or freeze the source folder.
+// Steps that unfreeze a folder or end a move are always allowed.
 func (ms *Moves) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
 	var none vault.End
 	if !ms.Upstream || r.From == none && r.To == none {

@@ -75,7 +75,7 @@ func (r *AcceptanceRenewer) Passes() []storewalk.Pass {
 	return []storewalk.Pass{all, failed}
 }
 
-// hold returns the reason why the gate may not sign acceptances now, or nil. One reason is that it still uses the stolen key.
+// hold returns an error if the gate must not sign acceptances now, for example because it still uses the stolen key.
 func (r *AcceptanceRenewer) hold(ctx context.Context) error {
 	if err := r.Ownership.CheckMayDelete(ctx); err != nil {
 		return err
@@ -141,8 +141,8 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// Warnings returns a readiness warning for gate.Gate.Checks while strands still lack a new acceptance. own is the provider's
-// record.
+// Warnings returns a readiness warning for gate.Gate.Checks while strands still lack a new acceptance. The argument "own" is the
+// provider's record.
 func (r *AcceptanceRenewer) Warnings(ctx context.Context, own *lookups.ResolvedRecord) []string {
 	thefts := theftsOf(own.OrgKeyring)
 	if thefts == "" {

@@ -19,10 +19,10 @@ import (
 
 // Feed serves the grant feed at GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
 //
-// A company learns only how many changes there were under a grant, and only while the grant is valid. Checking that may need a
-// registry, which a write must not wait for. So a write only records a pending change, in a rows.PrefixUncounted row with the key
-// "<folder's path> <grant's name>" (rows/subscriptions.go). The method count later checks the grant, and adds the pending changes
-// to the grant's total.
+// A company learns only how many changes there were under a grant, and only while the grant is valid. Checking validity may need
+// a registry lookup, and a write must not wait for that. So a write only records a pending change, in a rows.PrefixUncounted row
+// with the key "<folder's path> <grant's name>" (rows/subscriptions.go). The count method later checks the grant, and adds the
+// pending changes to the grant's total.
 type Feed struct {
 	Store  rows.Store
 	Guard  *rollback.Guard
@@ -94,7 +94,7 @@ func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n 
 }
 
 // Cursor holds a company's positions in its list of receipts and in its list of changes. It also holds the time of the last
-// restore that preceded the cursor. A cursor from GET dcann/receipts is valid too, and has only the receipt position.
+// restore before the cursor was issued. A cursor from GET dcann/receipts is valid too, and has only the receipt position.
 type Cursor struct{ receipt, change, restored string }
 
 var cursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
@@ -109,13 +109,13 @@ func ParseCursor(text string) (Cursor, error) {
 	return Cursor{m[1], m[2], m[3]}, nil
 }
 
-// maxChanges limits the changes in a page. A company stores all of them before it fetches the next page, so a large page could
-// delay a revocation.
+// maxChanges limits the changes in a page. A company stores all of them before it fetches the next page, so after a large page it
+// could learn of a revocation late.
 const maxChanges = 100
 
 // List returns the page of a company's grant feed that follows a cursor. If the store has lost writes since the cursor was
-// issued, the feed restarts from the beginning, because a client may then drop its copy. With shortRewind, it rewinds only to the
-// start of the lost period, if that is known.
+// issued, the feed restarts from the beginning, because a client may respond to a reset by discarding its copy. If shortRewind is
+// set and the start of the lost period is known, the feed rewinds only that far.
 func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, shortRewind bool) (n vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
 	changed := rows.PrefixGrantFeed + string(company)
@@ -138,8 +138,8 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, sho
 			cursor = Cursor{}
 		}
 
-		// Clients assume that a page with Reset starts at each grant's first receipt, and would report gaps otherwise. So after a
-		// partial rewind, return only the new cursor.
+		// Clients assume that a page with Reset set starts at each grant's first receipt, and would otherwise report gaps. So
+		// after a partial rewind, return the new cursor without any receipts.
 		if n.Reset && cursor.receipt != "" {
 			n.Next = cursor.receipt + "." + cursor.change + "." + restored
 			n.More = true
@@ -172,8 +172,8 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, sho
 // timestamped the lost period.
 const clockMargin = time.Minute
 
-// rewind moves a cursor that predates a restore back to the last receipt before the period of lost writes. The result must name
-// an existing receipt, or the next page would be a Reset too.
+// rewind takes a cursor that was issued before a restore, and moves it back to the last receipt before the lost writes. The new
+// cursor must name an existing receipt, or the next page would have Reset set again.
 func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor {
 	known, _ := strconv.ParseInt(c.restored, 10, 64)
 	from, lost := rollback.ReadLossHistory(t).FirstLossAfter(known)
@@ -186,8 +186,8 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 		from = time.UnixMicro(storeRow.Migrated).Unix()
 	}
 
-	// The restore recorded in the cursor may itself have been lost. If it used an older backup than this store did, the company
-	// has never seen some older receipts, so start from the beginning.
+	// The cursor may come from a restored store that has since been lost too. If that store was restored from an older backup
+	// than this one, the company has missed some older receipts, so start from the beginning.
 	if receiptLost && from <= known {
 		return Cursor{}
 	}
@@ -207,9 +207,9 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 // maxRenewals limits how many replaced grants originOf follows.
 const maxRenewals = 32
 
-// originOf helps a company to recognise a revoked grant that it knows only under an older name. A grant can replace an
-// earlier one, which can replace another. originOf follows this chain back from the grant that the receipt revokes. If the
-// chain leads to a grant that this vault does not have, as after a move from another vault, it returns that link.
+// originOf helps a company to recognise a revoked grant that it knows only under an older name. Grants form a chain, in which
+// each replaces an earlier one. originOf follows that chain back from the grant that the receipt revokes. If it reaches a grant
+// that this vault does not have, as after a move from another vault, it returns that last link of the chain.
 func originOf(t *rows.Txn, receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row rows.Grant

@@ -39,9 +39,9 @@ type Notifier struct {
 	now      func() time.Time
 	log      *slog.Logger
 
-	public, local http.RoundTripper              // local also reaches localhost, for test countries
+	public, local http.RoundTripper              // the local transport also reaches localhost, for test countries
 	sending       chan struct{}                  // a semaphore for requests
-	skipUntil     bounded.Map[string, time.Time] // by address: no notices until this time, after a 404
+	skipUntil     bounded.Map[string, time.Time] // when notices may resume at each address that returned a 404
 }
 
 type NotifierOptions struct {
@@ -71,8 +71,8 @@ func (n *Notifier) Close() {
 	(&http.Client{Transport: n.local}).CloseIdleConnections()
 }
 
-// Deliver sends a notice to a company, and retries with exponential backoff for a day. A signal on newEvents restarts that day
-// and cuts the backoff short, so a company that is back up learns of the next revocation at once.
+// Deliver sends a notice to a company, and retries with exponential backoff for a day. A signal on newEvents restarts the one-day
+// limit and triggers an early retry. A company that has recovered from an outage thus learns of the next revocation at once.
 func (n *Notifier) Deliver(ctx context.Context, company string, newEvents <-chan struct{}) {
 	until := n.now().Add(day)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {

@@ -76,14 +76,15 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 			steps: []step{
 				// The pause doubles from a second, so the attempts are at 0, 1, 3 and 7 seconds.
 				{status: 503, news: 1, wait: 8 * time.Second, posts: 4},
-				// Seven more follow until the pause reaches its limit of 15 minutes, and then 95 at that interval.
+				// Seven more attempts follow before the pause reaches its limit of 15 minutes, and then 95 attempts at that
+				// interval.
 				{status: 503, news: 0, wait: day + time.Hour, posts: 102},
 				{status: 503, news: 0, wait: day, posts: 0},
 			},
 		},
 		"a new event skips the backoff": {
 			steps: []step{
-				// Eleven attempts take 17 minutes, and two more follow at intervals of 15.
+				// The first eleven attempts take 17 minutes, and two more follow at 15-minute intervals.
 				{status: 503, news: 1, wait: time.Hour, posts: 13},
 				{status: 202, news: 1, wait: instant, posts: 1},
 				{status: 202, news: 0, wait: day, posts: 0},

@@ -19,8 +19,8 @@ import (
 )
 
 // This file checks requests against grants. In a grant, a holder allows a company to use some strands of their data. Each strand
-// is stored in a folder, which the grant names by its path. A grant is valid only while the registries prove the records of
-// holder, company and provider.
+// is stored in a folder, which the grant names by its path. A grant is valid only while the gate has registry proofs for the
+// records of the holder, the company and the provider.
 
 // Checker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
 // with a receipt.
@@ -45,8 +45,9 @@ type Access struct {
 	Facts grant.Facts
 }
 
-// Authorize checks an action on one strand of a grant. choose picks the strand's path from the grant's paths. An empty action
-// checks only that the grant is valid. key is the public key with which the client obtained its token.
+// Authorize checks an action on one strand of a grant. The choose callback picks the strand's path from the grant's paths. If the
+// action is empty, Authorize checks only that the grant is valid. The key is the public key with which the client obtained its
+// token.
 func (ac *Checker) Authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*Access, error) {
 	if held := ac.BlockErr.Load(); held != nil {
@@ -112,7 +113,7 @@ func (a *Access) accessesKey() string {
 	return rows.PrefixGrant + string(a.Name) + "/" + a.Facts.Path
 }
 
-// ChoosePathContaining returns a choose function for Authorize that picks the grant path that contains route.
+// ChoosePathContaining returns a "choose" callback for Authorize. The callback picks the grant path that contains the route.
 func ChoosePathContaining(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
@@ -124,7 +125,7 @@ func ChoosePathContaining(route string) func([]string) string {
 	}
 }
 
-// ErrNoToken is returned for a request that has no token, unless an open grant (a grant to anyone) allows it.
+// ErrNoToken is returned for a request without a token, unless an open grant (a grant to anyone) allows the request.
 var ErrNoToken = grant.Errorf(vault.Unauthorised,
 	"expected the header Authorization: Bearer, with a token from %s", vault.PathToken)
 
@@ -187,8 +188,8 @@ func (ac *Checker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptContent) 
 // RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so it does nothing
 // while such an access is in progress (Accesses.Reading).
 //
-// Parallel reads under one grant sign one at a time. The waiting reads then reuse that receipt or, if they read another strand,
-// sign the next receipt in the chain.
+// Among parallel reads under one grant, only one signs a receipt at a time. A waiting read reuses that receipt if it is for the
+// same strand, and otherwise signs the next receipt in the chain.
 func (ac *Checker) RecordRead(ctx context.Context, a *Access) error {
 	for !a.Facts.Accesses.Reading(ac.Now()) {
 		if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
@@ -247,8 +248,8 @@ func (ac *Checker) signRead(ctx context.Context, a *Access) error {
 	})
 }
 
-// ChecksDuringTransfer returns two checks to repeat during a long transfer: ended cheaply checks whether the grant has ended, and
-// allowed runs the full authorisation. Both read the store, so they see changes made by other gates.
+// ChecksDuringTransfer returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
+// has not ended, and the second runs the full authorisation. Both read the store, so they see changes made by other gates.
 func (ac *Checker) ChecksDuringTransfer(ctx context.Context, a *Access) (ended, allowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A holder signs a grant for one company, or for anyone (an open grant). It covers strands of the holder's data, and names each
-// by the path of the strand's folder in this vault. A grant for "links alone" shares only identity links, and names no folder.
-// The gate signs a receipt for each event of a grant.
+// A holder signs a grant for one company, or for anyone (an open grant). The grant covers strands of the holder's data, and names
+// each strand by the path of its folder in this vault. A "links alone" grant shares only identity links, and names no folder. The
+// gate signs a receipt for each event of a grant.
 
 // Service manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
 // (revoke.go).
@@ -112,7 +112,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.PartyIfFresh(lookups.MaxProofAge, now)}
 
-	// check runs grant.Check for each folder, and uses resolve to get the company's record.
+	// The check function runs grant.Check for each folder. Its argument looks up the company's record.
 	check := func(resolve func(context.Context, registry.ID) *lookups.ResolvedRecord) error {
 		if !g.Open() {
 			company = gs.Lookups.RefreshToEpoch(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
@@ -135,7 +135,8 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 	return f.Deposit, company, err
 }
 
-// checkPredecessor rejects g if it replaces one of the holder's grants at this vault, but was issued after that grant expired.
+// checkPredecessor rejects g if the grant that it replaces had already expired when g was issued. Only the holder's grants at
+// this vault are considered.
 func (gs *Service) checkPredecessor(ctx context.Context, g *grant.Grant) error {
 	if g.Replaces == "" {
 		return nil
@@ -242,8 +243,8 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 	return receipt, err
 }
 
-// replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full, up
-// to twice the quota, because the old grant can be ended only after the new one is stored.
+// replacesLive reports whether a grant replaces a live one. Such a grant may exceed the holder's quota of grants, up to twice the
+// quota, because the old grant can be ended only after the new one is stored.
 func (gs *Service) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 	if g.Replaces == "" || a.Grants > 2*gs.Limits.Grants {
 		return false
@@ -265,7 +266,7 @@ func (gs *Service) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string,
 		row.Deposit.Stopped = ""
 		t.Put(rows.PrefixGrant+string(g.Name), row)
 	}
-	if gs.Guard.EffectiveGrantState(g.Name, &row).Stopped == grant.Paused { // a rollback's pause is not in the row
+	if gs.Guard.EffectiveGrantState(g.Name, &row).Stopped == grant.Paused { // a pause after a rollback is not recorded in the row
 		if err := gs.Receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
 			return "", err
 		}

@@ -28,7 +28,7 @@ type Receipts struct {
 }
 
 // add signs a grant's next receipt, appends it to the holder's and the company's lists, and stores the grant's row. The caller
-// holds the holder's lock, and add takes the company's.
+// must hold the holder's lock. The company's lock is taken here.
 func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.ReceiptContent) (string, error) {
 	if err := rl.addRestoredReceipt(t, name, row); err != nil {
 		return "", err
@@ -72,7 +72,7 @@ func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptCon
 	return rl.next(name, row, c, rl.Now()).Sign(rl.Provider.Signer())
 }
 
-// maxPresignedAge is how many seconds before its transaction a receipt may have been signed.
+// maxPresignedAge is the maximum age of a presigned receipt, in seconds, when its transaction runs.
 const maxPresignedAge = 10
 
 // canStandFor reports whether a presigned receipt, which may be nil, can be used for c. They must be equal, except that the
@@ -91,7 +91,7 @@ func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
 var ErrCannotSign = &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot sign receipts now; try again later",
 	RetryAfter: 5 * time.Second}
 
-// addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
+// addRestoredReceipt adds a receipt with the event "restored", if the store has been restored since the grant's last receipt.
 func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.Grant) error {
 	restored := rl.Guard.LastRestore()
 	if row.Restored >= restored {
@@ -103,8 +103,8 @@ func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.G
 		return nil
 	}
 
-	// The holder and the company may have receipts that the store has lost, so the next sequence numbers may already be used.
-	// Jump to the time of the restore in milliseconds, which is far beyond any earlier number.
+	// The holder and the company may have receipts that the store has lost, so the next sequence numbers may already be used. Set
+	// the sequence number to the time of the restore in milliseconds, which is far higher than any earlier number.
 	row.Seq = max(row.Seq, uint64(restored)*1000)
 	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
 	return err
@@ -155,7 +155,7 @@ const MaxTimeKey = "ffffffffffffff"
 // list.
 func ReceiptsBefore(t *rows.Txn, id registry.ID, end int64, n int) (found []rows.KeyValue[string]) {
 	prefix := rows.PrefixReceipt + string(id) + "/"
-	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps
+	var last int64 // the time of the newest receipt, from the row with the suffix "~"
 	oldest := rows.Scan[rows.RawValue](t, prefix, "", 1)
 	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(id)+"~", &last) {
 		return nil

@@ -38,10 +38,10 @@ var (
 	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
 )
 
-// EndBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, or AllFolders. It revokes a grant if
-// the passport still lists the removed strand, or if the passport is gone. Otherwise the holder has moved away, and the grant is
-// only stopped with grant.StrandGone, once none of its strands remains in this vault. The error may be ErrUndecided; with
-// AllFolders, that happens only during a registry outage.
+// EndBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, which may be AllFolders. It
+// revokes a grant if the passport is gone, or still lists the removed strand. Otherwise the holder has moved away, so the grant
+// is not revoked. It is stopped with grant.StrandGone, once none of its strands remains in this vault. The error may be
+// ErrUndecided. With AllFolders, that happens only during a registry outage.
 func (gs *Service) EndBeforeFolderRemoval(ctx context.Context, holder registry.ID, path string) error {
 	live, err := liveOn(ctx, gs.Store, holder, path)
 	if err != nil || len(live) == 0 {
@@ -85,7 +85,7 @@ func (gs *Service) RevokeAll(ctx context.Context, holder registry.ID, path strin
 	return nil
 }
 
-// revokeOne revokes a grant, and leaves its receipt to a job if the signer is down.
+// revokeOne revokes a grant. If the signer is down, a job signs the receipt later.
 func (gs *Service) revokeOne(ctx context.Context, name grant.Name) error {
 	_, err := gs.End(ctx, journal.GrantEnding{Grant: name})
 	if errors.Is(err, errEndedUnsigned) {
@@ -94,8 +94,8 @@ func (gs *Service) revokeOne(ctx context.Context, name grant.Name) error {
 	return err
 }
 
-// HasLiveGrant reports whether a holder has a live grant that is unexpired at now. It checks the expiry itself, because the revocation
-// journal does not record expiries.
+// HasLiveGrant reports whether a holder has a live grant that has not expired by the given time. It checks the expiry itself,
+// because the revocation journal does not record expiries.
 func HasLiveGrant(ctx context.Context, s rows.Store, holder registry.ID, now time.Time) (bool, error) {
 	live, err := liveOn(ctx, s, holder, AllFolders)
 	return slices.ContainsFunc(live, func(g liveGrant) bool { return now.Unix() < g.exp }), err
@@ -148,8 +148,8 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	return p.Record, nil
 }
 
-// stopIfLeft reports whether the holder has moved the grant's strands in the removed folder to another vault. If the holder has
-// moved all of the grant's strands, stopIfLeft also stops the grant permanently. record is nil if the passport is gone.
+// stopIfLeft reports whether the holder has moved to another vault those of the grant's strands that were in the removed folder.
+// If all of the grant's strands have moved, it also stops the grant permanently. The record is nil if the passport is gone.
 func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {
 	if record == nil {

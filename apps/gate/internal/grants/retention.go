@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Pruner removes old grants with their receipts: those of erased customers, and those that expired more than
+// Pruner removes old grants and their receipts. A grant is old if its holder was erased, or if it expired more than
 // gate.Config.KeepGrants ago.
 //
-// A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept a chain
-// that is missing entirely. So a chain is always deleted completely, starting from its newest receipt.
+// A grant's receipts form a chain. Clients blame the provider if the beginning of a chain is missing, but accept it if the whole
+// chain is missing. So a chain is always deleted completely, starting from its newest receipt.
 //
 // When a customer is erased, each grant is stripped down to the fields that prevent its reuse. A row under rows.PrefixStripped
-// then records when retention should revisit that grant.
+// then records when the Pruner should revisit that grant.
 type Pruner struct {
 	Store rows.Store
 	Now   func() time.Time // lookups.Provider.NowLowerBound
@@ -45,7 +45,7 @@ func (rt *Pruner) Stages() []storewalk.Stage {
 	return stages
 }
 
-// oldStripped returns the erased customer's grant that e refers to, and whether it is due for removal.
+// oldStripped reads the stripped grant that the row e refers to, and reports whether it is due for removal.
 func (rt *Pruner) oldStripped(ctx context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
 	var until int64
 	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.Now().Unix() {
@@ -105,9 +105,9 @@ func (rt *Pruner) dropOld(prefix string,
 	}
 }
 
-// drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of a
-// listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an interrupted
-// removal. It calls pace for each receipt that it reads.
+// drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects every listed grant
+// to have all its receipts. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
+// interrupted removal. It calls pace for each receipt that it reads.
 func (rt *Pruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
@@ -159,8 +159,8 @@ func (rt *Pruner) dropReceipts(ctx context.Context, id registry.ID, old map[gran
 	return rt.Store.DeleteAll(ctx, keys)
 }
 
-// drop deletes a grant's rows. Until a day after the grant's expiry it keeps the row with the grant's state, and only
-// schedules another visit. Without that row, somebody could upload the signed grant to the gate again, and undo its
+// drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires, so before then drop
+// keeps that row and schedules another visit. Without the row, somebody could deposit the signed grant again, and undo its
 // revocation.
 func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
 	// Delete the grant's count of file changes from the company's grant feed.

@@ -18,8 +18,8 @@ import (
 // with a signed receipt, and also writes the ending to the revocation journal, which survives a restore. A grant that merely
 // expires is only marked as expired.
 
-// Revoke ends a grant at the request of its holder or its company, and returns the receipt. If replace is set, ending must name a
-// successor. asHolder means that the client has a holder's token.
+// Revoke ends a grant at the request of its holder or its company, and returns the receipt. If replace is set, the ending must
+// name a successor. Set asHolder if the client has a holder's token.
 func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, ending journal.GrantEnding,
 	replace bool) (receipt string, _ error) {
 	var row rows.Grant
@@ -48,8 +48,9 @@ func (gs *Service) Revoke(ctx context.Context, who registry.ID, asHolder bool, e
 	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), who, ending) })
 }
 
-// commitAgain rewrites the row of an ended grant in a shared store, to make sure that it is replicated. After a commit times out,
-// PostgreSQL shows its data even if the synchronous standby lacks it, and only another write waits for that standby.
+// commitAgain rewrites the row of an ended grant in a shared store, to make sure that the row is replicated. If a commit times
+// out, PostgreSQL makes its data visible even though the synchronous standby may lack it. Only a new write waits for the standby
+// to catch up.
 func (gs *Service) commitAgain(ctx context.Context, name grant.Name, holder registry.ID) error {
 	if gs.Exclusive {
 		return nil
@@ -63,7 +64,8 @@ func (gs *Service) commitAgain(ctx context.Context, name grant.Name, holder regi
 	})
 }
 
-// checkSuccessor validates the grant that replaces old. A successor at another vault is left for the company to check.
+// checkSuccessor validates the grant that replaces the old one. If the successor is at another vault, the company must check it
+// instead.
 func (gs *Service) checkSuccessor(ctx context.Context, asHolder bool, ending journal.GrantEnding, old *rows.Grant) error {
 	if !asHolder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
@@ -105,8 +107,8 @@ func (gs *Service) End(ctx context.Context, ending journal.GrantEnding) (receipt
 	return gs.endFor(ctx, "", ending)
 }
 
-// endFor is like End. actor is the client that requested the ending, or empty. If actor is the grant's company, the gate sends it
-// no notice of the ending.
+// endFor is like End, but also takes the actor: the client that requested the ending, or empty. If the actor is the grant's
+// company, the gate does not notify it of the ending.
 func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal.GrantEnding) (receipt string, _ error) {
 	var row rows.Grant
 	var signed rows.SignedGrantAndReceipts
@@ -156,8 +158,9 @@ func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal
 var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
 	Detail: "the vault has recorded that the grant has ended, but cannot sign the receipt now: try again later"}
 
-// storeEnding ends a grant in the store, and returns its last receipt. row is the grant as last read. staleReceipt is empty, or
-// the receipt to sign again. If the signer is down, the grant still ends, and a job signs the receipt later.
+// storeEnding ends a grant in the store, and returns its last receipt. The row argument is the grant as last read. If
+// staleReceipt is not empty, that receipt is signed again. If the signer is down, the grant still ends, and a job signs the
+// receipt later.
 func (gs *Service) storeEnding(ctx context.Context, actor registry.ID, ending journal.GrantEnding, row rows.Grant,
 	staleReceipt string) (string, error) {
 	final := row.Deposit
@@ -220,8 +223,8 @@ func (gs *Service) needsResigning(ctx context.Context, receipt string) bool {
 	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
 }
 
-// ReissueFinalReceipts replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
-// at the first failure, and the holder's next listing tries again.
+// ReissueFinalReceipts goes through a holder's list of grants, and re-signs each final receipt whose signing key is no longer
+// valid. It stops at the first failure, and the holder's next listing tries again.
 func (gs *Service) ReissueFinalReceipts(ctx context.Context, list []vault.Held) {
 	for i, held := range list {
 		if held.Receipt == "" {

@@ -21,8 +21,8 @@ func (e Entry) Claim() (_ rows.FolderClaim, ok bool) {
 	return c, false
 }
 
-// RecordClaim stores a claim on an upstream folder with a new state, and queues its journal entry. The claim has its own counter,
-// because an erased customer has no account to take one from.
+// RecordClaim sets the state of a claim on an upstream folder, stores the claim, and queues its journal entry. A claim has its
+// own counter instead of using the account's, because an erased customer has no account.
 func RecordClaim(t *rows.Txn, c rows.FolderClaim, state rows.ClaimState, now time.Time) {
 	c.Counter = max(lockClaim(t, c).Counter+1, now.UnixMicro())
 	c.State = state

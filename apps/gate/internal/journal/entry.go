@@ -18,7 +18,8 @@ import (
 // outside the store. It is replayed if the store loses commits, so that revoked or deleted things do not come back.
 //
 // A replay must know whether an entry is newer than the state in the store. So each holder's account row has a counter, which
-// rises with each entry and each stored file. If a file was deleted at 5 and stored again at 7, a replay skips the deletion.
+// rises with each entry and each stored file. If a file was deleted at counter 5 and stored again at counter 7, a replay skips
+// the deletion.
 
 // Entry records an operation that takes access away, or undoes such an operation. Its text is one of:
 //
@@ -36,7 +37,7 @@ type Entry struct {
 	Counter int64  // from the holder's account; of two entries for one object, the greater counter wins
 	Subject string // the alias of a folder, a passport, a customer or an invitation
 	Name    string // the alias of a file's name; empty for the folder itself
-	Version string // the affected file version's blob; for a deleted folder, DeletedByProvider or DeletedByMove
+	Version string // the blob of the affected file version; for a deleted folder, DeletedByProvider or DeletedByMove
 }
 
 type EntryKind string
@@ -59,8 +60,8 @@ const DeletedByProvider = "provider"
 // DeletedByMove is the Entry.Version of a folder deletion that ends a move. Such a deletion keeps the folder at the upstream.
 const DeletedByMove = "move"
 
-// InvitationRedeemed is the Entry.Version of an EntryCancel whose invitation was redeemed. The entry keeps a store that has lost
-// the redemption from reopening the invitation. A 0.21.0 gate replays it as a cancellation.
+// InvitationRedeemed is the Entry.Version of an EntryCancel that records a redemption. If the store loses the redemption,
+// replaying this entry keeps the invitation closed. A 0.21.0 gate replays it as a cancellation.
 const InvitationRedeemed = "redeemed"
 
 // GrantEnding is the revocation of a grant, or its replacement if Successor is set.
@@ -139,8 +140,8 @@ type EntryCollector interface {
 	Collect(entry, jobKey string)
 }
 
-// QueueEntry queues a journal entry. The store update appends it after the commit, before returning. QueueEntry does nothing
-// during a replay or a restore, where the transaction is not a Collector.
+// QueueEntry queues a journal entry. The store's Update call appends the entry to the journal after the commit, before it
+// returns. QueueEntry does nothing during a replay or a restore, where the transaction is not an EntryCollector.
 func QueueEntry(t *rows.Txn, e Entry) {
 	tx, ok := t.Tx.(EntryCollector)
 	if !ok {

@@ -10,7 +10,7 @@ import (
 // This file applies the ending of a grant (a revocation or a replacement) to the store's rows. Both requests and replays of the
 // revocation journal use it.
 
-// ApplyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
+// ApplyTo applies the ending to d, a grant's state at this vault, and returns the new state.
 func (ending GrantEnding) ApplyTo(d grant.Deposit) grant.Deposit {
 	d.Stopped = grant.Revoked
 	if ending.StrandGone {
@@ -40,8 +40,8 @@ func ApplyEnding(t *rows.Txn, ending GrantEnding, row *rows.Grant) {
 	}
 }
 
-// RemoveGrantFromQuotaAndIndexes removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
-// anyone read) and of grants that subscribe to file changes.
+// RemoveGrantFromQuotaAndIndexes is called when a grant is about to end. It releases the grant's share of the holder's quota. It
+// also removes the grant from two indexes: open grants (which let anyone read), and grants that subscribe to file changes.
 func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Grant) {
 	if row.Content.Iss == "" || !row.IsLive() {
 		return
@@ -61,8 +61,8 @@ func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Gran
 	}
 }
 
-// ReplayEnding applies an ending from the journal, and schedules a job that signs its receipt. A grant that is not in the
-// store gets a row too, so that nobody can upload that grant again and revive it.
+// ReplayEnding applies an ending from the journal, and schedules a job that signs its receipt. If the store lacks the grant, it
+// still creates a row for it, so that nobody can deposit the grant again and revive it.
 func ReplayEnding(ctx context.Context, s rows.Store, ending GrantEnding) (changed bool, _ error) {
 	var row rows.Grant
 	key := rows.PrefixGrant + string(ending.Grant)

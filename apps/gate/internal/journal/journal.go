@@ -33,7 +33,7 @@ type File struct {
 	file    *os.File
 	lock    *flock.Flock
 	id      string
-	writing chan struct{}         // a semaphore that limits the goroutines which a hung disk can block
+	writing chan struct{}         // a semaphore, so that a hung disk blocks only a limited number of goroutines
 	failure atomic.Pointer[error] // the result of the last append
 }
 
@@ -132,8 +132,8 @@ func (j *File) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// LinesAfter returns a reader of the lines after the line that contains the byte at offset. With offset 0, it skips just the
-// header.
+// LinesAfter returns a reader that starts at the first line after the one containing the given offset. With offset 0, it skips
+// just the header.
 func (j *File) LinesAfter(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
 	_, _ = r.ReadString('\n') // after an error, the caller's first read fails in the same way
@@ -153,8 +153,8 @@ func (e *LineError) Error() string { return fmt.Sprintf("line %d of the journal:
 
 var errDamagedEntry = errors.New("the entry is damaged: use another copy of the journal, or restore without it")
 
-// ReadEntries calls fn for each entry in r, which starts after the header. It skips lines that it cannot parse. At the end
-// it returns a *LineError for the first such line, unless that line was merely torn.
+// ReadEntries calls fn for each entry in r, which starts after the header. It skips lines that it cannot parse. After reading
+// everything, it returns a *LineError for the first skipped line. Torn lines do not count as errors.
 func ReadEntries(r io.Reader, fn func(Entry) error) error {
 	var firstBad error
 	lines := bufio.NewReader(r)

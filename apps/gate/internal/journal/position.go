@@ -42,7 +42,7 @@ func (r *PositionReader) Position() ReplayPosition {
 	return ReplayPosition{r.offset, sha256.Sum256(r.tail)}
 }
 
-// ResumeOffset returns the offset for File.LinesAfter at which a replay resumes from p. It returns 0 if p does not match this
+// ResumeOffset converts p to the offset to pass to File.LinesAfter when a replay resumes. It returns 0 if p does not match this
 // file.
 func (j *File) ResumeOffset(p ReplayPosition) int64 {
 	if p.Offset <= 0 {

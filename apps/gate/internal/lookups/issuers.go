@@ -14,10 +14,11 @@ import (
 )
 
 // This file decides under which URL, or issuer, the gate serves a request. Clients use the first endpoint in the provider's
-// record, and their caches pick up a new endpoint at different times. So the gate also serves the previous first endpoint, and
-// refreshes the provider's record when a client seems to know a newer one.
+// record, but their caches pick up a change of that endpoint at different times. So the gate also serves the URL that was first
+// before the change, and refreshes the provider's record when a client seems to know a newer URL.
 //
-// No other listed endpoint is an issuer. It may be somebody else's server, which could replay the assertions that it receives.
+// No other listed endpoint is an issuer. Such an endpoint may be somebody else's server, which could replay the assertions that
+// it receives.
 
 const (
 	issuerRecheckEvery   = time.Second
@@ -60,7 +61,7 @@ func (s *Issuers) ForRequest(r *http.Request) Issuer {
 	switch {
 	case !chosen.ServesPath(path):
 		s.recheck(r.Context(), host+path)
-	case isMetadata && chosen.host != host: // only metadata: behind a Host-rewriting proxy, all routes would wait
+	case isMetadata && chosen.host != host: // metadata only, or every request would wait behind a proxy that rewrites Host
 		s.recheck(r.Context(), host)
 	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
 		s.recheck(r.Context(), host+chosen.Base)
@@ -116,8 +117,8 @@ func (s *Issuers) ForAudience(ctx context.Context, audience string) string {
 	return served[0].URL
 }
 
-// recheck refreshes the provider's record after a client has used an unknown address, given as cause. Anybody can trigger it, so
-// lookups are at least a second apart, and waiting requests share one lookup.
+// recheck refreshes the provider's record because a client has used an unknown address, which is passed as cause. Anybody can
+// trigger this, so lookups are at least a second apart, and waiting requests share one lookup.
 func (s *Issuers) recheck(ctx context.Context, cause string) {
 	pv := s.provider
 	failure := pv.Lookups.lastFailure(pv.ID.Country())
@@ -133,7 +134,7 @@ func (s *Issuers) recheck(ctx context.Context, cause string) {
 		return
 	}
 
-	// Reuse an earlier lookup only if it had the same cause. Otherwise it may have run just before the URL changed.
+	// Reuse an earlier lookup only if the same address triggered it. Any other lookup may have run just before the URL changed.
 	next := s.rechecked.Add(issuerRecheckEvery)
 	sameCause := cause == s.cause && arrived.Before(next)
 	if sameCause || s.rechecked.After(arrived) {

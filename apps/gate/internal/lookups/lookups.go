@@ -23,11 +23,11 @@ import (
 )
 
 // This file looks up the registry records of the parties to a grant: the holder, the company, and the provider that runs this
-// gate. The gate needs their current keys and status for its access checks, so it caches the records. It relies on a record only
-// if the record is proved: the registry has sent a valid proof of it.
+// gate. The gate needs their current keys and status for its access checks, so it caches the records. It relies only on "proved"
+// records, for which the registry has sent a valid proof.
 
-// MaxProofAge is the maximum age of a registry proof that the gate accepts for creating anything, and for a holder's access to
-// their own data.
+// MaxProofAge is the maximum age of a registry proof for requests that create something, and for a holder's access to their own
+// data.
 const MaxProofAge = proof.MaxAge
 
 // ResolvedRecord is the result of resolving a record, plus the details of its proof that the gate needs. It is immutable.
@@ -43,7 +43,7 @@ type ResolvedRecord struct {
 	Home       registry.Country // the country whose registry has the record
 	seq        uint64           // the record's version
 	asOf       time.Time        // the time of the proof; zero without one
-	finalAt    time.Time        // until then, the newest change can be undone; see IsFinal
+	finalAt    time.Time        // the newest change can be undone until this time; see IsFinal
 	Updated    time.Time        // the time of the newest change
 	Closed     bool             // deactivated or erased
 	Strands    []wire.Strand    // a passport's public strands
@@ -54,7 +54,7 @@ type ResolvedRecord struct {
 
 	log   string // the origin of the log that proved the record
 	mark  []byte // the record's summary, from resolver.Resolver.Mark
-	since []byte // the summary from an earlier log that the record was checked against
+	since []byte // the earlier log's summary, against which the record was checked
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
 	Missing    bool // the registry lacks a record that this provider's gates once verified
@@ -124,7 +124,7 @@ type Resolver struct {
 	warned    bounded.Map[registry.Country, time.Time] // when the last warning about each country was logged
 	failures  sync.Map                                 // country -> *resolver.Error, if its last fetch has failed
 
-	turns <-chan time.Time // paces store walks: each of their lookups receives one tick
+	turns <-chan time.Time // rate-limits the lookups of store walks; each lookup consumes one tick
 }
 
 // erasedSeq is the version given to an erased record, which has no version of its own and must compare as newer than any other.
@@ -202,7 +202,8 @@ func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
 		return p
 	}
 
-	// Anybody can trigger the fresh query below, so limit its rate. Without it, the cached absence still expires within seconds.
+	// Anybody can trigger the fresh query below, so limit its rate. If the query is skipped, the cached absence still expires
+	// within seconds.
 	var everybody limit.Source
 	if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 		return p
@@ -239,17 +240,17 @@ func (ps *Resolver) GetNotOlderThan(ctx context.Context, id registry.ID, a rows.
 	})
 	p = result.(*ResolvedRecord)
 
-	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. That includes an old
-	// deactivation, which a recovery has since undone. An erased record stays gone.
+	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. This also applies to
+	// a deactivated record, since a recovery has undone that deactivation. An erased record stays gone.
 	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
 		return &ResolvedRecord{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
 }
 
-// RefreshToEpoch returns an organisation's record p if it has reached the epoch that a grant names. Otherwise the holder has seen a
-// newer record, so RefreshToEpoch fetches the newest from the registry. If that fails, the organisation is unproved, because a stale
-// cached epoch must not make the gate reject a new grant as issued to a different owner.
+// RefreshToEpoch makes sure that the organisation's record p is at least at the epoch that a grant names. If p is older, the
+// holder has seen a newer record, so RefreshToEpoch fetches the newest from the registry. If that fails, it returns the
+// organisation as unproved. With the stale epoch, the gate would wrongly reject a new grant as issued to a different owner.
 func (ps *Resolver) RefreshToEpoch(ctx context.Context, p *ResolvedRecord, epoch uint64) *ResolvedRecord {
 	if p.Record == nil || p.Epoch >= epoch {
 		return p
@@ -276,7 +277,7 @@ func (ps *Resolver) RefreshToEpoch(ctx context.Context, p *ResolvedRecord, epoch
 
 // Find queries the underlying resolver, and caches the result. If fresh is set, that resolver bypasses its own cache.
 func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *ResolvedRecord {
-	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
+	// While a record's version is unchanged, only the time of its proof advances, which is not worth a write on every lookup.
 	const storeEvery = 10 * time.Minute
 
 	p := ps.find(ctx, id, fresh, storeEvery)
@@ -287,7 +288,7 @@ func (ps *Resolver) Find(ctx context.Context, id registry.ID, fresh bool) *Resol
 }
 
 // find queries the underlying resolver. It saves the record's keys in the store if they have changed, or if the stored proof is
-// at least storeEvery older than the new one.
+// older than the new one by storeEvery or more.
 func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *ResolvedRecord {
 	p := &ResolvedRecord{ID: id}
 	r, err := ps.resolve(ctx, p, fresh)
@@ -351,9 +352,9 @@ func (ps *Resolver) FindThrottled(ctx context.Context, id registry.ID) *Resolved
 	return ps.find(ctx, id, bypassCache, never)
 }
 
-// absent returns the result for a record that the registry proves to be absent. A deactivated or erased record leaves a trace in
-// its registry. So if a gate has verified this record before, its absence means that the node lags or the registry was restored,
-// not that the record is gone.
+// absent returns the result for a record that the registry proves to be absent. A record never simply disappears: even
+// deactivation and erasure leave a trace in the registry. So if a gate has verified this record before, its absence means that
+// the node is lagging or the registry was restored.
 func (ps *Resolver) absent(ctx context.Context, id registry.ID) *ResolvedRecord {
 	var a rows.Account
 	_, err := ps.store.Read(ctx, rows.PrefixAccount+string(id), &a)
@@ -368,9 +369,8 @@ func (ps *Resolver) absent(ctx context.Context, id registry.ID) *ResolvedRecord 
 	return &ResolvedRecord{ID: id, Missing: true, Party: grant.Party{Unproved: refusal}}
 }
 
-// storeKeys copies a record's keys into the party's account, if it has one. The account is the party's row in the store that
-// the provider's gates share. With these keys the owner can revoke a grant while the registry gives no proof, even after a
-// restart or at another gate.
+// storeKeys copies a record's keys into the party's account row, if there is one. All the provider's gates share that row. With
+// these keys the party can revoke a grant while no registry proof is available, even after a restart or at another gate.
 func (ps *Resolver) storeKeys(ctx context.Context, p *ResolvedRecord, storeEvery time.Duration) error {
 	var a rows.Account
 	found, err := ps.store.Read(ctx, rows.PrefixAccount+string(p.ID), &a)

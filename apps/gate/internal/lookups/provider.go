@@ -31,7 +31,7 @@ type Provider struct {
 	lastProved atomic.Pointer[ResolvedRecord] // the provider's record, for callers that must not wait for a registry; nil at first
 	rotation   atomic.Pointer[rotationCheck]
 
-	watchedOrgStatus registry.OrgStatus // the status that Watch last saw; only Watch uses it
+	watchedOrgStatus registry.OrgStatus // the status that RefreshRecord last saw; only RefreshRecord uses it
 }
 
 // ProvedIdentity is the gate's identity (issuer URL and key ID) from the provider's record, with its URLs parsed. It is
@@ -63,9 +63,9 @@ func (pv *Provider) RestoreIdentity(last rows.Identity) {
 // LastRecord returns the provider's record as it was last proved, or nil. It does not wait for a registry.
 func (pv *Provider) LastRecord() *ResolvedRecord { return pv.lastProved.Load() }
 
-// NowLowerBound returns the earlier of the gate's clock and the time of the provider's last registry proof, or rows.DueImmediately before
-// the first proof. Everything that the gate deletes on expiry uses this time, so a single wrong clock cannot delete anything
-// early. It does not wait for a registry.
+// NowLowerBound returns the earlier of two times: the gate's clock, and the time of the provider's last registry proof. Before
+// the first proof, it returns rows.DueImmediately. All deletions on expiry use this time, so a single wrong clock cannot delete
+// anything early. It does not wait for a registry.
 func (pv *Provider) NowLowerBound() time.Time {
 	p := pv.LastRecord()
 	if p == nil || p.asOf.IsZero() {
@@ -95,7 +95,7 @@ func (pv *Provider) RequireIdentity(ctx context.Context) error {
 	return nil
 }
 
-// Record returns the provider's record, and updates the identity from it. An error says why the gate may not act for the
+// Record returns the provider's record, and updates the identity from it. It returns an error if the gate may not act for the
 // provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
 func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
 	p := pv.Lookups.Get(ctx, pv.ID)
@@ -116,9 +116,9 @@ func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
 	return p, nil
 }
 
-// RefreshRecord refreshes the provider's record once. It bypasses the cache in two cases: while the record does not yet list a reloaded
-// key, and while the provider's accreditation is pending. A new gate therefore starts serving within seconds of the
-// accreditation. Watch logs the provider's first status, and each change. Only one goroutine may call it.
+// RefreshRecord refreshes the provider's record once. It bypasses the cache in two cases: while the record does not yet list a
+// reloaded key, and while the provider's accreditation is pending. A new gate therefore starts serving within seconds of the
+// accreditation. RefreshRecord logs the provider's first status, and each change. Only one goroutine may call it.
 func (pv *Provider) RefreshRecord(ctx context.Context) {
 	if pv.Lookups.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
 		pv.Lookups.GetFresh(ctx, pv.ID)
@@ -216,7 +216,7 @@ func (pv *Provider) Signer() grant.Signer {
 	return grant.Signer{ID: pv.ID, KeyID: self.KeyID, Key: self.signer}
 }
 
-// indexOf returns the index of a current key in the provider's record, or -1.
+// indexOf returns the index of the signer's key in the provider's record, or -1 if the record does not list it as a current key.
 func (pv *Provider) indexOf(signer jws.Signer, record *registry.Record) int {
 	key := signer.Public().Multikey()
 	return slices.IndexFunc(record.Keys, func(k registry.Key) bool {

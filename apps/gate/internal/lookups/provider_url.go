@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// formerIssuerLife is how long the gate still serves its former URL after a change. During a registry outage, clients use cached
-// records for that long.
+// formerIssuerLife is how long the gate still serves its former URL after a change. It matches how long clients may use cached
+// records during a registry outage.
 const formerIssuerLife = 24 * time.Hour
 
 // Issuer is a base URL at which the gate serves requests.

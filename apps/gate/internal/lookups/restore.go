@@ -12,21 +12,21 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file compares a record with the version stored in its account, when the registry has been restored in between. Sequence
-// numbers are meaningless then: a thief can reach a lost number again, and the owner's repair may have a lower number. So the
-// account stores the resolver's summary of the record (resolver.Resolver.Mark). Once any of the provider's gates has verified a
-// change, all of them reject a record that lacks it.
+// This file compares a record with the version stored in its account, for the case that the registry has been restored since. A
+// restore makes sequence numbers unreliable: a thief can reach a lost number again, and the owner's repair may have a lower
+// number. So the account stores the resolver's summary of the record (resolver.Resolver.Mark). Once any of the provider's gates
+// has verified a change, all of them reject a record that lacks it.
 
-// lostChange returns the error for clients when a registry restore has lost a change to a record, and its owner has yet to repeat
-// it.
+// lostChange returns the error for clients when a registry restore has lost a change to a record, and the record's owner has not
+// yet made the change again.
 func lostChange(id registry.ID) *grant.Error {
 	return grant.Errorf(grant.Unverifiable, "the registry has lost a change of %s in a restore: its author must sign it again", id)
 }
 
 // resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
 func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) (*resolver.Result, error) {
-	// The deadline applies only to the resolver. Once it passes, the resolver returns its last proof, which must still be checked
-	// against the store.
+	// The deadline applies only to the resolver. When it expires, the resolver returns its last proof, and there must still be
+	// time to check that proof against the store.
 	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
 
@@ -61,8 +61,8 @@ func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) 
 	return r, err
 }
 
-// provedResult extracts the proved result from the return values of resolver.Resolver.Find, for a record that is active or gone.
-// Otherwise it returns nil.
+// provedResult extracts the proved result from the return values of resolver.Resolver.Find. It returns nil unless the record is
+// proved to be active or gone.
 func provedResult(r *resolver.Result, err error) *resolver.Result {
 	if e, ok := errors.AsType[*resolver.Error](err); ok && e.Kind == resolver.Gone {
 		return e.Result
