@@ -50,7 +50,7 @@ import (
 //	                        outside server that cosigns this log) has objected to it
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
-//	POST /backup/done       reports that a backup is verified and stored, for the metric of the last good one
+//	POST /backup/done       reports that a backup is verified and stored, which updates the last-backup metric
 //	POST /backup/compare    compares this node with the backups file=NAME: see lastbackup.RollbackCheckPath
 //	GET  /backup/files      the names and sizes of the backups and change files of this node, as text
 //	POST /backup/files      adds name=NAME and size=BYTES to that list
@@ -191,7 +191,7 @@ func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) 
 	profiles := s.cluster.Profiles(ctx, o)
 	addProfiles(&o, profiles)
 	addBackups(&o, profiles, time.Now())
-	o.Survival = n.faultTolerance(ctx, s, o) // needs the certificates from the profiles
+	o.Survival = n.faultTolerance(ctx, s, o) // needs the certificates that addProfiles has added to o
 	o.LastRestore = <-loss
 	return o, err
 }
@@ -199,8 +199,8 @@ func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) 
 // maxAdminBody is the maximum size of an admin request's JSON body, in bytes.
 const maxAdminBody = 64 << 10
 
-// adminJSON is like adminCall, for a request with a JSON body. It also adds the decoded arguments to the call's line in the
-// server log, so Q must hold no secret.
+// adminJSON is like adminCall, for a request with a JSON body. It adds the decoded arguments to the call's line in the server
+// log, so the request type Q must hold no secret.
 func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error)) http.Handler {
 	return n.adminCall(func(s *session, r *http.Request) (any, error) {
 		body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
@@ -270,8 +270,8 @@ const maxClusterVersionBody = 16
 // session cannot start until all requests have finished, so a stalled client would otherwise block the node.
 const sessionEndGrace = 2 * time.Second
 
-// adminHandler serves each request with handlerFor(the current session). When the session ends, the request's
-// context is cancelled, and its connection gets a deadline.
+// adminHandler serves each request with the handler that handlerFor returns for the current session. When the session ends, the
+// request's context is cancelled, and its connection gets a deadline.
 func (n *Node) adminHandler(handlerFor func(*session) http.Handler) http.Handler {
 	withSession := func(s *session) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -294,14 +294,14 @@ func (n *Node) adminHandler(handlerFor func(*session) http.Handler) http.Handler
 	return n.inSession(withSession, withoutSession.ServeHTTP)
 }
 
-// adminCall is like adminrpc.Handle, but also passes the current session to do.
+// adminCall is like adminrpc.Handle, but also passes the current session to the callback.
 func (n *Node) adminCall(do func(*session, *http.Request) (any, error)) http.Handler {
 	return n.adminHandler(func(s *session) http.Handler {
 		return adminrpc.Handle(func(r *http.Request) (any, error) { return do(s, r) })
 	})
 }
 
-// adminStream is like adminrpc.Stream, but also passes the current session to do.
+// adminStream is like adminrpc.Stream, but also passes the current session to the callback.
 func (n *Node) adminStream(do func(*session, http.ResponseWriter, *http.Request) error) http.Handler {
 	return n.adminHandler(func(s *session) http.Handler {
 		return adminrpc.Stream(backupStallLimit, func(w http.ResponseWriter, r *http.Request) error { return do(s, w, r) })

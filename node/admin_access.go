@@ -19,7 +19,7 @@ import (
 // requires over TCP. The node writes a new token at each start.
 const AdminTokenFile = "admin.token"
 
-// newAdminToken makes a new token and writes it to its file under data.
+// newAdminToken makes a new token, and writes it to AdminTokenFile in the given data directory.
 func newAdminToken(data string) (string, error) {
 	token := rand.Text()
 	return token, vfsutil.Replace(filepath.Join(data, AdminTokenFile), []byte(token+"\n"), 0o600)

@@ -12,9 +12,9 @@ import (
 // longest election timeout, and is shorter than the command's own response timeout.
 const foundingTimeout = 20 * time.Second
 
-// found allows the founding members to bootstrap the registry while this call is in progress. It returns nil once this node is
-// ready. The error's kind is Conflict if the registry already exists, and Unavailable if the node is still waiting for something
-// else.
+// The "found" method lets the founding members bootstrap the registry while the call is in progress. It returns nil once this
+// node is ready. The error's kind is Conflict if the registry already exists, and Unavailable if the node is still waiting for
+// something else.
 func (n *Node) found(ctx context.Context) error {
 	exists := false
 	n.withSession(func(s *session) { exists = s.store.Policy() != nil })

@@ -13,8 +13,8 @@ const (
 	// one call's work.
 	historyCallTime = 2 * time.Second
 
-	// historyBurst is how long the verification runs between pauses of the same length. It bounds the delay that a lookup can
-	// see.
+	// The verification alternates between running for historyBurst and pausing for the same time. This bounds the delay that it
+	// adds to a lookup.
 	historyBurst = time.Millisecond
 )
 

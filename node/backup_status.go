@@ -45,15 +45,15 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now t
 	switch {
 	case len(silent) > 0: // these members are down, or run a release that does not report backups
 		o.Notes = append(o.Notes, finding+", but these members have not reported theirs: "+strings.Join(silent, ", "))
-	case o.LastBackup == nil: // only a note: a member may be unaware of a backup, or have lost its disk since
+	case o.LastBackup == nil: // only a note: a member may not know of an existing backup, for example after losing its disk
 		o.Notes = append(o.Notes, finding+": take one with dcann backup, and check that the backup timers run")
 	default:
 		o.Warnings = append(o.Warnings, finding+`: see "Backups have stopped" in docs/runbook.md`)
 	}
 }
 
-// newerBackup returns the later of two backups. The first is known, which may be nil. The second was made on member at the Unix
-// time seconds, which is 0 if that member has no backup.
+// newerBackup returns the later of two backups: the known one, which may be nil, and the member's. The seconds parameter is the
+// Unix time of the member's backup, or 0 if it has none.
 func newerBackup(known *wire.RecordedBackup, member string, seconds int64) *wire.RecordedBackup {
 	at := wire.Time(registry.MillisOf(time.Unix(seconds, 0)))
 	if seconds == 0 || known != nil && known.Time >= at {

@@ -20,7 +20,7 @@ const (
 	// CheckpointKeyFile is the name of the checkpoint key that Config.Dev creates under Config.Data.
 	CheckpointKeyFile = "checkpoint-key.pem"
 
-	// TrialLogHost is the Config.LogHost of a test registry.
+	// TrialLogHost is the value of Config.LogHost in a test registry.
 	TrialLogHost = "localhost"
 
 	// guardFile is the name of the file, beside the Raft log, that records the last checkpoint this node signed (see

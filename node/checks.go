@@ -28,8 +28,8 @@ func (n *Node) checks(s *session) readiness.List {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
 
-// probeChecks returns the checks for /readyz. If a check from n.conditions fails, it skips the other checks, which may read a
-// hung disk.
+// probeChecks returns the checks for /readyz. If a check from n.conditions fails, probeChecks skips the other checks, because
+// they could block on a hung disk.
 func (n *Node) probeChecks(s *session) readiness.List {
 	if list := n.conditions(s); list.Err() != nil {
 		return list
@@ -37,8 +37,8 @@ func (n *Node) probeChecks(s *session) readiness.List {
 	return n.checks(s)
 }
 
-// conditions returns the checks that decide whether the node is ready. They include having a policy, without which the node would
-// reject most requests.
+// conditions returns the checks that decide whether the node is ready. One of them requires a policy, because a node without a
+// policy would reject most requests.
 func (n *Node) conditions(s *session) readiness.List {
 	var noPolicy error
 	if s.store.Policy() == nil {
@@ -88,7 +88,7 @@ func (n *Node) registryChecks(s *session) readiness.List {
 	zone := zonewatch.Checks(n.zone.follower(), time.Now())
 	zone[0].OwnAlert = true
 	trust, _ := n.witnessesOf(n.Country())
-	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil // a zone that was not fetched may list witnesses
+	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil // an unfetched root zone may list witnesses
 
 	return append(zone,
 		readiness.Warn.Check("objection", objections...).WithOwnAlert(),
@@ -97,10 +97,11 @@ func (n *Node) registryChecks(s *session) readiness.List {
 		readiness.Warn.CheckFromMessages("witness-quorum", n.quorumWarning(s, trust)).WithOwnAlert())
 }
 
-// liveChecks returns the checks that "dcann cluster status" omits from its warnings, because its output has dedicated lines for
-// members and the cluster version.
+// liveChecks returns the checks that "dcann cluster status" omits from its warnings, because that command prints dedicated lines
+// for the members and the cluster version.
 func (n *Node) liveChecks(s *session) readiness.List {
-	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
+	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a leader's clock
+	// was too fast.
 	var timeAhead, late string
 	published := s.store.Log().Published()
 	if ahead := s.cluster.RegistryTimeAhead(); ahead > 0 {
@@ -142,7 +143,7 @@ func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 // quorumWarning returns a warning that names the missing witnesses if the published checkpoint lacks a quorum of cosignatures.
 func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 	cosigners := n.cosigners(s.store.Log())
-	hasPublished := s.store.Log().Published() != nil // before that, the witnesses may not have been contacted
+	hasPublished := s.store.Log().Published() != nil // before the first checkpoint, witnesses may not have been contacted
 	if trust == nil || !hasPublished || trust.IsQuorum(cosigners) {
 		return ""
 	}
@@ -154,7 +155,7 @@ func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 	return "no quorum of witnesses has cosigned the published log: it lacks " + missing.String()
 }
 
-// validityWarnings returns a warning or "" for each certificate in use, keyed by the certificate's metric label.
+// validityWarnings maps the metric label of each certificate in use to the certificate's warning, or to "" if there is none.
 func (n *Node) validityWarnings() map[string]string {
 	warnings := map[string]string{}
 	if n.mesh != nil {

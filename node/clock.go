@@ -13,8 +13,8 @@ import (
 // maxAhead is the maximum number of log entries in a wire.ClockReport.
 const maxAhead = 100
 
-// clockReport adds to r the log entries that are dated in the future by this node's clock: the first maxAhead of them in
-// r.Written, and their total number in r.Count.
+// clockReport adds to r the log entries whose time is ahead of this node's clock. r.Written gets the first maxAhead of these
+// entries, and r.Count gets their total number.
 func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	if r.Ahead == 0 {
 		return r, nil
@@ -32,7 +32,7 @@ func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 		subject := wire.Subject(e.Subject)
 
 		// Most entries change one record: Subject identifies the record, and Seq numbers the change. A seal is an entry that
-		// commits to all entries before it. It reuses the two fields for a Merkle root and the timeline number.
+		// commits to all entries before it. In a seal, Subject holds a Merkle root, and Seq holds the timeline number.
 		if e.Type == registry.EntrySeal {
 			event.Root = subject.String()
 			event.Epoch = e.Seq

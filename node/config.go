@@ -180,23 +180,23 @@ type Parts struct {
 	// CheckpointSigner replaces Config.CheckpointKey, for example with a key in a hardware module. It may be nil.
 	CheckpointSigner jws.Signer
 
-	// MarkerDir is a directory outside Config.Data. The node writes its founding marker file there if the directory of its key is
-	// read-only. It may be empty. dcann serve uses systemd's STATE_DIRECTORY.
+	// MarkerDir is a directory outside Config.Data. The node writes its founding marker file to MarkerDir if the directory of its
+	// key is read-only. MarkerDir may be "". "dcann serve" uses systemd's STATE_DIRECTORY.
 	MarkerDir string
 
 	// MemoryLimit is the Go runtime's memory limit in bytes, or 0 if there is none. The node shrinks its caches and budgets to
-	// fit. It does not set the limit: dcann serve takes it from GOMEMLIMIT, or derives it from the limit of its cgroup.
+	// fit, but does not set the limit. "dcann serve" takes the limit from GOMEMLIMIT, or derives it from the cgroup's limit.
 	MemoryLimit int64
 
-	// Release is this program's release version, for dcann cluster status. It may be empty.
+	// Release is this program's release version, for "dcann cluster status". It may be empty.
 	Release string
 
-	// ListedNodes returns Config.Nodes as the next start would read it, so that dcann cluster status checks the settings file
+	// ListedNodes returns Config.Nodes as the next start would read it, so that "dcann cluster status" checks the settings file
 	// instead of the running process's settings. nil means that the list does not change.
 	ListedNodes func() ([]peerrpc.Peer, error)
 
-	// CheckFounding is called when a node starts that could bootstrap a registry automatically. If it returns an error, the node
-	// waits as with Config.ManualFounding. It may be nil. dcann serve uses it to look for an earlier registry's backups.
+	// CheckFounding is called at the start of a node that could bootstrap a registry automatically. If it returns an error, the
+	// node waits as with Config.ManualFounding. It may be nil. "dcann serve" uses it to look for an earlier registry's backups.
 	CheckFounding func(context.Context) error
 
 	// OnLock is called once the data directory is locked. It may be nil.

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxReference is the maximum length, in bytes, of the order reference in an entry of the withhold setting.
+// maxReference is the maximum length, in bytes, of the reference to a court order in an entry of the "withhold" setting.
 const maxReference = 200
 
 func (c Config) validateNetworkLimits() error {
@@ -53,7 +53,7 @@ func (c Config) validateWithhold() error {
 	return nil
 }
 
-// withholdWarnings returns a warning for each entry of the withhold setting that has no effect.
+// withholdWarnings returns a warning for each entry of the "withhold" setting that has no effect.
 func (n *Node) withholdWarnings(s *session) (warnings []string) {
 	inEffect, err := s.api.WithheldOrganisations()
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// checkData reports whether the data directory holds a registry. It rejects an interrupted reset or restore, and a state whose
-// Raft log is missing. With a new Raft log, the node would lose the entries that the state had not flushed, and it could vote
-// twice in one term. The error's kind is Invalid.
+// checkData reports whether the data directory holds a registry. It rejects a directory in which a reset or restore was
+// interrupted, or which has a state but no Raft log. With a new Raft log, the node would lose the entries that the state had not
+// flushed, and could vote twice in one term. The error's kind is Invalid.
 func checkData(data string) (exists bool, err error) {
 	if err := checkResetFinished(data); err != nil {
 		return false, err
@@ -48,9 +48,8 @@ func checkData(data string) (exists bool, err error) {
 	return false, nil
 }
 
-// restrictDir creates dir if needed, and removes the group's and others' permissions from it, because its files
-// contain personal data, such as non-public pointers to people's vaults. It restricts each file too, since
-// a file may be linked or copied elsewhere.
+// restrictDir creates dir if needed, and makes it accessible only to its owner, because its files contain personal data, such as
+// private strands. It restricts each file too, since a file may be linked or copied elsewhere.
 func restrictDir(dir string) error {
 	if err := vfsutil.MakeDir(vfs.Default, dir); err != nil {
 		return err

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// descriptors is the process's limit of open file descriptors. The node divides it into budgets, so that clients cannot use up
-// the descriptors that its files and its peers need. An eighth is left over for the Raft log, connections to peers, and the admin
+// descriptors is the process's limit of open file descriptors. The node divides the limit into budgets, so that clients cannot
+// use up the descriptors needed for files and peers. An eighth is left over for the Raft log, connections to peers, and the admin
 // API.
 type descriptors int
 

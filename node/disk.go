@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// startFree is how many bytes must be free for a node to start, because opening the files writes to them. With less than
-// Config.MinFree, the node starts and serves reads but rejects writes.
+// startFree is how many bytes must be free for a node to start, because opening the files writes to them. If the free space is
+// between startFree and Config.MinFree, the node starts and serves reads, but rejects writes.
 const startFree = 8 << 20
 
 // checkSpace returns an error if less than min bytes are free under dir. Opening the files could then fail
@@ -32,7 +32,7 @@ type diskLog struct {
 	low bool
 }
 
-// check compares free with the minimum, and logs when the disk becomes nearly full or recovers.
+// check compares the free space with the minimum, and logs when the disk becomes nearly full or recovers.
 func (d *diskLog) check(free uint64, log *slog.Logger) {
 	switch low := free < d.min; {
 	case low && !d.low:

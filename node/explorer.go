@@ -103,9 +103,9 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 	return r, err
 }
 
-// RoundTrip implements http.RoundTripper. It calls the session's API handler directly. The node's public handler would
-// first acquire the session, which fails or waits during a shutdown. That is not needed: the browser's request to the
-// explorer already keeps the session open.
+// RoundTrip implements http.RoundTripper. It calls the session's API handler directly. The node's public handler would first
+// acquire the session, which fails or waits during a shutdown. Acquiring the session is unnecessary, because the browser's
+// request to the explorer already keeps it open.
 func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	if r.URL.Host != ownHost { // a request to a witness
 		return o.node.transport.RoundTrip(r)

@@ -36,8 +36,8 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 	if urls := n.zone.endpoints(n.Country()); len(urls) > 0 {
 		groups = append(groups, endpointGroup(urls, n.zone.Transport()))
 	}
-	// Before the first checkpoint, the witnesses may not have been contacted, so skip them. The self-check below fails in that
-	// case.
+	// Before the first checkpoint, the witnesses may not have been contacted, so skip them. The self-check below fails anyway
+	// until there is a checkpoint.
 	if trust, _ := n.witnessesOf(n.Country()); trust != nil && s.store.Log().Published() != nil {
 		cosigned := n.cosigners(s.store.Log())
 		g := serverGroup{
@@ -59,7 +59,7 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 		}
 	}
 
-	// Redundancy does not help if clients reject the registry's proofs even now.
+	// Redundancy does not help if clients already reject the registry's proofs.
 	if err := n.selfCheckError(s); err != nil {
 		return &wire.Survival{Detail: "resolvers refuse this registry already"}
 	}
@@ -75,7 +75,7 @@ type serverGroup struct {
 	failing  string                                               // for messages: describes a server that does not work
 	together string                                               // message for when all servers work but share one machine; may be empty
 	hosts    map[string]string                                    // server name -> host
-	works    func(ctx context.Context, name string) (bool, error) // the error gives the reason, unless the status shows it elsewhere
+	works    func(ctx context.Context, name string) (bool, error) // the error says why not, unless the status output already does
 	enough   func(working map[string]bool) bool                   // whether these servers suffice
 }
 
@@ -86,7 +86,7 @@ func voterGroup(o wire.Overview) serverGroup {
 	for _, n := range o.Nodes {
 		if n.Voter {
 			hosts[n.Name] = hostOf("//" + n.Address)
-			healthy[n.Name] = n.Healthy && !n.Differs // Differs: its state diverges from the majority's
+			healthy[n.Name] = n.Healthy && !n.Differs // Differs means that its state diverges from the majority's
 		}
 	}
 
@@ -179,8 +179,8 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 	return ""
 }
 
-// inspect probes all servers in parallel. It returns the working servers, grouped by machine, the failing servers,
-// and their errors. All lists are sorted.
+// inspect probes all servers in parallel. It returns three sorted lists: the working servers grouped by machine, the failing
+// servers, and the errors of the failing servers.
 func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing, reasons []string) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -191,7 +191,7 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing,
 	for name, host := range g.hosts {
 		asking.Go(func() {
 			works, err := g.works(ctx, name)
-			if works && len(g.hosts) > 1 { // a single server shares no machine, so skip the DNS lookup
+			if works && len(g.hosts) > 1 { // a lone server cannot share a machine, so it needs no DNS lookup
 				host = machineOf(ctx, host)
 			}
 			mu.Lock()

@@ -21,10 +21,11 @@ const markerText = "This node's registry was founded. " +
 	"While this file exists, the node founds no second one on an empty data directory.\n"
 
 // foundingMarkers returns the possible paths of the marker file: one beside the node's key, and one in Parts.MarkerDir. It
-// returns none if the node has no first policy file, or has neither a checkpoint key (n.logSigner) nor a TLS key for the cluster.
+// returns no paths unless the node has a first policy file and a key. The key can be a checkpoint key (n.logSigner) or a TLS key
+// for the cluster.
 //
 // The file name contains a hash that identifies the registry, so that a marker file does not block bootstrapping a different
-// registry. The hash covers the log's origin and public key or, if the node signs no log, the policy file.
+// registry. The hash covers the log's origin and public key. If the node signs no log, it covers the policy file instead.
 func (n *Node) foundingMarkers() (markers durable.MarkerFile) {
 	c := n.config
 	policyFile, policy, err := readPolicy(c.Policy)
@@ -52,8 +53,8 @@ func (n *Node) foundingMarkers() (markers durable.MarkerFile) {
 // marker file.
 const resetMarkerFile = "founded"
 
-// existingMarkerFiles returns the paths of the founding marker files that exist, including Reset's. Any of them forbids
-// bootstrapping a registry.
+// existingMarkerFiles returns the paths of the founding marker files that exist, including resetMarkerFile. If any exists, the
+// node must not bootstrap a registry.
 func (n *Node) existingMarkerFiles() []string {
 	return append(n.foundingMarkers(), filepath.Join(n.config.Data, resetMarkerFile)).ExistingPaths()
 }

@@ -35,7 +35,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.reloadPeerCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
-			reloads = httpservice.CertReloadLogger{} // log a persistent error again after an explicit reload
+			reloads = httpservice.CertReloadLogger{} // after an explicit reload, a persistent error is logged again
 			n.reloadPeerCertificate(&reloads)
 		case <-memory:
 			n.withSession(n.checkMemory)
@@ -53,8 +53,8 @@ func (n *Node) Reload() {
 	}
 }
 
-// withSession calls do with the current session (the open state database and Raft cluster). The session stays open until
-// do returns. While the node opens or reopens its data there is no session, and do is not called.
+// withSession calls do() with the current session (the open state database and Raft cluster). The session stays open until the
+// call returns. While the node opens or reopens its data there is no session, and withSession does nothing.
 func (n *Node) withSession(do func(*session)) {
 	if s := n.current.Load(); s != nil {
 		s.handlers.Run(func() { do(s) })
@@ -69,7 +69,7 @@ func (n *Node) reloadPeerCertificate(reloads *httpservice.CertReloadLogger) {
 	}
 }
 
-// logPeerWarnings logs the current warnings about peer connections, skipping those already in logged. It returns all current
+// logPeerWarnings logs the current warnings about peer connections, skipping those in the "logged" slice. It returns all current
 // warnings.
 func (n *Node) logPeerWarnings(logged []string) []string {
 	if n.mesh == nil {

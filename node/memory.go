@@ -14,7 +14,7 @@ import (
 // This file fits a node into its memory limit. The caches and the requests in flight each get a fraction of it. The rest is
 // for Raft, connections, the Merkle map, and garbage that is not collected yet.
 
-// memoryBudgets holds the limits that a node reduces when memory is short. connections is a count; the others are in bytes.
+// memoryBudgets holds the limits that a node reduces when memory is short. All are in bytes, except the number of connections.
 type memoryBudgets struct {
 	blockCache  int64 // Pebble counts its memtables against this
 	memTable    int64
@@ -27,8 +27,8 @@ const (
 	// minMemoryLimit is the limit below which the budgets stop shrinking.
 	minMemoryLimit = 192 << 20
 
-	// minRequestBytes is the smallest request budget at which one client address's share still fits the largest request. That
-	// request transfers a passport from another country, and holds twice wire.MaxAttached in memory.
+	// minRequestBytes is the smallest request budget at which the largest request fits into one client address's share. The
+	// largest request transfers a passport from another country, and holds twice wire.MaxAttached in memory.
 	minRequestBytes = 112 << 20
 
 	// baseMemory is what a busy node needs besides its budgets and the Merkle map.
@@ -39,7 +39,7 @@ const (
 	mapCopies = 4
 )
 
-// memoryBudgets returns the default budgets, reduced where MemoryLimit requires it. An explicit CacheBytes overrides both.
+// memoryBudgets returns the default budgets, reduced where MemoryLimit requires it. An explicit CacheBytes is used unchanged.
 func (c Config) memoryBudgets() memoryBudgets {
 	fit := func(byDefault, divisor int64) int64 {
 		if c.MemoryLimit == 0 {
@@ -64,7 +64,7 @@ func (c Config) hasEnoughMemory(mapBytes int64) bool {
 	return b.blockCache+b.answerCache+requests+baseMemory+mapCopies*mapBytes <= c.MemoryLimit
 }
 
-// neededMemory returns the smallest MemoryLimit that suffices. It searches, because the budgets grow with the limit.
+// neededMemory returns the smallest MemoryLimit that suffices. It has to search for that limit, because the budgets grow with it.
 func (c Config) neededMemory(mapBytes int64) int64 {
 	const step = 16 << 20
 

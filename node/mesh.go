@@ -32,8 +32,8 @@ import (
 // causes a whole level of tables to be rewritten. The memtable size bounds how much must be replayed after a crash.
 const flushInterval = 2 * time.Minute
 
-// cluster returns the configuration for package cluster. links is nil if the node calls no other node. That is the case if the
-// node runs alone, or if the configuration is used only for validation, for Restore or for a forced Recover.
+// cluster returns the configuration for package cluster. The links parameter is nil if the node calls no other node. That is the
+// case if the node runs alone, or if the configuration is used only for validation, for Restore or for a forced Recover.
 func (c Config) cluster(links peerrpc.Network) cluster.Config {
 	k := cluster.Config{
 		Settings: c.ClusterSettings, Dir: filepath.Join(c.Data, raftDir), Name: c.Name,
@@ -47,7 +47,7 @@ func (c Config) cluster(links peerrpc.Network) cluster.Config {
 		k.Replica = c.Replica
 		k.Net = links
 		if links == nil {
-			k.Net = (*mesh)(nil) // a non-nil interface marks the node as clustered; it is never called
+			k.Net = (*mesh)(nil) // a non-nil interface marks the node as clustered; its methods are never called
 		}
 	}
 
@@ -60,7 +60,7 @@ func (c Config) cluster(links peerrpc.Network) cluster.Config {
 // Limits of calls between nodes.
 const (
 	raftTimeout  = 5 * time.Second  // per Raft message; for a snapshot, per 256 KiB
-	maxNodeConns = 1024             // accepted connections; Raft and calls each have this limit
+	maxNodeConns = 1024             // limit on accepted connections, separately for Raft and for calls
 	raftPool     = 3                // idle Raft connections kept for each peer
 	callTimeout  = 30 * time.Second // for reading the body of a call
 
@@ -113,7 +113,7 @@ type meshLinks struct {
 	control, writes *http.Client
 
 	server       *http.Server
-	served       chan struct{} // closed when server has ended
+	served       chan struct{} // closed when the HTTP server has stopped
 	runningCalls httpservice.HandlerTracker
 	raft         *raftLayer
 	acceptsRaft  func(from string) bool
@@ -257,7 +257,7 @@ func (l *meshLinks) Interrupt() {
 	}
 }
 
-// raftLayer wraps Raft's stream layer. It tracks the accepted connections, so that interrupt can end them.
+// raftLayer wraps Raft's stream layer. It tracks the accepted connections, so that the interrupt method can end them.
 type raftLayer struct {
 	raft.StreamLayer
 	accepts func(from string) bool
@@ -281,7 +281,8 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	}
 	c := &acceptedConn{Conn: conn, layer: l, from: peer.NameOf(conn)}
 
-	// Any of these connections may carry a snapshot. If setting the timeout fails, a transfer merely tolerates a shorter outage.
+	// Any of these connections may carry a snapshot. The error can be ignored: without this timeout, a snapshot transfer just
+	// survives only shorter outages.
 	_ = peer.SetTCPUserTimeout(conn, peerrpc.MaxSnapshotPause)
 
 	l.mu.Lock()
@@ -290,7 +291,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// Read implements net.Conn. It checks the sender after the read, which may have begun while the sender was still a member.
+// Read implements net.Conn. It checks the sender after the read, because the sender may have left the cluster during the read.
 func (c *acceptedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 && !c.layer.accepts(c.from) {

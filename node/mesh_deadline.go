@@ -17,7 +17,7 @@ const (
 	maxWriteTimeout = peerrpc.MaxSnapshotPause // for one chunk
 	maxReplyTimeout = 5 * time.Minute          // long, because the receiver of a snapshot syncs it before it replies
 
-	// Written bytes may still be in the buffers of a slow link. So each chunk adds this much to the wait for the reply.
+	// Written bytes may still be in the buffers of a slow link. So each chunk adds chunkTransit to the wait for the reply.
 	chunkTransit = 2 * time.Second
 )
 
@@ -30,7 +30,7 @@ const (
 // Only Read and Close are safe for concurrent use.
 type progressConn struct {
 	net.Conn
-	timeout time.Duration // time from the last SetDeadline call to its deadline; 0: Write renews no deadline
+	timeout time.Duration // the duration that the last SetDeadline call allowed; if 0, Write renews no deadline
 	written int64         // bytes written since the last SetDeadline
 }
 
@@ -39,7 +39,8 @@ func (c *progressConn) SetDeadline(t time.Time) error {
 	c.timeout = max(time.Until(t), 0)
 	c.written = 0
 
-	// Only a snapshot has a timeout above raftTimeout. Raft closes the connection after a snapshot, so this need not be undone.
+	// Only a snapshot has a timeout above raftTimeout. Raft closes the connection after a snapshot, so the TCP user timeout never
+	// needs to be reset.
 	if c.timeout > raftTimeout {
 		c.timeout = max(c.timeout, peerrpc.MaxSnapshotPause)
 		if err := peer.SetTCPUserTimeout(c.Conn, peerrpc.MaxSnapshotPause); err != nil {

@@ -182,8 +182,8 @@ func raftMetrics(out metric.Scrape, status cluster.Status) {
 	out.Counter("dcann_forward_errors_total", "Forwarded writes that failed, or got no answer.", status.ForwardErrors)
 }
 
-// behind returns how many entries index lags behind target. The two are not read atomically, so index may be the higher
-// one. The result is then 0.
+// The "behind" function returns by how many entries index lags behind target. The two are not read atomically, so index may be
+// the higher one. The result is then 0.
 func behind(index, target uint64) float64 { return float64(target - min(index, target)) }
 
 func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status) {
@@ -201,7 +201,7 @@ func (n *Node) scrubMetrics(out metric.Scrape, s *session, status cluster.Status
 }
 
 // diskMetrics reports on disk space, backups, the state and the registry's log. dcann_journal_entries and the dcann_log metrics
-// describe that log, not the Raft log.
+// describe the registry's log, not the Raft log.
 func (n *Node) diskMetrics(out metric.Scrape, s *session, status cluster.Status) {
 	out.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(status.FreeDiskBytes))
 	out.Gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.",

@@ -38,7 +38,7 @@ type Node struct {
 	config    Config
 	version   string
 	log       *slog.Logger
-	public    *httpservice.Service    // the locked directory, and the public listener
+	public    *httpservice.Service    // holds the data directory's lock, and the public listener
 	mesh      *peer.Mesh              // connections to the other nodes; nil in a single-node registry
 	logSigner *logsigner.Signer       // signs the transparency log; nil without a checkpoint key
 	witnesses *proof.Trust            // the witnesses from Config.Witnesses; nil if that is not set
@@ -77,11 +77,11 @@ type Node struct {
 	closeErr      error
 }
 
-// Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run. version is the
-// version of the software. ctx limits only the opening. The caller must close the node, even after Run.
+// Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run. The version
+// parameter is the software's version. ctx applies only to the Open call. The caller must close the node, even after Run.
 //
-// In a cluster, and with Config.RequiresManualBootstrap, Open does not open the state and the Raft log. Run opens them, because it can
-// serve health probes while it waits.
+// If the node is in a cluster, or Config.RequiresManualBootstrap is true, Open does not open the state and the Raft log. Run
+// opens them instead, because Run can serve health probes while it waits.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the directory or an address,
 // if the disk is nearly full, or if a certificate does not match its key.
@@ -124,7 +124,7 @@ func (c Config) complete() (Config, error) {
 	}
 	c.Data = data
 	c = c.withDefaults()
-	return c, c.Validate() // again, because the default admin socket is under Data, and its path may now be too long
+	return c, c.Validate() // again, because the default admin socket under Data may have too long a path
 }
 
 // open opens the parts of n. After an error, Close closes the parts that are open.
@@ -168,7 +168,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.manualFounding {
-		return nil // openSession may block on the operator's call, which only Run serves
+		return nil // leave openSession to Run: it may wait for "dcann cluster found", which only Run serves
 	}
 	return n.openSession(ctx)
 }
@@ -219,9 +219,8 @@ func (n *Node) Addresses() server.Addresses {
 // stays open.
 func (n *Node) Ready() <-chan struct{} { return n.ready }
 
-// Broken returns a channel that is closed when the state, the Raft log or the cluster fails permanently. Run then
-// returns, and the caller must call Close. Both may block forever if the disk hangs, so server.Run ends the
-// process after a timeout.
+// Broken returns a channel that is closed when the state, the Raft log or the cluster fails permanently. Run then returns, and
+// the caller must call Close. Run and Close may block forever if the disk hangs, so server.Run ends the process after a timeout.
 func (n *Node) Broken() <-chan struct{} { return n.broken }
 
 // Alive is the liveness check for a watchdog. It returns nil once all essential loops of the node have responded
@@ -271,9 +270,9 @@ func (n *Node) Close() error {
 	return n.closeErr
 }
 
-// Run serves requests until parent is done. It then makes /readyz fail, and keeps serving for Config.ShutdownDelay. After that it
-// accepts no new requests, waits up to Config.ShutdownGrace for in-flight requests, and returns nil. It returns an error if the
-// node fails; the process must then exit, and may be restarted. Run may be called only once.
+// Run serves requests until the parent context is done. It then makes /readyz fail, and keeps serving for Config.ShutdownDelay.
+// After that it accepts no new requests, waits up to Config.ShutdownGrace for in-flight requests, and returns nil. It returns an
+// error if the node fails; the process must then exit, and may be restarted. Run may be called only once.
 func (n *Node) Run(parent context.Context) error {
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(parent))
 	defer cancel(nil)
@@ -319,7 +318,7 @@ func (n *Node) Run(parent context.Context) error {
 	if s := n.current.Load(); s != nil {
 		s.api.Close()
 	}
-	work.Wait() // no handler uses the session after this, so it may be closed
+	work.Wait() // no handler uses the session after this, so the session can be closed
 	return failure
 }
 

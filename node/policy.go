@@ -58,7 +58,7 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 	return []byte(signed.Compact()), nil
 }
 
-// devKey returns the accreditation key under dir. If there is neither a key nor a registry, it creates the key. The key is
+// devKey returns the accreditation key under dir. If dir holds neither a key nor a registry, devKey creates the key. The key is
 // on disk before the first policy is proposed, so a crash cannot leave a policy whose key is lost.
 func devKey(dir string) (jws.PrivateKey, error) {
 	path := filepath.Join(dir, AccreditationKeyFile)

@@ -38,7 +38,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		zone := n.zone.Zone()
 		sameKeys := slices.Equal(next.Accreditation, current.Accreditation) && slices.Equal(next.Checkpoint, current.Checkpoint)
 		switch {
-		case sameKeys: // resolvers accept this policy if they accept the current one
+		case sameKeys: // the keys are unchanged, so resolvers accept this policy if they accept the current one
 			return nil
 		case zone == nil:
 			return registry.Errorf(registry.Unavailable,
@@ -73,9 +73,9 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	return check()
 }
 
-// checkWithdrawn returns an error if p keeps an accreditation key of the current policy, inForce, although c does not list that
-// key. c is the country's entry in the root zone. Usually the board has removed such a key, perhaps after a theft, so the error
-// must not advise adding it again.
+// checkWithdrawn returns an error if the new policy p keeps an accreditation key that the current policy (inForce) has, but the
+// country's root zone entry c does not list. Usually the board has removed such a key, perhaps after a theft, so the error must
+// not advise adding it again.
 func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 	var withdrawn []string
 	for _, key := range p.Accreditation {
@@ -92,8 +92,8 @@ func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 		p.Version, strings.Join(withdrawn, " and "))
 }
 
-// checkAdmitted checks that c, the country's entry in the root zone, lists the keys of policy p. The error says what to
-// ask the zone's board for. origin is the name of the published log, or "" if none is published.
+// checkAdmitted checks that c, the country's entry in the root zone, lists the keys of policy p. The error tells the operator
+// which change to request from the board. The origin is the name of the published log, or "" if no log is published.
 func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) error {
 	// The zone must list every key of the policy.
 	var toAdd []string

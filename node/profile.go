@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// essentialSettings determine whether clients accept a leader's proofs, so voters that differ in one cause a warning. A
-// difference in any other setting may be intended, and causes only a note.
+// essentialSettings determine whether clients accept a leader's proofs. If voters differ in one of these settings, that causes a
+// warning. A difference in any other setting may be intended, and causes only a note.
 var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zone-root"}
 
 // profile implements cluster.Config.Profile.
@@ -42,8 +42,8 @@ func (n *Node) profile() peerrpc.NodeProfile {
 }
 
 // sharedSettings returns the effective values of the settings that voters usually share. The checkpoint key and the witnesses are
-// represented by their public keys, not their paths. zone-root is only reported as set, because any root file of a zone is
-// equally good. No value is secret.
+// represented by their public keys, not their paths. For the "zone-root" setting, the value only says whether a file is
+// configured, because any root file of a zone is equally good. No value is secret.
 func (n *Node) sharedSettings() map[string]string {
 	c := n.config
 	settings := settingtag.SharedValues(c)
@@ -58,7 +58,7 @@ func (n *Node) sharedSettings() map[string]string {
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
-		settings["erase-within"] += " (with scrub-every alone)" // that combination rewrites the tables more often
+		settings["erase-within"] += " (with scrub-every alone)" // scrub-every alone causes more frequent table rewrites
 	}
 	if n.logSigner != nil {
 		settings["checkpoint-key"] = string(n.logSigner.Key.Public().Multikey())
@@ -100,7 +100,7 @@ func addProfiles(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	addUnevenWithholding(o, profiles)
 }
 
-// addUnevenWithholding warns if the withhold setting differs between members. That includes replicas, since they also serve
+// addUnevenWithholding warns if the "withhold" setting differs between members. It compares replicas too, since they also serve
 // searches.
 func addUnevenWithholding(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	var others []string
@@ -144,8 +144,8 @@ func addStaleLists(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
 	}
 }
 
-// listMistakes describes how listed differs from the voters among members, or returns "". listed may include a member that is
-// still joining, for example after losing its disk.
+// listMistakes describes how the listed nodes differ from the cluster's voters, or returns "". The list is allowed to include a
+// member that is still joining, for example after losing its disk.
 func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string, listsNonVoter bool) {
 	if len(listed) == 0 {
 		return "", false // the node is standalone, or its list is unknown
@@ -175,7 +175,8 @@ func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string
 		mistakes = append(mistakes, name+" is not a voter")
 	}
 
-	// A machine rebuilt from these settings would have no founding marker file, and no peer to query.
+	// A machine rebuilt from these settings could bootstrap a second registry: it would have no founding marker file, and no peer
+	// to query.
 	if len(listed) == 1 && len(members) > 1 && len(mistakes) > 0 {
 		mistakes = append(mistakes, "it lists only "+listed[0].Name+", which could bootstrap a second registry on a new machine")
 	}

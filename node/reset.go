@@ -28,7 +28,7 @@ const (
 	// resettingDir is the staging directory for a reset. While it exists, the rest of the data directory is incomplete.
 	resettingDir = "resetting"
 
-	// oldDataLayout is the time layout for the name to which resettingDir is renamed when the reset completes.
+	// oldDataLayout is the time layout of the name that resettingDir gets when the reset completes.
 	oldDataLayout = "old-data-20060102T150405Z"
 
 	// deletingSuffix is appended to an old-data directory before it is deleted, so that nobody restores a partly deleted one.
@@ -49,7 +49,7 @@ func Reset(config Config) (oldData string, err error) {
 		return "", err
 	}
 	if _, err := os.Stat(config.Data); errors.Is(err, fs.ErrNotExist) {
-		return "", nil // do not create it: if root did, the node could not write to it
+		return "", nil // do not create the directory: if root created it, the node could not write to it
 	}
 
 	// Unlike lockOffline, this needs no free space: a full disk is one reason to empty a node.
@@ -86,7 +86,7 @@ func resetLocked(config Config) (oldData string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("the reset did not finish, and has deleted nothing: %w: correct that, and repeat the command", err)
 	}
-	if onlyWaited { // an empty Raft log and state are not worth keeping and warning about
+	if onlyWaited { // an empty Raft log and state are not worth keeping, or warning about later
 		return "", deleteOldData(oldData)
 	}
 	return oldData, nil
@@ -101,7 +101,7 @@ func movesAtReset(name string) bool {
 	return fsm.IsManagedName(name)
 }
 
-// moveAside durably moves the named entries of data into a new subdirectory, and returns its path.
+// moveAside durably moves the named entries of the data directory into a new subdirectory, and returns that subdirectory's path.
 func moveAside(data string, names []string) (string, error) {
 	staging := filepath.Join(data, resettingDir)
 	if err := vfsutil.MakeDir(vfs.Default, staging); err != nil {
@@ -133,7 +133,7 @@ func checkResetFinished(data string) error {
 }
 
 // PurgeOldData deletes the old-data subdirectories that Reset has created, and returns their paths. It touches nothing else, so
-// the node may be running. If there is something to delete, it first calls check, and aborts if that returns an error.
+// the node may be running. If there is something to delete, it first calls check(), and aborts if that call returns an error.
 func PurgeOldData(config Config, check func() error) (deleted []string, err error) {
 	config, err = config.complete()
 	if err != nil {
@@ -196,8 +196,8 @@ func (n *Node) lookForOldData() {
 	}
 }
 
-// keepsOldData reports whether data set aside by a reset still exists. No such data can appear while the node runs, so once it is
-// gone, this method does not read the disk.
+// keepsOldData reports whether data set aside by a reset still exists. No such data can appear while the node runs, so this
+// method stops reading the disk once the data is gone.
 func (n *Node) keepsOldData() bool {
 	if n.hasOldData.Load() {
 		n.lookForOldData()

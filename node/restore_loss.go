@@ -33,7 +33,7 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 		return loss
 	}
 	witness, seen := longestCosigned(ctx, trust.Witnesses(last.Origin), transport, last.Origin)
-	if seen.Size < last.Size { // no witness responded, or all had fallen behind
+	if seen.Size < last.Size { // no witness responded, or all witnesses had fallen behind the log
 		return loss
 	}
 
@@ -48,8 +48,8 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 	return loss
 }
 
-// longestCosigned queries the witnesses, and returns the largest checkpoint of origin that a witness serves with its own
-// cosignature, and that witness's name. The size is 0 if there is none.
+// longestCosigned queries the witnesses for the log with this origin. It returns the largest checkpoint that a witness serves
+// with its own cosignature, and that witness's name. The size is 0 if no witness serves such a checkpoint.
 func longestCosigned(ctx context.Context, witnesses []proof.Witness, transport http.RoundTripper,
 	origin string) (name string, longest proof.Checkpoint) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -43,8 +43,8 @@ func (c *checkedProof) validFor(published *state.Publication, trust *proof.Trust
 	return c.published == published && c.trust == trust
 }
 
-// checksItself reports whether the self-check is possible. It needs a root zone or a witnesses file, which say what clients
-// require of proofs.
+// checksItself reports whether the self-check is possible. The self-check needs a root zone or a witnesses file, to know what
+// clients require of proofs.
 func (n *Node) checksItself() bool { return n.zone != nil || n.witnesses != nil }
 
 // selfCheckError returns the reason why resolvers would reject this registry's responses, or nil.
@@ -91,7 +91,7 @@ func (n *Node) checkProof(s *session) error {
 		if err := checkAdmitted(entry, policy, published.Origin); err != nil {
 			return err
 		}
-	} else if !trust.Names(published.Origin) { // the file lists only witnesses, and no key of this log to verify with
+	} else if !trust.Names(published.Origin) { // the file lists only witnesses, so there is no key with which to verify this log
 		return nil
 	} else if !trust.HasKey(published.Key) {
 		return fmt.Errorf("the file of the setting 'witnesses' lacks the key that signs this registry's log: "+
@@ -106,7 +106,7 @@ func (n *Node) checkProof(s *session) error {
 	return last.err
 }
 
-// verifyOwn builds the proof bundle of the policy from the local state, and verifies it under trust.
+// verifyOwn builds the proof bundle of the policy from the local state, and verifies it with the given trusted keys.
 func verifyOwn(s *session, trust *proof.Trust) error {
 	ctx, cancel := context.WithTimeout(s.ended, time.Second)
 	defer cancel()
@@ -135,8 +135,8 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 		provable := false
 		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
 		var err error
-		// If checkProof fails, skip the probe. It would fail too, but with a vaguer reason, and its stored error would
-		// outlast the cause until the next tick.
+		// If checkProof fails, skip the probe. The probe would fail too, with a vaguer reason. Its error would then stay stored
+		// until the next tick, even if the cause were fixed earlier.
 		if provable {
 			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached witness responses
 			_, _, err = r.Inspect(ctx, n.Country())
@@ -152,7 +152,7 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 	}
 }
 
-// outsideRetry is how soon probeFromOutside retries a failed probe, so that its warning clears soon after the fault does.
+// outsideRetry is how soon probeFromOutside retries a failed probe, so that the warning clears soon after the fault is fixed.
 const outsideRetry = 10 * time.Second
 
 // addLogStatus adds the registry's warnings, and the witnesses that have not cosigned, to the leader's overview.
@@ -177,8 +177,8 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	}
 }
 
-// lowClusterVersion returns a message if all members support a higher cluster version, as after restoring an older backup. It
-// returns "" if they do not, or if o does not come from a leader that has heard from all members.
+// lowClusterVersion returns a message if all members support a higher cluster version than the one in use, as after restoring an
+// older backup. Otherwise it returns "". It also returns "" unless o comes from a leader that has heard from all members.
 func lowClusterVersion(o wire.Overview) string {
 	supported := uint32(state.MaxClusterVersion)
 	for _, member := range o.Nodes {

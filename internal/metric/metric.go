@@ -19,12 +19,10 @@ func (f Func) Collect(to chan<- prometheus.Metric) { f(Scrape{to}) }
 // Scrape collects the samples of one scrape. Labels are passed as alternating names and values.
 type Scrape struct{ to chan<- prometheus.Metric }
 
-// Gauge adds a sample of a gauge.
 func (s Scrape) Gauge(name, help string, value float64, labels ...string) {
 	s.to <- prometheus.MustNewConstMetric(describe(name, help, labels), prometheus.GaugeValue, value)
 }
 
-// Counter adds a sample of a counter.
 func (s Scrape) Counter(name, help string, value uint64, labels ...string) {
 	s.to <- prometheus.MustNewConstMetric(describe(name, help, labels), prometheus.CounterValue, float64(value))
 }

@@ -15,10 +15,10 @@ import (
 
 const (
 	attemptDelay = 250 * time.Millisecond  // how long to wait for one address before also dialling the next
-	avoidedDelay = 1500 * time.Millisecond // used if the next address failed recently, as it may connect and fail again
+	avoidedDelay = 1500 * time.Millisecond // replaces attemptDelay if the next address failed recently: it may connect, then fail again
 )
 
-// Dial opens a connection. Only a TestMain replaces it, with an in-memory network, because real sockets block virtual time.
+// Dial opens a connection. Only a TestMain may replace it. Tests use an in-memory network, as real sockets block virtual time.
 var Dial = (*net.Dialer).DialContext
 
 // Lookup returns a host's addresses as IP:PORT, in order of preference. r may be nil. Tests replace it together with Dial.

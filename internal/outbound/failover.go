@@ -18,8 +18,8 @@ import (
 const (
 	avoidFor = time.Minute // how long after a failure new connections prefer the host's other addresses
 
-	// reconnectAfter is how old a connection pool must be before it is replaced because the same address has failed again.
-	// Without this delay, an overloaded server would get a new TLS handshake for each 503.
+	// reconnectAfter is the minimum age at which a connection pool is replaced when the same address fails again. Without this
+	// delay, an overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
 	// Untrusted parties choose some of the hosts, so the failure history is bounded.
@@ -53,7 +53,7 @@ type failover struct {
 type pool struct {
 	transport *spreader
 	created   time.Time
-	failed    []string // IP:PORT, the latest failure last
+	failed    []string // IP:PORT addresses, with the most recent failure last
 }
 
 // avoided returns the addresses that a new connection should avoid.
@@ -72,9 +72,9 @@ type trip struct {
 	began    time.Time
 	avoided  []string // see pool.avoided
 
-	dialled   atomic.Pointer[string] // the address of a new connection, also if its TLS handshake fails
+	dialled   atomic.Pointer[string] // the address of a new connection, set even if its TLS handshake fails
 	connected atomic.Pointer[string] // the address of the connection that carries the request
-	awaiting  atomic.Pointer[error]  // see Awaiting
+	awaiting  atomic.Pointer[error]  // see SetTimeoutCause
 	tunnelled atomic.Bool            // the proxy has responded to CONNECT
 }
 
@@ -169,7 +169,7 @@ func (t *trip) replacePool() {
 	}
 }
 
-// newPool returns a pool that avoids these addresses, and those that old avoids.
+// newPool returns a pool that avoids the given addresses, in addition to the addresses that the old pool avoids.
 func (f *failover) newPool(old *pool, addresses ...string) *pool {
 	failed := slices.Clone(old.avoided())
 	for _, address := range addresses {
@@ -181,15 +181,15 @@ func (f *failover) newPool(old *pool, addresses ...string) *pool {
 	return &pool{transport: f.shared.transport.clone(), created: time.Now(), failed: failed}
 }
 
-// install makes next the pool of a host, in place of old.
+// install replaces the host's pool old with the pool next.
 func (f *failover) install(host string, old, next *pool) {
 	if unused := f.swap(host, old, next); unused != nil {
 		unused.transport.CloseIdleConnections() // busy connections close later, at their idle timeout
 	}
 }
 
-// swap makes next the host's pool, unless another request has already replaced old. It returns the pool that was displaced or
-// evicted, or nil.
+// swap replaces the host's pool old with the pool next, unless another request has already replaced old. It returns the pool that
+// was displaced or evicted, or nil.
 func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

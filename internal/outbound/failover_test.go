@@ -86,7 +86,8 @@ func withoutProxy(config *tls.Config) *http.Transport {
 	return t
 }
 
-// expectStatuses sends one request per status, and checks that it gets that status. 0 means that the request must fail.
+// expectStatuses sends one request for each of the statuses, and checks that the response has that status. A status of 0 means
+// that the request must fail.
 func expectStatuses(t *testing.T, c *http.Client, statuses ...int) {
 	t.Helper()
 	for i, want := range statuses {
@@ -185,7 +186,8 @@ func TestDialAnyTriesOtherAddressesWhileFirstIsSlow(t *testing.T) {
 	})
 }
 
-// The dialer allows only the first address. So the client must keep getting its 503, although the other two are ready.
+// The dialer allows only the first address, so the client must keep getting 503 from it, although the other two addresses are
+// ready.
 func TestFailoverRespectsDialerAddressFilter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)

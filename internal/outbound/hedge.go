@@ -26,7 +26,7 @@ func WithHedging(ctx context.Context) context.Context {
 	return context.WithValue(ctx, hedgesKey{}, new(hedges))
 }
 
-// begin chooses a pool for r, and returns its trip. If r is a hedge, original is the first attempt's trip, and otherwise nil.
+// begin chooses a pool for r, and returns r's trip. If r is a hedge, it also returns the first attempt's trip as original.
 func (f *failover) begin(r *http.Request) (t, original *trip) {
 	host := r.URL.Host
 	c, ok := r.Context().Value(hedgesKey{}).(*hedges)
@@ -64,7 +64,7 @@ func (f *failover) poolForHedge(host string, earlier []*trip) *pool {
 		return spare
 	}
 
-	// The dropped pools' connections end with their idle timeout.
+	// The connections of the dropped pools close at their idle timeout.
 	if len(f.spares) >= maxFailedHosts {
 		clear(f.spares)
 	}

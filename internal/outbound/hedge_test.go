@@ -70,8 +70,8 @@ func TestReportWrongServerSwitchesToAnotherAddress(t *testing.T) {
 	})
 }
 
-// The system resolver waits 5 s for a dead first DNS server. That equals the dial timeout for untrusted URLs, so DNS time must
-// not count against the dial.
+// If the first DNS server is dead, the system resolver waits 5 s. The dial timeout for untrusted URLs is also 5 s, so it must not
+// include the DNS lookup.
 func TestSlowDNSDoesNotUseUpDialTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		startReplicas(t, true)

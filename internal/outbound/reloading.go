@@ -21,7 +21,7 @@ type reloading struct {
 	current atomic.Pointer[configured]
 }
 
-// configured is a transport, and the settings from which it was built.
+// configured pairs a transport with the TLS settings from which it was built.
 type configured struct {
 	transport http.RoundTripper
 	config    *tls.Config

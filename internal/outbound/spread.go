@@ -26,15 +26,15 @@ const (
 	laneLoad   = 2
 	spreadLoad = 8
 
-	// smallLanes is how many lanes, following the first lane, are reserved for small requests. Small requests can thus keep their
+	// smallLanes is the number of lanes after the first that are reserved for small requests. Small requests thus keep their
 	// connections, and need no new handshake on a link that bulk requests have saturated.
 	smallLanes = 3
 
 	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.
 	laneLife = 45 * time.Second
 
-	// If a host's response time is within nearby, the host gets only one lane for the duration of laneLife. The same applies to
-	// an HTTP/1.1 host, which has a connection for each request anyway.
+	// A host that responds in less than this time is limited to one lane until laneLife has passed. So is an HTTP/1.1 host, which
+	// has a connection for each request anyway.
 	nearby = 10 * time.Millisecond
 
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts
@@ -44,8 +44,8 @@ const (
 type BulkRequest struct {
 	Weight int // the response's size, as a multiple of an ordinary response
 
-	// Spread gives the request its own connection. Otherwise it uses the host's first connection, because on a good link a single
-	// busy connection reaches full speed soonest.
+	// Spread gives the request its own connection. If Spread is false, the request uses the host's first connection, because on a
+	// good link a single busy connection reaches full speed soonest.
 	Spread bool
 }
 
@@ -56,7 +56,7 @@ func WithBulkRequest(ctx context.Context, b BulkRequest) context.Context {
 	return context.WithValue(ctx, bulkKey{}, b)
 }
 
-// bulkOf returns the Bulk in a request's context. An ordinary request has weight 1.
+// bulkOf returns the BulkRequest in a request's context. An ordinary request has weight 1.
 func bulkOf(r *http.Request) BulkRequest {
 	if b, ok := r.Context().Value(bulkKey{}).(BulkRequest); ok {
 		return b
@@ -67,7 +67,7 @@ func bulkOf(r *http.Request) BulkRequest {
 // spreader is a transport that sends each request over the least loaded lane.
 type spreader struct {
 	mu         sync.Mutex
-	transports []*http.Transport    // indexed by lane and shared by all hosts; clones of the first
+	transports []*http.Transport    // indexed by lane and shared by all hosts; each is a clone of transports[0]
 	hosts      map[string]*hostLoad // by URL.Host
 }
 
@@ -131,7 +131,7 @@ func (s *spreader) acquire(to *url.URL, bulk BulkRequest, now time.Time) (*http.
 
 	host := s.hostOf(to.Host)
 	number := 0
-	if to.Scheme == "https" && bulk.Spread && !now.Before(host.oneLaneUntil) { // plain HTTP is HTTP/1.1
+	if to.Scheme == "https" && bulk.Spread && !now.Before(host.oneLaneUntil) { // a URL without TLS always uses HTTP/1.1
 		number = host.choose(bulk, now)
 	}
 	for len(s.transports) <= number {
@@ -208,7 +208,6 @@ func (l *lane) cost() int {
 	return l.load
 }
 
-// CloseIdleConnections closes the idle connections of every lane.
 func (s *spreader) CloseIdleConnections() {
 	s.mu.Lock()
 	transports := slices.Clone(s.transports)
@@ -226,7 +225,7 @@ func (s *spreader) clone() *spreader {
 	return newSpreader(s.transports[0].Clone())
 }
 
-// releasingBody removes its request's weight from the lane when it is closed.
+// releasingBody is a response body that, when closed, subtracts the request's weight from the lane's load.
 type releasingBody struct {
 	io.ReadCloser
 	release func()

@@ -16,7 +16,7 @@ func (d *Draft) inheritAccess(path string) {
 		return
 	}
 
-	// In a sticky directory such as /tmp, any user could have planted the target in order to read what root writes there.
+	// In a sticky directory such as /tmp, any user could have planted the target file, in order to read what root writes to it.
 	dir, err := os.Stat(filepath.Dir(path))
 	if err != nil || dir.Mode()&fs.ModeSticky != 0 && fileowner.Of(old) != os.Geteuid() && fileowner.Of(old) != fileowner.Of(dir) {
 		return

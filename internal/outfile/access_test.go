@@ -46,7 +46,7 @@ func TestReplacedFileKeepsOwnerAndMode(t *testing.T) {
 			if os.Chown(target, stranger, stranger) == nil {
 				wantOwner = stranger
 			}
-			if wantOwner != os.Geteuid() && dirMode&fs.ModeSticky != 0 { // anybody may have planted it
+			if wantOwner != os.Geteuid() && dirMode&fs.ModeSticky != 0 { // any user could have planted the old file
 				wantOwner, wantMode = os.Geteuid(), 0o600
 			}
 

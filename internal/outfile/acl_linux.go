@@ -16,7 +16,7 @@ func copyACL(to *os.File, path string) error {
 	case nil:
 		return unix.Fsetxattr(int(to.Fd()), name, acl[:n], 0)
 	case unix.ENODATA, unix.ENOTSUP:
-		_ = unix.Fremovexattr(int(to.Fd()), name) // it may have inherited the directory's default ACL
+		_ = unix.Fremovexattr(int(to.Fd()), name) // the new file may have inherited the directory's default ACL
 		return nil
 	}
 	return err

@@ -27,8 +27,8 @@ type IfExists int
 const (
 	Refuse   IfExists = iota // keep the old file; Commit fails with fs.ErrExist
 	Replace                  // overwrite the old file; the new file inherits its owner and mode
-	KeepBoth                 // keep the old file; add Verdict.Time to the new file's name
-	SetAside                 // rename the old file, adding Verdict.Time to its name
+	KeepBoth                 // keep the old file; add CheckResult.Time to the new file's name
+	SetAside                 // rename the old file, adding CheckResult.Time to its name
 )
 
 // CheckResult is the result of a successful Check. It tells Commit what to do if the target already exists.
@@ -61,8 +61,8 @@ func NewDraft(target string) (*Draft, error) {
 	return DraftFromFile(file, target), nil
 }
 
-// DraftFromFile wraps an open file in target's directory as a Draft. Use it if the caller locks or resumes the temporary file
-// itself.
+// DraftFromFile wraps an open file as a Draft. The file must be in the target's directory. DraftFromFile is for callers that lock
+// or resume the temporary file themselves.
 func DraftFromFile(file *os.File, target string) *Draft { return &Draft{file: file, target: target} }
 
 func beside(target string) string { return filepath.Join(filepath.Dir(target), ".new-"+rand.Text()) }
@@ -104,7 +104,8 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 	return dated, durable.Rename(d.file.Name(), d.target)
 }
 
-// finish closes the draft and, unless a write, the sync or the close failed, runs check. unsynced is the error from the sync.
+// finish closes the draft, and runs check unless a write, the sync or the close failed. The unsynced parameter is the sync's
+// error.
 func (d *Draft) finish(check Check, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)
@@ -112,8 +113,8 @@ func (d *Draft) finish(check Check, unsynced error) (CheckResult, error) {
 	return check(d.file.Name())
 }
 
-// Save writes content to target. The reader must verify the data itself, and return an error instead of io.EOF if it is
-// incomplete.
+// Save writes content to target. The content reader must verify its own data, and return an error instead of io.EOF if the data
+// is incomplete.
 func Save(target string, content io.Reader, existing IfExists) error {
 	d, err := NewDraft(target)
 	if err != nil {
@@ -125,7 +126,7 @@ func Save(target string, content io.Reader, existing IfExists) error {
 	return err
 }
 
-// Rewrite replaces the content of an existing regular file, also through a symbolic link.
+// Rewrite replaces the content of an existing regular file. The path may be a symbolic link to the file.
 func Rewrite(path string, content []byte) error {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -140,7 +141,8 @@ func Rewrite(path string, content []byte) error {
 	return Save(path, bytes.NewReader(content), Replace)
 }
 
-// RenameNoReplace renames a file, but fails with fs.ErrExist if to exists. This is atomic if the file system supports hard links.
+// RenameNoReplace renames a file, but fails with fs.ErrExist if the new name exists. This is atomic if the file system supports
+// hard links.
 func RenameNoReplace(from, to string) error {
 	if os.Link(from, to) == nil {
 		if err := durable.SyncDir(filepath.Dir(to)); err != nil {
@@ -154,7 +156,7 @@ func RenameNoReplace(from, to string) error {
 	return durable.Rename(from, to)
 }
 
-// renameToDated renames from to target with t inserted before the extension, and adds a counter if that name is taken.
+// renameToDated renames a file to target, with the time t inserted before the extension. It adds a counter if that name is taken.
 func renameToDated(from, target string, t time.Time) (string, error) {
 	extension := filepath.Ext(target)
 	stem := strings.TrimSuffix(target, extension) + t.UTC().Format(".20060102T150405Z")

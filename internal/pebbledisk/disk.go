@@ -22,7 +22,7 @@ type Disk struct {
 	dir    string
 	report func(error) // called when the disk begins to fail; never nil
 
-	readOnly bool // nothing may be written to dir, not even a probe
+	readOnly bool // forbids all writes to dir, even the probe file
 
 	mu      sync.Mutex
 	err     error         // the latest write error; nil while the disk works

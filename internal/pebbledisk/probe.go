@@ -1,8 +1,8 @@
 package pebbledisk
 
-// This file detects recovery from a disk error when no flush occurs to clear it. Pebble also reports errors from compactions and
-// from reading table statistics, and retries that work by itself. A node rejects writes while the disk is failing, so there may
-// never be another flush.
+// This file detects that the disk has recovered from an error. A successful flush clears the error, but there may never be
+// another flush, because a node rejects writes while its disk is failing. This happens if the error came from a compaction or
+// from reading table statistics: Pebble retries that work without a flush.
 
 import (
 	"errors"
@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// QuietPeriod is how long the disk must go without a failed operation before it is probed. It spans many of Pebble's retries,
-	// so the error stays set if real writes keep failing although the small probe file can be written.
+	// QuietPeriod is how long the disk must go without a failed operation before it is probed. It spans many of Pebble's retries.
+	// So while real writes keep failing, the error stays set, even if the small probe file could be written.
 	QuietPeriod = 2 * time.Second
 
 	probeFile = "probe" // in the store's directory; Pebble ignores it
 )
 
-// startProbing starts awaitRecovery for an error that has just begun. The caller holds d.mu.
+// startProbing starts awaitRecovery when the disk has just begun to fail. The caller holds d.mu.
 func (d *Disk) startProbing() {
 	if d.readOnly || d.isClosed() {
 		return
@@ -30,7 +30,8 @@ func (d *Disk) startProbing() {
 }
 
 // awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes
-// or the error is cleared. outage is the value that d.failing had when the error began. Clearing the error replaces that channel.
+// or the error is cleared. The outage parameter is the d.failing channel from when the error began. Clearing the error replaces
+// d.failing.
 func (d *Disk) awaitRecovery(outage chan struct{}) {
 	for {
 		d.mu.Lock()

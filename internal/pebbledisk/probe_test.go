@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The small probe file can be written, but real writes keep failing. That is one outage, not many.
+// The small probe file can be written, but real writes keep failing. The failures must be reported as a single outage.
 func TestProbeDoesNotClearErrorWhileWritesFail(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

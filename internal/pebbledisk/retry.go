@@ -30,7 +30,7 @@ func (p *retryFS) do(name string, op func() error) error {
 	return p.disk.do(op)
 }
 
-// open is like do for an operation that opens a file. It wraps a file of the store in a retryFile.
+// open is like retryFS.do, for an operation that opens a file. If the file belongs to the store, open wraps it in a retryFile.
 func (p *retryFS) open(name string, op func() (vfs.File, error)) (f vfs.File, err error) {
 	if !p.disk.owns(name) {
 		return op()

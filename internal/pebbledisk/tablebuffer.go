@@ -12,14 +12,15 @@ import (
 // which takes about three times the CPU time.
 const tableBufferBytes = 256 << 10
 
-// tableBufferFS buffers the writes to new SSTables. This is safe because Pebble writes a table sequentially, and syncs it before
-// it reads it or lists it in the manifest. A delayed write error therefore fails the sync, and with it the flush or compaction.
+// tableBufferFS buffers the writes to new SSTables. This is safe because Pebble writes a table sequentially, and syncs the table
+// before reading it or listing it in the manifest. A delayed write error therefore fails the sync, and so the flush or
+// compaction.
 type tableBufferFS struct {
 	vfs.FS
 	closing <-chan struct{} // closed after the store's last flush
 }
 
-// errClosing aborts a running compaction, for which Pebble's Close would otherwise wait.
+// errClosing aborts a running compaction, so that Pebble's Close does not wait for it.
 var errClosing = errors.New("the state is being closed")
 
 func (fs tableBufferFS) Unwrap() vfs.FS { return fs.FS }

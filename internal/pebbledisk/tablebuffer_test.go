@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// tableBufferFS buffers writes to sstables. Each way to sync or close must flush the buffer, and return the disk's
-// error.
+// tableBufferFS buffers writes to SSTables. Every method that syncs or closes a table must flush the buffer, and return the
+// disk's error.
 func TestTableBufferIsFlushedOnSyncAndClose(t *testing.T) {
 	const name, content = "000001.sst", "a block"
 	endings := map[string]func(vfs.File) error{

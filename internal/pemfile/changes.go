@@ -60,9 +60,9 @@ func stampOf(path string) (stamp, error) {
 	return now, nil
 }
 
-// LoadPair reads a certificate and its key from PEM files. It rejects a key file that users other than its owner and group can
-// access. The error names the file and begins with "cert" or "key", so that the caller can prepend a setting's prefix. It wraps
-// ErrKeyMismatch if the key does not match the certificate.
+// LoadPair reads a certificate and its key from PEM files. It rejects a world-accessible key file. Its error names the file, and
+// begins with "cert" or "key" so that the caller can prepend a setting's prefix. The error wraps ErrKeyMismatch if the key does
+// not match the certificate.
 func LoadPair(cert, key string) (tls.Certificate, error) {
 	certPEM, err := Read(cert)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxExpiryNotice is the maximum notice that Validity gives before a certificate expires. The warning fires the alert
+// maxExpiryNotice is how long before a certificate expires CheckValidity begins to warn, at most. The warning fires the alert
 // DcannCertificateExpires.
 const maxExpiryNotice = 14 * 24 * time.Hour
 
@@ -29,7 +29,7 @@ func CheckValidity(cert *x509.Certificate, now time.Time) (warning string, valid
 	return "", true
 }
 
-// HasExpired reports whether end, a certificate's expiry time in RFC 3339, has passed. It returns false if end is "" (unknown).
+// HasExpired reports whether a certificate's expiry time, given in RFC 3339, has passed. It returns false for "" (unknown).
 func HasExpired(end string) bool {
 	notAfter, err := time.Parse(time.RFC3339, end)
 	return err == nil && time.Now().After(notAfter)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/errtext"
 )
 
-// checkEvery is the minimum interval at which a Watched checks its file for changes.
+// checkEvery is the minimum interval at which a WatchedFile checks its file for changes.
 const checkEvery = time.Second
 
 // WatchedFile is a value that is loaded from a file, and reloaded when the file changes. If the new content is unusable, it keeps the
@@ -21,7 +21,7 @@ type WatchedFile[T any] struct {
 	load    func() (T, error)
 	current atomic.Pointer[loaded[T]]
 
-	checking sync.Mutex // guards changes; only taken with TryLock
+	checking sync.Mutex // guards the changes field; only taken with TryLock
 	changes  ChangeDetector
 }
 
@@ -31,13 +31,13 @@ type loaded[T any] struct {
 	checked time.Time
 }
 
-// Watch calls load, which reads the file at path, and returns a Watched that calls it again when the file changes. It fails if
-// the first load fails. A pipe is read only once.
+// Watch calls load, which reads the file at path. The returned WatchedFile calls load again whenever the file changes. Watch
+// fails if the first load fails. A pipe is read only once.
 func Watch[T any](path string, load func() (T, error)) (*WatchedFile[T], error) {
 	w := &WatchedFile[T]{load: load}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		w.path = path
-		_, _ = w.changes.Changed(path) // before load, so that no change is missed; load reports an unreadable file
+		_, _ = w.changes.Changed(path) // runs before load, so that no change is missed; if the file is unreadable, load fails
 	}
 
 	value, err := load()
@@ -51,7 +51,7 @@ func Watch[T any](path string, load func() (T, error)) (*WatchedFile[T], error) 
 // Value returns the last good value.
 func (w *WatchedFile[T]) Value() T { return w.refresh().value }
 
-// Warnings returns a warning if the file currently cannot be reloaded. setting is the name of the file's setting. w may be nil.
+// Warnings returns a warning if the file currently cannot be reloaded. The parameter names the file's setting. w may be nil.
 func (w *WatchedFile[T]) Warnings(setting string) []string {
 	if w == nil {
 		return nil

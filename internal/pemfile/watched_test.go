@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Watch parses a file again when it changes. If that fails, it keeps the last value and warns. "secret" is both the file's
-// name and its bad content, because a warning must reveal neither.
+// A watched file is parsed again when it changes. If parsing fails, the WatchedFile keeps the last value and warns. The warning
+// must reveal neither the file's name nor its content, so the test uses "secret" for both.
 func TestWatchedKeepsTheLastGoodValue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "secret")

@@ -31,7 +31,7 @@ const (
 type Check struct {
 	Name     string // stable, and unique in its list: operators alert on it
 	Level    Level
-	Problems []error // texts are public, except on an organisation's server: wrap hosts and paths in errtext.AddPrivateDetails
+	Problems []error // public, except on an organisation's server, so wrap hosts and paths in errtext.AddPrivateDetails
 	OwnAlert bool    // a dedicated metric reports these problems, so dcann_warning ignores them
 }
 
@@ -52,7 +52,7 @@ func (l Level) CheckFromMessages(name string, texts ...string) Check {
 	return c
 }
 
-// ProblemIf returns a check of this level that reports text as its problem if wrong is true, and passes otherwise.
+// ProblemIf returns a check of this level. If the condition is true, the check's problem is text. Otherwise the check passes.
 func (l Level) ProblemIf(name string, wrong bool, text string) Check {
 	if !wrong {
 		return l.Check(name)
@@ -96,7 +96,7 @@ func (l List) OperatorMessages(level Level) (texts []string) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			if c.Level == level {
-				texts = append(texts, strings.ToValidUTF8(errtext.TextWithDetails(err), "?")) // they are sent to other nodes
+				texts = append(texts, strings.ToValidUTF8(errtext.TextWithDetails(err), "?")) // the messages are sent to other nodes
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func (l List) Warnings() (texts []string) {
 	return texts
 }
 
-// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge. ready is the name of that gauge.
+// Metrics returns a collector for dcann_check, dcann_warning, and a readiness gauge. The first parameter is that gauge's name.
 func Metrics(ready string, checks func() List) metric.Func {
 	return func(s metric.Scrape) {
 		list := checks()

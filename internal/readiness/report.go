@@ -20,15 +20,15 @@ type Audience int
 // The audiences.
 const (
 	StatusOnly Audience = iota // an organisation's public listener: details would leak information about its customers
-	Public                     // any other server's listener: "ok, but" and the warnings, on one line
+	Public                     // the listeners of all servers except organisations': "ok, but" and the warnings, on one line
 	Operator                   // an organisation's private listeners: one line per warning
 )
 
-// Report is the JSON response of /readyz. It contains the same messages as that listener's plain-text response.
+// Report is the JSON response of /readyz. It contains the same messages as the plain-text response on the same listener.
 type Report struct {
 	Ready    bool      `json:"ready"`
 	Problem  string    `json:"problem,omitzero"`   // why the server is not ready
-	Warnings []string  `json:"warnings,omitempty"` // only if it is ready
+	Warnings []string  `json:"warnings,omitempty"` // set only if the server is ready
 	Checks   []Finding `json:"checks,omitempty"`
 	Server
 }

@@ -23,7 +23,8 @@ type LineLimit struct {
 	level   slog.Level // highest level among the dropped lines
 }
 
-// Log writes a line, unless this period's limit has been reached. When such a period ends, it logs how many lines were dropped.
+// Log writes a line, unless this period's limit has been reached. If lines were dropped, it logs their number when the period
+// ends.
 func (l *LineLimit) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
 	if l.admit(log, level, message) {
 		log.Log(context.Background(), level, message, fields...)

@@ -28,13 +28,13 @@ func Handler(next http.Handler, log *slog.Logger) http.Handler {
 type handler struct {
 	next    http.Handler
 	log     *slog.Logger
-	started time.Time // reference point for the method now
+	started time.Time // the time from which handler.now measures
 
 	slowLines        LineLimit
 	unavailableLines LineLimit
 }
 
-// now reads only the monotonic clock, which costs half as much as time.Now.
+// now returns the time since h.started. It reads only the monotonic clock, which costs half as much as time.Now.
 func (h *handler) now() time.Duration { return time.Since(h.started) }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {

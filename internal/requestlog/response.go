@@ -54,7 +54,7 @@ func (res *response) requestID() string {
 	return res.id
 }
 
-// begin runs just before the headers are written. It sets the request ID header this late because handlers clear the headers
+// begin runs just before the headers are written. The request ID header is not set earlier, because handlers clear the headers
 // after an error.
 func (res *response) begin(status int) {
 	if res.begun || status < http.StatusOK {
@@ -104,8 +104,8 @@ func (res *response) duration() time.Duration {
 	return took
 }
 
-// timeBody replaces the request with a copy whose body is a timedBody. The original must stay unchanged, because net/http checks
-// the type of its body.
+// timeBody replaces the request with a copy whose body is a timedBody. The original request must stay unchanged, because net/http
+// checks the type of that request's body.
 func (res *response) timeBody() {
 	res.body = &timedBody{ReadCloser: res.request.Body}
 	request := *res.request
@@ -113,7 +113,7 @@ func (res *response) timeBody() {
 	res.request = &request
 }
 
-// timedBody measures how long a handler waits for the client's upload. Any goroutine may read it.
+// timedBody measures how long a handler waits for the client's upload. The body may be read from any goroutine.
 type timedBody struct {
 	io.ReadCloser
 	waited atomic.Int64

@@ -18,7 +18,8 @@ const Forever = time.Duration(math.MaxInt64)
 
 // Policy says which failures are retried, how often and for how long.
 type Policy struct {
-	// For is the time limit: the last attempt starts at most this long after the first. With 0, there is only one attempt.
+	// The For field is the time limit: the last attempt starts at most this long after the first. With 0, there is only one
+	// attempt.
 	For time.Duration
 
 	// First is the initial backoff. It doubles after each attempt, up to Max. If Max is 0, the backoff is constant.
@@ -27,21 +28,21 @@ type Policy struct {
 	// Jitter randomly shortens each backoff by up to half, so that clients do not all retry at once.
 	Jitter bool
 
-	// If reports whether an error is retryable, and returns a minimum delay before the retry, such as a server's Retry-After. It
-	// is called once for each failure. If it is nil, all errors are retried.
+	// The If function reports whether an error is retryable, and returns a minimum delay before the retry, such as a server's
+	// Retry-After. It is called once for each failure. When it is nil, all errors are retried.
 	If func(error) (again bool, atLeast time.Duration)
 }
 
-// On returns a Policy.If that retries the errors that match target.
+// On returns a function for the Policy.If field that retries the errors that match target.
 func On(target error) func(error) (bool, time.Duration) {
 	return func(err error) (bool, time.Duration) { return errors.Is(err, target), 0 }
 }
 
-// Do calls try until it succeeds or p gives up. It returns the last attempt's result and error, even if ctx is done. If an
-// earlier attempt may have stored a write, the error has the cause outcome-unknown.
+// Do calls the try function until it succeeds or the policy gives up. It returns the last attempt's result and error, even if ctx
+// is done. If an earlier attempt may have stored a write, the error has the cause "outcome-unknown".
 //
 // The last backoff is shortened, so that the last attempt starts at the time limit. A minimum delay from p.If is never shortened:
-// Do gives up at once if that delay would exceed the limit or the deadline of ctx.
+// Do gives up at once if that delay would exceed the time limit or the deadline of ctx.
 func Do[T any](ctx context.Context, p Policy, try func() (T, error)) (T, error) {
 	began := time.Now()
 	var earlier cause.Cause

@@ -26,7 +26,7 @@ import (
 type Options struct {
 	Endpoint            string
 	Region              string
-	CredentialsFile     string // in the format of ~/.aws/credentials; if set, it is the only source
+	CredentialsFile     string // in the format of ~/.aws/credentials; if set, no other source is tried
 	InstanceCredentials bool   // as a last resort, query the cloud's metadata service
 	CAFile              string // CA certificates to trust instead of the system's
 	Proxy               string // proxy URL; overrides HTTPS_PROXY and HTTP_PROXY

@@ -26,12 +26,12 @@ func (c *Client) findCredentials() error {
 		return missing
 	}
 
-	// The role is not part of the chain, which would discard its errors and send anonymous requests.
+	// The role stays out of the credentials chain, because the chain would discard the role's errors and send anonymous requests.
 	c.credentials = credentials.New(newRole())
 	c.usesRole = true
 
-	// The caller cannot cancel this fetch, so keep it short if the environment configures an agent. A timeout is then a temporary
-	// outage, which the first request reports.
+	// The caller cannot cancel this fetch, so it gets a short timeout if the environment configures a credentials agent. A
+	// timeout counts as a temporary outage: Connect succeeds, and the client's first request reports the outage.
 	ctx := context.Background()
 	if isAgentNamed() {
 		var cancel context.CancelFunc
@@ -46,7 +46,7 @@ func (c *Client) findCredentials() error {
 	return nil
 }
 
-// checkCredentials returns an error if no source currently has keys, in which case the client sends anonymous requests.
+// checkCredentials returns an error if no source currently has keys. Without keys, the client sends anonymous requests.
 func (c *Client) checkCredentials() error {
 	if found, err := c.credentials.GetWithContext(nil); err == nil && found.AccessKeyID != "" {
 		return nil

@@ -38,7 +38,8 @@ func (c *Client) RegionFromError(err error) string {
 }
 
 // ExplainError adds a diagnosis to a rejected request's error, if the cause is clock skew, the credentials, the region or the
-// endpoint. A HEAD response has no error body, so the caller may pass the error of a second request as detailed.
+// endpoint. A HEAD response has no error body, so the caller may send a second request, and pass its error in the "detailed"
+// parameter.
 func (c *Client) ExplainError(err, detailed error) error {
 	switch minio.ToErrorResponse(detailed).Code {
 	case "RequestTimeTooSkewed":
@@ -54,7 +55,7 @@ func (c *Client) ExplainError(err, detailed error) error {
 	if minio.ToErrorResponse(err).StatusCode == http.StatusMovedPermanently {
 		return SettingError("the bucket is at another endpoint: set " + setting + "-endpoint to that of its region")
 	}
-	if c.usesRole { // detailed already reports any failure of the role
+	if c.usesRole { // if the role has failed, the detailed error already says so
 		return detailed
 	}
 	return cmp.Or(c.checkCredentials(), detailed)

@@ -35,7 +35,7 @@ type role struct {
 
 	mu      sync.Mutex
 	keys    credentials.Value
-	renewAt time.Time // by the wall clock, like the keys' expiry
+	renewAt time.Time // wall-clock time, because the keys expire by the wall clock
 	fetched time.Time // when the last fetch ended
 	err     error     // error from the last fetch
 
@@ -55,7 +55,7 @@ func (e roleError) Error() string {
 
 func newRole() *role {
 	t := outbound.New(nil)
-	t.DisableKeepAlives = true // keys last for an hour or more
+	t.DisableKeepAlives = true // fetches are rare: keys last for an hour or more
 	return &role{client: &http.Client{Transport: agentTransport{t}}}
 }
 
@@ -148,8 +148,8 @@ func (r *role) askAgent() (credentials.Value, error) {
 	return keys, err
 }
 
-// isAgentOutage reports whether err, from an agent that has never issued keys, is temporary. A connection failure is temporary
-// only if the environment configures the agent: otherwise this machine may simply not be in a cloud.
+// isAgentOutage reports whether err is temporary. It is for errors from an agent that has never issued keys. A connection failure
+// is temporary only if the environment configures the agent: otherwise this machine may simply not be in a cloud.
 func isAgentOutage(err error) bool {
 	if _, busy := errors.AsType[agentStatusError](err); busy {
 		return true
@@ -167,7 +167,7 @@ func isAgentNamed() bool {
 		os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != ""
 }
 
-// describeAgentError omits the agent's URL, whose path can be a secret.
+// describeAgentError returns a message for err without the agent's URL, whose path can be a secret.
 func describeAgentError(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Sprintf("it has not responded within %s", agentTimeout)

@@ -29,7 +29,7 @@ func (c *Client) Put(ctx context.Context, bucket, key string, p Part) error {
 	return err
 }
 
-// Upload is a multipart upload. Its object does not exist before Complete.
+// Upload is a multipart upload. The object does not exist until Complete is called.
 type Upload struct {
 	client          *Client
 	bucket, key, id string
@@ -68,7 +68,7 @@ func (u *Upload) Complete(ctx context.Context) error {
 	return err
 }
 
-// Abort removes the parts, even if ctx is done. If that fails, they are left to the bucket's lifecycle rule.
+// Abort removes the parts, even if ctx is done. If the removal fails, the bucket's lifecycle rule must clean them up.
 func (u *Upload) Abort(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()

@@ -10,14 +10,15 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// MarkerFile is the file that records that a server has run before (DESIGN.md, "A first start"). The zero value is never written.
+// MarkerFile records that a server has run before (DESIGN.md, "A first start"). The zero MarkerFile writes no file.
 type MarkerFile struct {
 	kind  string
 	paths durable.MarkerFile
 }
 
-// NewMarkerFile returns a server's marker file, located beside its key or in systemd's state directory. The file name contains a
-// hash of identity (the organisation or the public key), so that one server's marker file never blocks another server.
+// NewMarkerFile returns a server's marker file, located beside the server's key or in systemd's state directory. The file name
+// contains a hash of the server's identity (its organisation or public key), so that one server's marker file never blocks
+// another server.
 func NewMarkerFile(kind, identity, keyFile string, env map[string]string) MarkerFile {
 	name := fmt.Sprintf("started-%s-%.4x", kind, sha256.Sum256([]byte(identity)))
 	m := MarkerFile{kind: kind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}
@@ -33,7 +34,7 @@ func (m MarkerFile) ExistingPaths() []string { return m.paths.ExistingPaths() }
 // Write creates the marker file, and logs any failure. A server in a real (non-test) country calls it once its data exists.
 func (m MarkerFile) Write(log *slog.Logger) {
 	text := "This " + m.kind + " has run. While this file exists, it does not start again without its data.\n"
-	if err := m.paths.Write(text); err != nil { // for example, in a container
+	if err := m.paths.Write(text); err != nil { // this can fail in a container, for example
 		log.Info("this server cannot leave a marker beside its key, so it may not notice the loss of its data", "error", err)
 	}
 }

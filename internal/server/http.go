@@ -21,7 +21,7 @@ import (
 type Parts struct {
 	Public http.Handler // must limit the size of request bodies itself
 
-	// Run and each of Jobs run until their context is done. If any of them returns earlier, the server stops.
+	// The Run function and every function in Jobs run until their context is done. If one returns earlier, the server stops.
 	Run  func(context.Context) error
 	Jobs []func(context.Context) error
 	// Close is called when all jobs and handlers have returned.
@@ -29,8 +29,8 @@ type Parts struct {
 
 	// Checks returns the server's own checks. It must not block.
 	Checks func() readiness.List
-	// FaultLevel is the readiness level reported when the ssh-agent fails to sign, or an organisation's cache is damaged.
-	// Default: Fail.
+	// FaultLevel is the readiness level reported when the ssh-agent fails to sign, or an organisation's cache is damaged. The
+	// default is readiness.Fail.
 	FaultLevel readiness.Level
 	// AgentKeys are the server's keys in an ssh-agent.
 	AgentKeys []jws.PrivateKey
@@ -47,8 +47,8 @@ type Parts struct {
 	HideDetails bool
 	// ProbePrefix returns the path prefix of livez and readyz on the public listener, with a trailing slash. Default: /.
 	ProbePrefix func() string
-	// OwnProbes is set if Public serves /livez, /readyz and /metrics itself. The common metrics are registered with it. Public
-	// must then build /readyz from HTTP.Checks, and set Cache-Control on all its responses.
+	// OwnProbes is the registerer for the common metrics. Set it only if the Public handler serves /livez, /readyz and /metrics
+	// itself. That handler must then build /readyz from HTTP.Checks, and set Cache-Control on all its responses.
 	OwnProbes prometheus.Registerer
 }
 
@@ -72,8 +72,8 @@ type HTTP struct {
 	announced, failed sync.Once
 }
 
-// OpenHTTP locks the data directory, binds the listener, and calls open to build the parts. The context passed to open is
-// cancelled when the server stops.
+// OpenHTTP locks the data directory, binds the listener, and calls the open function to build the Parts. The context passed to
+// that function is cancelled when the server stops.
 func OpenHTTP(ctx context.Context, p *Process, c httpservice.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
 	c.OnLock = p.ClearReadyFile
 	listener, err := httpservice.Lock(c, p.Log)

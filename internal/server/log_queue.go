@@ -25,16 +25,16 @@ type LogQueue struct {
 	done chan struct{} // closed when the goroutine has ended
 
 	mu      sync.Mutex
-	changed *sync.Cond   // signalled when a line is queued or ended is set
-	direct  slog.Handler // writes to out, bypassing the queue
+	changed *sync.Cond   // signalled when a line is queued or the "ended" field is set
+	direct  slog.Handler // writes straight to the output, bypassing the queue
 	lines   [][]byte
 	size    int    // size of all lines in bytes
 	dropped uint64 // lines lost since the start
 	ended   bool
 }
 
-// NewLogQueue starts a queue that writes to out. It ignores SIGPIPE, so the process neither blocks on the reader of out nor exits
-// when that reader is gone.
+// NewLogQueue starts a queue that writes to out. A slow reader of the output cannot block the process. NewLogQueue also ignores
+// SIGPIPE, so that the process does not exit if the reader goes away.
 func NewLogQueue(out io.Writer) *LogQueue {
 	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
 	q := &LogQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}
@@ -43,7 +43,7 @@ func NewLogQueue(out io.Writer) *LogQueue {
 	return q
 }
 
-// queuedHandler is the handler of a server's logger. The node's metrics read Dropped from it.
+// queuedHandler is the slog.Handler of a server's logger. The node's metrics call its Dropped method.
 type queuedHandler struct {
 	slog.Handler
 	*LogQueue

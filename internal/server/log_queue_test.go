@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 )
 
-// logReader is the destination of a log. Writes block until reads is closed, and fail while gone is set.
+// logReader is a log's destination. Writes block until the "reads" channel is closed, and fail while the "gone" flag is set.
 type logReader struct {
 	reads chan struct{} // close it to unblock writes
 	gone  bool

@@ -49,11 +49,11 @@ func explicitLimit(cgroupLimit int64, log *slog.Logger) int64 {
 // tightGCPercent lets the heap grow to three times its live size.
 const tightGCPercent = 200
 
-// ballast allocates a GC ballast, which the caller keeps but never touches, so it uses no physical memory. Go collects garbage
-// whenever the heap has doubled. A server's live heap can be only a few megabytes, and the collector would then scan the stacks
-// of all connections dozens of times a second. There is no ballast if the operator sets GOGC or GOMEMLIMIT.
+// ballast allocates a GC ballast. The caller keeps it but never touches it, so it uses no physical memory. Go collects garbage
+// whenever the heap has doubled, and a server's live heap can be only a few megabytes. Without ballast, the collector would scan
+// the stacks of all connections dozens of times a second. There is no ballast if the operator sets GOGC or GOMEMLIMIT.
 //
-// Ballast counts against the memory limit, so a server with little memory raises the GC percentage instead. Unlike ballast, that
+// Ballast counts against the memory limit, so a server with little memory raises the GC percentage instead. A higher percentage
 // takes no memory away from the live heap.
 func (p *Process) ballast() []byte {
 	if p.Env["GOGC"] != "" {

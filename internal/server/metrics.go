@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
-// monitor registers the metrics that every server has (docs/reference/metrics.md). A node's metrics of the same name have the
-// same meaning, so one alert covers all roles. The server must have a listener.
+// monitor registers the metrics that every server has (docs/reference/metrics.md). Nodes export metrics with the same names and
+// meanings, so one alert covers all roles. The server must have a listener.
 func (h *HTTP) monitor(metrics prometheus.Registerer) {
 	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	metrics.MustRegister(readiness.Metrics("dcann_ready", h.Checks), metric.Func(h.collect))
@@ -36,7 +36,8 @@ func (h *HTTP) collect(s metric.Scrape) {
 	s.Counter("dcann_http_connections_closed_total", closedHelp, refused, "which", "new")
 }
 
-// OpenLastBackupRecord reads the time of the server's last good backup, and registers its metric. A role that has backups calls it once.
+// OpenLastBackupRecord reads the time of the last good backup, and exports it as a metric. Each server with backups calls it
+// once.
 func (h *HTTP) OpenLastBackupRecord() *lastbackup.Timestamp {
 	record := lastbackup.Open(h.Listener.DataDir())
 	options := prometheus.GaugeOpts{Name: lastbackup.Metric, Help: lastbackup.Help}

@@ -41,7 +41,7 @@ func newNotifier(env map[string]string) (*notifier, error) {
 	return n, nil
 }
 
-// sendTime limits how long a message to the service manager may take, so that a busy one cannot block the server.
+// sendTime limits the time to send one message, so that a busy service manager cannot block the server.
 const sendTime = 5 * time.Second
 
 // Send sends one message and ignores errors. A lost message is no reason to stop the server, and the service manager itself
@@ -53,8 +53,8 @@ func (n *notifier) Send(state string) {
 	}
 }
 
-// startTime is how much more time a starting server requests from the service manager. The server repeats the request after a
-// third of this time.
+// startTime is the extension of the startup timeout that a starting server requests from the service manager. The server repeats
+// the request each time a third of this time has passed.
 const startTime = 30 * time.Second
 
 // Starting keeps extending the service manager's startup timeout until Ready is called or ctx is done. Opening the data or
@@ -73,8 +73,8 @@ func (n *notifier) Ready(url string) {
 	}
 }
 
-// PingWatchdog sends watchdog keep-alives until ctx is done, if the watchdog is enabled. It sends a keep-alive each time the
-// function alive returns nil. While that function blocks, none is sent, and the service manager kills the process.
+// PingWatchdog sends watchdog keep-alives until ctx is done, if the watchdog is enabled. It sends one each time the "alive"
+// callback returns nil. If the callback blocks, the keep-alives stop, and the service manager kills the process.
 func (n *notifier) PingWatchdog(ctx context.Context, alive func(context.Context) error) {
 	if n != nil && n.every > 0 {
 		timeutil.Every(ctx, n.every/3, func() {

@@ -17,12 +17,12 @@ import (
 // Addresses is the content of a server's ready file.
 type Addresses struct {
 	HTTP    string           `json:"http"`             // URL of the listener; empty without one
-	Issuer  string           `json:"issuer,omitzero"`  // gate: the URL in the provider's record; connector: its url setting
+	Issuer  string           `json:"issuer,omitzero"`  // for a gate, the URL in the provider's record; for a connector, its "url" setting
 	Wallet  string           `json:"wallet,omitzero"`  // wallet host only: the URL for browsers
 	Key     string           `json:"key,omitzero"`     // witness or auditor only: its key for trust files
 	Zone    string           `json:"zone,omitzero"`    // keeper only: the URL of the root zone
 	API     string           `json:"api,omitzero"`     // connector only: the URL for applications
-	Admin   string           `json:"admin,omitzero"`   // admin socket: unix:PATH; for a node also host:port or off
+	Admin   string           `json:"admin,omitzero"`   // admin socket, as unix:PATH; a node may have host:port or "off" instead
 	Monitor string           `json:"monitor,omitzero"` // URL of the monitoring listener
 	Country registry.Country `json:"country,omitzero"` // node only
 }
@@ -54,7 +54,7 @@ func (p *Process) ClearReadyFile() error {
 	}
 
 	probe := unfinished(p.ReadyFile)
-	_ = os.Remove(probe) // it may be a symlink, which Create does not follow
+	_ = os.Remove(probe) // a leftover may be a symlink, which Create does not follow
 	err := errors.Join(removeReadyFile(p.ReadyFile), durable.Create(probe, nil, 0o644))
 	if err == nil {
 		return os.Remove(probe)

@@ -42,29 +42,30 @@ type Process struct {
 	Log           *slog.Logger
 	ReadyFile     string // a path, or ""
 
-	// On shutdown, the server drains for Delay, and then waits up to Grace for in-flight requests.
+	// On shutdown, the server drains for the Delay period, and then waits up to the Grace period for in-flight requests.
 	Delay, Grace time.Duration
 
 	Ballast      int   // size of the GC ballast in bytes, which makes collections rarer
 	WaitsForDisk bool  // requests read from a large store, so raise GOMAXPROCS on small machines
 	MemoryLimit  int64 // in bytes, or 0 for none; set by Run before it opens the server
 
-	NotifyRequired   bool // systemd expects notifications: refuse to start without them, and exit sooner if broken
+	NotifyRequired   bool // systemd expects notifications: refuse to start if none can be sent; exit sooner if broken
 	NotifyReadyEarly bool // send READY=1 once the server is open, instead of with the ready file
 
 	OnReady func(Addresses) // called once the ready file is written
 	Exit    func()          // terminates the process
 }
 
-// Extra shutdown time, on top of the configured times, before the process is terminated. brokenGrace applies to a broken server
-// with NotifyRequired, and stopGrace to all other cases.
+// Extra time that a shutdown gets, on top of the configured times, before the process is terminated. brokenGrace applies if the
+// server is broken and NotifyRequired is set. stopGrace applies otherwise.
 const (
 	brokenGrace = 10 * time.Second
 	stopGrace   = 35 * time.Second
 )
 
 // Run opens a server, runs it until ctx is done or it stops by itself, and closes it. If the shutdown hangs, Run calls p.Exit.
-// open must call p.ClearReadyFile, but only after locking its directory: until then, the file may belong to a running server.
+// The open function must call p.ClearReadyFile, but only after locking the directory: until then, the ready file may belong to
+// another running server.
 func Run(ctx context.Context, p *Process, open func(context.Context) (Server, error)) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // never reset: SIGHUP must not kill a server during shutdown either
@@ -90,11 +91,11 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	s, err := open(ctx)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return nil // stopped before it was open
+		return nil // the server was stopped while it was opening
 	case err != nil:
 		return err
 	}
-	brokenLimit := limit // an auditor that stops on a finding needs time to flush its state
+	brokenLimit := limit // the full limit, because an auditor that stops on a finding must flush its state
 	if p.NotifyRequired {
 		brokenLimit = p.Grace + brokenGrace
 	}
@@ -105,7 +106,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	supervision.Go(func() { manager.PingWatchdog(ctx, s.Alive) })
 	supervision.Go(func() {
 		unannounced = p.supervise(ctx, s, manager, hangups)
-		stop(unannounced) // stop if the ready file failed: nobody would learn that the server is ready
+		stop(unannounced) // if the ready file could not be written, nobody would learn that the server is ready
 		manager.Send("STOPPING=1\nSTATUS=stopping")
 	})
 
@@ -144,8 +145,8 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 	}
 }
 
-// exitIfHung waits for the channel begun to close. It then terminates the process, unless the channel ended closes within limit.
-// This is safe because everything that the server has acknowledged is on disk.
+// exitIfHung terminates the process if the "ended" channel does not close within the limit after the "begun" channel closes. This
+// is safe because everything that the server has acknowledged is on disk.
 func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
 	select {
 	case <-begun:

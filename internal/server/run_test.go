@@ -88,7 +88,7 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 	}
 }
 
-// A second server in the same directory must leave the ready file of the first alone.
+// A second server in the same directory must not remove the first server's ready file.
 func TestSecondInstanceDoesNotRemoveReadyFile(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	ctx, stop := context.WithCancel(t.Context())

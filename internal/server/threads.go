@@ -2,7 +2,7 @@ package server
 
 import "runtime"
 
-// minProcs is the minimum GOMAXPROCS for a server with WaitsForDisk.
+// minProcs is the minimum GOMAXPROCS for a server that sets Process.WaitsForDisk.
 const minProcs = 8
 
 // overlapDiskWaits raises GOMAXPROCS on a machine with few cores, unless the operator has set it.

@@ -26,8 +26,8 @@ type Clock struct {
 	ahead atomic.Pointer[time.Duration] // server time minus time.Now; nil before the first response
 }
 
-// Observe updates the estimate from the headers of a response that has just arrived. sent is when the request was sent. Responses
-// that may come from a cache are ignored.
+// Observe updates the estimate from the headers of a response that has just arrived. The first parameter is the time at which the
+// request was sent. Responses that may come from a cache are ignored.
 func (c *Clock) Observe(sent time.Time, header http.Header) {
 	date, err := http.ParseTime(header.Get("Date"))
 	if err != nil || header.Get("Age") != "" || strings.Contains(header.Get("Cache-Control"), "max-age") {
@@ -43,7 +43,7 @@ func (c *Clock) Observe(sent time.Time, header http.Header) {
 	c.ahead.Store(&ahead)
 }
 
-// Now returns the estimated server time. known is false until a response with a Date header has been observed.
+// Now returns the estimated server time. The second result is false until a response with a Date header has been observed.
 func (c *Clock) Now() (now time.Time, known bool) {
 	ahead := c.ahead.Load()
 	if ahead == nil {
@@ -63,7 +63,7 @@ type Reading struct {
 	Server time.Time
 }
 
-// CompareClocks compares local, the present time on this machine, with the server's.
+// CompareClocks compares this machine's current time, passed as "local", with the server's estimated time.
 func CompareClocks(local time.Time, server Source) Reading {
 	now, known := server.Now()
 	if !known || local.Sub(now).Abs() <= tolerance {
@@ -83,8 +83,8 @@ func (r Reading) CorrectedTime() time.Time {
 	return r.Server
 }
 
-// AnnotateError appends the clock offset to err if the clocks disagree. server names the other side, such as "registry". err may
-// be nil.
+// AnnotateError appends the clock offset to err if the clocks disagree. The server parameter names the other side, such as
+// "registry". err may be nil.
 func (r Reading) AnnotateError(err error, server string) error {
 	if err == nil || !r.ClocksDiffer() {
 		return err
@@ -98,7 +98,7 @@ func (r Reading) AnnotateError(err error, server string) error {
 		"If it is correct, tell the %[4]s's operator", err, inWords(r.Local.Sub(r.Server).Abs()), direction, server)
 }
 
-// inWords formats d in days, hours, minutes or seconds. It uses the largest unit in which the number is at least about two.
+// inWords formats d in days, hours, minutes or seconds. It uses the largest unit that gives a number of about two or more.
 func inWords(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

@@ -12,22 +12,22 @@ import (
 const HedgeDelay = 2 * time.Second
 
 // Attempt sends the request to one node, and reports whether the response is final, so that no other node need be tried. It must
-// return soon after ctx is done. Each call to alive restarts the node's HedgeDelay; alive is safe for concurrent use.
+// return soon after ctx is done. Each call to alive() restarts the node's HedgeDelay, and is safe from any goroutine.
 type Attempt func(ctx context.Context, node int, alive func()) (settled bool)
 
-// Hedge tries the nodes 0 to n-1 in turn, starting with first. It returns the node that gave a final response, or -1. After a
-// failure it tries the next node at once. If a node stalls for HedgeDelay, it tries the next node in parallel, and the stalled
-// node can still win. While it waits for a stalled node, it retries the failed nodes once per HedgeDelay, because they may be
-// electing the stalled node's successor.
+// Hedge tries the nodes 0 to n-1 in turn, starting at the index "first". It returns the node that gave a final response, or -1.
+// After a failure it tries the next node at once. If a node stalls for HedgeDelay, Hedge tries the next node in parallel, and the
+// stalled node can still win. While waiting for a stalled node, Hedge retries the failed nodes once per HedgeDelay, because they
+// may be electing the stalled node's successor.
 //
 // Attempts on different nodes can run concurrently, but never two on the same node. All attempts have returned when Hedge
-// returns. Unless a node stalls, they run on the caller's goroutine.
+// returns. Unless a node stalls, the attempts run on the caller's goroutine.
 func Hedge(ctx context.Context, n, first int, try Attempt) int {
 	return HedgeIf(ctx, n, first, try, func(int) bool { return true })
 }
 
-// HedgeIf is like Hedge, but asks for permission to hedge. When a node stalls, the next node is not tried until allowed returns
-// true for the stalled node, or the stalled attempt fails. allowed is called repeatedly.
+// HedgeIf is like Hedge, but asks for permission to hedge. When a node stalls, HedgeIf calls allowed(node) repeatedly. It tries
+// the next node only when that call returns true, or the stalled attempt fails.
 func HedgeIf(ctx context.Context, n, first int, try Attempt, allowed func(silent int) bool) int {
 	order := make([]int, n)
 	for i := range order {
@@ -41,7 +41,7 @@ type hedge struct {
 	allowed func(silent int) bool
 }
 
-// inTurn tries the nodes in order, and returns the winner or -1. failed lists the nodes that have already been tried.
+// inTurn tries the nodes in order, and returns the winner or -1. The "failed" slice lists the nodes that were already tried.
 func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	for i, node := range order {
 		winner, hedged := h.one(ctx, node, order[i+1:], slices.Concat(failed, order[:i]))
@@ -52,7 +52,7 @@ func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	return -1
 }
 
-// The method one tries a single node. If that node stalls, it also tries the others, and returns hedged = true.
+// The method "one" tries a single node. If that node stalls, it also tries the other nodes, and returns hedged = true.
 func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner int, hedged bool) {
 	if len(rest)+len(failed) == 0 {
 		if h.try(ctx, node, func() {}) {

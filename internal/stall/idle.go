@@ -12,7 +12,7 @@ import (
 type IdleTimeoutTransport struct {
 	Next          http.RoundTripper
 	Limit         time.Duration
-	StallError    error                              // returned for a request that Idle has cancelled
+	StallError    error                              // returned for a request that this transport has cancelled
 	WrapBodyError func(host string, err error) error // optional; converts an error from reading the response body
 }
 

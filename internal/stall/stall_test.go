@@ -17,7 +17,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 	t.Parallel()
 	const (
 		limit = 30 * time.Second // how long the server may be unresponsive
-		step  = 5 * time.Minute  // how long it works before each of the response's two bytes
+		step  = 5 * time.Minute  // how long the server works before it sends each of two response bytes
 	)
 
 	// The server freezes at once, before the first byte, between the two bytes, or long after the response.

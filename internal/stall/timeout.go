@@ -27,12 +27,12 @@ func (a *Activity) IdleFor() time.Duration {
 	return time.Since(a.last)
 }
 
-// WithTimeout returns a context that is cancelled once all parties have been idle for limit, but no sooner than limit from now.
-// Its cause then wraps an Error and context.DeadlineExceeded. Call stop when the wait is over.
+// WithTimeout returns a context that is cancelled once all parties have been idle for the limit, counted from this call at the
+// earliest. The context's cause then wraps a stall.Error and context.DeadlineExceeded. Call stop when the wait is over.
 func WithTimeout(ctx context.Context, limit time.Duration, parties ...*Activity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
-	var mu sync.Mutex // guards clock, and serializes its Reset and Stop
+	var mu sync.Mutex // guards the clock variable, and serializes its Reset and Stop
 	var clock *time.Timer
 	check := func() {
 		silent := limit

@@ -8,7 +8,7 @@ import (
 // timer runs a function at most once, on a goroutine that its owner waits for.
 type timer struct {
 	delay    time.Duration
-	panicked chan any // receives the function's panic value, or nil, when it returns
+	panicked chan any // when the function ends, receives its panic value or nil
 
 	mu    sync.Mutex
 	clock *time.Timer
@@ -46,7 +46,7 @@ func (t *timer) stop() (ran bool) {
 	return ran
 }
 
-// sleep returns true after d, or false as soon as end is closed.
+// sleep returns true after d, or false as soon as the end channel is closed.
 func sleep(end <-chan struct{}, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -15,7 +15,7 @@ type Error time.Duration
 
 func (e Error) Error() string { return "silent for " + time.Duration(e).String() }
 
-// Is reports whether err wraps an Error.
+// Is reports whether err wraps a stall.Error.
 func Is(err error) bool {
 	_, ok := errors.AsType[Error](err)
 	return ok
@@ -50,8 +50,8 @@ type Watcher struct {
 	silent atomic.Int32 // ticks since the peer last responded
 }
 
-// Watch returns the context for a call that may take any time as long as its peer is alive. The context is cancelled when no ping
-// has succeeded for limit. A call that takes less than a tenth of limit causes no ping.
+// Watch returns the context for a call that may take any time, provided that its peer is alive. The context is cancelled when no
+// ping has succeeded within the limit. A call that takes less than a tenth of the limit causes no ping.
 func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
@@ -75,11 +75,11 @@ func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) 
 	return ctx, w
 }
 
-// TranslateError returns an Error if the Watcher cancelled the call that failed with err, and otherwise err.
+// TranslateError converts a failed call's err to a stall.Error if the Watcher cancelled the call. Otherwise it returns err.
 func (w *Watcher) TranslateError(err error) error { return explain(err, w.cause()) }
 
-// explain returns cause, the cancellation cause of a call's context, if the call failed because of a stall. Otherwise it returns
-// err.
+// explain returns cause if a call failed because of a stall, and err otherwise. The cause parameter is the reason why the call's
+// context was cancelled.
 func explain(err, cause error) error {
 	if err != nil && err != io.EOF && Is(cause) {
 		return cause

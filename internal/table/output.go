@@ -44,8 +44,8 @@ type Progress struct {
 	Began  time.Time      `json:"began"`
 	Saved  time.Time      `json:"saved"`  // when the last result was added; absent before 0.15.0
 	Rows   int            `json:"rows"`   // number of rows that have a result
-	Sum    []byte         `json:"sum"`    // hash of the task and those rows
-	Bytes  int64          `json:"bytes"`  // total size of their results
+	Sum    []byte         `json:"sum"`    // hash of the task and of the rows that have a result
+	Bytes  int64          `json:"bytes"`  // total size of the saved results
 	Counts map[string]int `json:"counts"` // the caller's counters
 }
 
@@ -55,9 +55,10 @@ const progressVersion = 1
 // the previous night's results.
 const maxPause = 6 * time.Hour
 
-// CreateOutput opens the output at path. task describes everything that the results depend on, apart from the rows. If an earlier
-// run left results, CreateOutput consumes the corresponding rows from next, and checks that the task and the rows are unchanged.
-// If they differ, or the results are too old, it sets Discarded, and the caller must restart from the first row.
+// CreateOutput opens the output at path. The task string describes everything that the results depend on, apart from the rows. If
+// an earlier run left results, CreateOutput calls next() to consume their rows, and checks that the task and the rows are
+// unchanged. If either has changed, or the results are too old, it sets Discarded, and the caller must restart from the first
+// row.
 func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
@@ -81,8 +82,8 @@ func CreateOutput(path, task string, now time.Time, next func() (Row, error)) (*
 	return o, nil
 }
 
-// lockSuffix returns the suffix of the lock file. Windows needs a separate file, because a locked file cannot be written or
-// renamed through another handle there.
+// lockSuffix returns the suffix of the lock file. Windows needs a separate lock file, because it does not let another handle
+// write or rename a locked file.
 func lockSuffix() string {
 	if runtime.GOOS == "windows" {
 		return ".lock"
@@ -93,7 +94,7 @@ func lockSuffix() string {
 func (o *Output) unlock() error {
 	err := o.lock.Close()
 	if o.lock.Path() != o.path+".partial" {
-		_ = hostfs.Remove(o.lock.Path()) // fails if the next run has it open
+		_ = hostfs.Remove(o.lock.Path()) // fails if the next run has already opened the lock file
 	}
 	return err
 }
@@ -173,7 +174,7 @@ func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cell
 
 func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
 
-// Save durably records that the results for these additional rows have been written.
+// Save durably records that results have been written for the given rows, in addition to the rows saved earlier.
 func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err error) {
 	if len(rows) > 0 { // a run that adds nothing must not extend the life of old results
 		o.Saved = now
@@ -200,7 +201,7 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
-// Close ends the run. If whole is true, the results are complete, and replace the file at path.
+// Close ends the run. Passing true means that the results are complete, and they then replace the file at the output's path.
 func (o *Output) Close(whole bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if whole {

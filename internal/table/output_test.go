@@ -29,8 +29,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// interrupted simulates a run over the rows "a" and "b" that stops halfway. The result "A" is saved and counted as failed,
-// and the next result is half written. It returns the path of the output.
+// The "interrupted" helper simulates a run over the rows "a" and "b" that stops halfway. The result "A" is saved and counted as
+// failed, and the next result is half written. The helper returns the path of the output.
 func interrupted(t *testing.T) (path string) {
 	path = filepath.Join(t.TempDir(), "out")
 	next := rowsOf("a", "b")
@@ -72,7 +72,7 @@ func TestOutputResumesAfterInterruption(t *testing.T) {
 }
 
 // A run resumes only with the same task, the same rows, recent results and a readable progress file. Each case violates one of
-// these conditions. first is the first input row, and progress overwrites the progress file.
+// these conditions. The "first" field is the first input row, and the "progress" field overwrites the progress file.
 func TestOutputDiscardsMismatchedOrStaleProgress(t *testing.T) {
 	tests := map[string]struct {
 		task, first, progress, want string
@@ -107,7 +107,8 @@ func TestOutputDiscardsMismatchedOrStaleProgress(t *testing.T) {
 	}
 }
 
-// The resume window starts at the last result, so a long run can be resumed, but attempts that add no result do not extend it.
+// The resume window starts at the last result, so that a long run can be resumed. Attempts that add no result do not extend the
+// window.
 func TestResumeWindowStartsAtLastResult(t *testing.T) {
 	path := interrupted(t)
 	for _, run := range []struct {

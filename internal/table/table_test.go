@@ -35,8 +35,8 @@ func readKeys(text, columnFlag string) (string, error) {
 	return strings.Join(all, " "), err
 }
 
-// Open detects the separator, skips titles and headers, and finds the column of identifiers. want lists line:key for each
-// row.
+// Open detects the separator, skips titles and headers, and finds the column of identifiers. The "want" field lists line:key for
+// each row.
 func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 	tests := map[string]struct{ text, columnFlag, want string }{
 		"empty":                       {text: "", want: ""},
@@ -176,7 +176,7 @@ func TestCellValueReplacesInvalidUTF8(t *testing.T) {
 	}
 }
 
-// The strand column is the one selected by the flag, else one that contains digests, else one with a matching header. want is its
+// The strand column is chosen by the flag, or else by its digests, or else by its header. The "want" field is the column's
 // 0-based index, or -1 for none.
 func TestFindLocatesStrandColumn(t *testing.T) {
 	tests := []struct {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// withoutDescriptors runs do with the open file limit set to 0, and returns its error.
+// withoutDescriptors calls do() with the open file limit set to 0, and returns that call's error.
 func withoutDescriptors(t *testing.T, do func() error) error {
 	t.Helper()
 	var limit syscall.Rlimit
@@ -27,8 +27,8 @@ func withoutDescriptors(t *testing.T, do func() error) error {
 	return do()
 }
 
-// ExpectNoDataLossAdvice runs do with the open file limit set to 0, so the test must not be parallel. It expects an error that
-// says "too many open files", and neither claims corruption nor advises discarding data.
+// ExpectNoDataLossAdvice calls do() with the open file limit set to 0, so the test must not be parallel. It expects an error that
+// says "too many open files". The error must not claim corruption, or advise discarding data.
 func ExpectNoDataLossAdvice(t *testing.T, do func() error) {
 	t.Helper()
 	err := withoutDescriptors(t, do)

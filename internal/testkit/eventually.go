@@ -10,22 +10,22 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// WaitTimeout is how long Eventually and Until wait. It is long, because the machine may be busy.
+// WaitTimeout is how long Eventually and RetryUntilOK wait. It is long, because the machine may be busy.
 const WaitTimeout = 90 * time.Second
 
-// Eventually waits until ok returns true. After WaitTimeout, it fails t with a message that includes what.
+// Eventually waits until ok() returns true. After WaitTimeout, it fails t with a message that includes the description "what".
 func Eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	RetryUntilOK(t, Condition(what, ok))
 }
 
-// RetryUntilOK retries try until it returns nil. After WaitTimeout, it fails t with the last error.
+// RetryUntilOK calls try() until it returns nil. After WaitTimeout, it fails t with the last error.
 func RetryUntilOK(t testing.TB, try func() error) {
 	t.Helper()
 	RetryWithin(t, WaitTimeout, try)
 }
 
-// RetryWithin is like Until, with the given timeout.
+// RetryWithin is like RetryUntilOK, with the given timeout.
 func RetryWithin(t testing.TB, timeout time.Duration, try func() error) {
 	t.Helper()
 	// Do not use t.Context, which is already cancelled when t's cleanups run.
@@ -34,7 +34,7 @@ func RetryWithin(t testing.TB, timeout time.Duration, try func() error) {
 	}
 }
 
-// Condition adapts ok for Poll. While ok is false, the returned function fails with an error that includes what.
+// Condition adapts ok() for Poll. While ok() is false, the returned function fails with an error that includes the "what" text.
 func Condition(what string, ok func() bool) func() error {
 	return func() error {
 		if ok() {
@@ -44,8 +44,8 @@ func Condition(what string, ok func() bool) func() error {
 	}
 }
 
-// Poll retries try, on the caller's goroutine, until it returns nil. When the timeout expires or ctx is done, Poll returns an
-// error that wraps try's last error. In a synctest bubble it uses the bubble's clock.
+// Poll calls try() on the caller's goroutine until it returns nil. When the timeout expires or ctx is done, Poll returns an error
+// that wraps the last attempt's error. In a synctest bubble, Poll uses the bubble's clock.
 func Poll(ctx context.Context, timeout time.Duration, try func() error) error {
 	for began := time.Now(); ; {
 		tried := time.Now()

@@ -30,8 +30,8 @@ func Seed(name string) []byte {
 	return seed[:]
 }
 
-// WithHighSSignature returns the compact form of an ES256 message with its signature in high-S form, which most libraries produce half of the
-// time.
+// WithHighSSignature returns the compact form of an ES256 message, with its signature in high-S form. Most libraries produce a
+// high-S signature half of the time.
 func WithHighSSignature(m jws.Message) string {
 	header, payload, low := m.Parts()
 	s := new(big.Int).SetBytes(low[32:])

@@ -15,7 +15,7 @@ import (
 // below the ports that "dcann demo" picks.
 const firstPort, portCount = 10000, 10000
 
-// FreeAddress returns a free TCP address on Loopback. Its port is reserved until t ends.
+// FreeAddress returns a free TCP address on LoopbackHost. Its port is reserved until t ends.
 func FreeAddress(t testing.TB) string {
 	t.Helper()
 	return FreeAddressOn(t, LoopbackHost())
@@ -69,7 +69,7 @@ func reserveFor(t testing.TB, host string, offsets ...int) int {
 }
 
 // A reservation claims TCP port numbers by binding the UDP ports with the same numbers. A TCP server can still start and restart
-// on the port, but testkit in another process cannot reserve it. The OS releases it when the process exits.
+// on such a port, but testkit in another process cannot reserve the port. The OS releases the reservation when the process exits.
 type reservation []net.PacketConn
 
 // reserved keeps the sockets of all reservations reachable, so that the garbage collector does not close them.
@@ -111,7 +111,8 @@ func (r reservation) release() {
 }
 
 func canListen(address string) error {
-	// Block forks, because a child would keep the listener open until it calls exec. On macOS, net.Listen takes this lock itself.
+	// Prevent forks, because a child would keep the listener open until it calls exec. On macOS, net.Listen takes this lock
+	// itself.
 	if runtime.GOOS != "darwin" {
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()

@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// FaultSeed returns the default seed for fault injection: $SEED, or 1 if that is unset. `.ci/run full` sets SEED for each commit.
+// FaultSeed returns the default seed for fault injection: $SEED, or 1 if that is unset. ".ci/run full" sets SEED for each commit.
 func FaultSeed() uint64 {
 	text := os.Getenv("SEED")
 	if text == "" {

@@ -10,7 +10,7 @@ func SkipIfShort(t testing.TB) {
 	}
 }
 
-// BenchSize returns a benchmark's problem size: usual, or tiny under -short, which only checks that the benchmark runs.
+// BenchSize returns a benchmark's problem size: the usual size, or the tiny size under -short, which only checks that it runs.
 func BenchSize(usual, tiny int) int {
 	if testing.Short() {
 		return tiny

@@ -6,8 +6,8 @@ import (
 	"unsafe"
 )
 
-// TimeAfterSuspend returns now as it would read after the machine was suspended for d: the wall time has advanced, but the monotonic
-// reading has not. With a negative d, it moves a stored time to before such a suspend.
+// TimeAfterSuspend returns the given time as it would read after the machine was suspended for d: the wall time has advanced, but
+// the monotonic reading has not. With a negative d, it moves a stored time to before such a suspend.
 //
 // Package time cannot set the two readings separately, so this relies on the layout of time.Time, and checks the result.
 func TimeAfterSuspend(t testing.TB, now time.Time, d time.Duration) time.Time {

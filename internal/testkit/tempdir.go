@@ -43,9 +43,9 @@ func SocketDir(t testing.TB) string {
 
 func tempRoot() string { return cmp.Or(os.Getenv("GOTMPDIR"), os.TempDir()) }
 
-// isLong reports whether dir is longer than maxTempRoot, before or after resolving symbolic links, as testscript does.
+// isLong reports whether dir is longer than maxTempRoot, with or without its symbolic links resolved. testscript resolves them.
 func isLong(dir string) bool {
-	resolved, _ := filepath.EvalSymlinks(dir) // t.TempDir reports a missing directory
+	resolved, _ := filepath.EvalSymlinks(dir) // if the directory is missing, t.TempDir reports that later
 	return max(len(dir), len(resolved)) > maxTempRoot
 }
 

@@ -1,7 +1,7 @@
 // Package timeutil provides cancellable sleeps, and measures the age of a cached value.
 //
-// To compute an age, package time uses only the monotonic clock, which stops while the machine is suspended. The wall clock keeps
-// running, but can be set back. So this package reads both, and takes the greater age.
+// To compute an age, the standard time package uses only the monotonic clock, which stops while the machine is suspended. The
+// wall clock keeps running, but can be set back. So this package reads both clocks, and takes the greater age.
 package timeutil
 
 import "time"

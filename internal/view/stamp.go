@@ -14,12 +14,12 @@ type Version struct {
 // during the read immediately invalidates the response. The zero Stamp is never current. A Stamp is valid only in this process,
 // because the counters reset on restart.
 type Stamp struct {
-	n      int        // number of counters in inline and more
+	n      int        // total number of counters in the fields "inline" and "more"
 	inline [4]Version // the first counters, stored without an allocation
 	more   []Version
 }
 
-// Include adds x to the stamp, unless it is already among the inline versions.
+// Include adds x to the stamp, unless x is already in st.inline.
 func (st *Stamp) Include(x Version) {
 	for _, y := range st.inline[:min(st.n, len(st.inline))] {
 		if x == y {
@@ -35,7 +35,7 @@ func (st *Stamp) Include(x Version) {
 	st.n++
 }
 
-// IsCurrent reports whether counters, indexed by slot, still have the values in st. It takes no lock, and allocates nothing.
+// IsCurrent reports whether the counters, indexed by slot, still have the values recorded in st. It neither locks nor allocates.
 func (st *Stamp) IsCurrent(counters []atomic.Uint64) bool {
 	if st.n == 0 {
 		return false

@@ -21,19 +21,19 @@ type Record struct {
 	Head             registry.OpID // the newest operation
 	Seq              uint64        // sequence number of Head, starting at 0
 	Created, Updated registry.Millis
-	FinalAt          registry.Millis // until then a recovery can undo recent operations; 0 if there are none
+	FinalAt          registry.Millis // until this time, a recovery can undo recent operations; 0 if none can be undone
 
-	Version     registry.OpID // operation that created this version; the head, unless another was requested
+	Version     registry.OpID // operation that created this version; the head, unless an older version was requested
 	VersionSeq  uint64
-	ByTime      bool // selected by timestamp; the accreditation may have differed at that time
+	ByTime      bool // the version was selected by timestamp; the accreditation may have differed at that time
 	VersionTime registry.Millis
 	NextVersion registry.OpID   // operation after Version; empty if Version is the head
 	NextUpdate  registry.Millis // registry time of NextVersion
-	Undone      bool            // a recovery has undone Version
+	Undone      bool            // a recovery has undone the operation in Version
 
 	Rotation     []jws.Multikey
 	Keys         []registry.Key
-	RecordJSON   []byte        // as signed
+	RecordJSON   []byte        // the record's JSON, exactly as it was signed
 	Strands      []Strand      // public strands only, except in the owner's own lookup
 	Organisation *Organisation // nil for a passport
 
@@ -43,10 +43,9 @@ type Record struct {
 
 	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation
 
-	Position uint64 // log position of the last operation, status, or acceptance of a public strand
+	Position uint64 // log position of the latest operation, status change, or acceptance of a public strand
 
-	// Stamp lets a caller cache the view. It stays current until this record changes, or the record of a provider in Strands
-	// does.
+	// Stamp lets a caller cache the view. It stays current until this record or the record of a provider in Strands changes.
 	Stamp Stamp
 
 	// Proof is set only by a resolver, which builds its views from a registry's proofs and has no database. Such a view has no
@@ -79,7 +78,7 @@ type Strand struct {
 // Organisation holds an organisation's current effective status, and its Record as of the view's version.
 type Organisation struct {
 	OrgStatus registry.OrgStatus
-	Epoch     uint64          // rises when the legal identity changes, as in a sale, which ends its existing grants
+	Epoch     uint64          // rises when the legal identity changes, as in a sale; a rise ends the existing grants
 	Since     registry.Millis // when OrgStatus began
 	Reason    string
 	Record    *registry.Record

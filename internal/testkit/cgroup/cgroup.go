@@ -57,7 +57,8 @@ func New(limit int64) (*Group, error) {
 }
 
 // enableMemory enables the memory controller for the children of a cgroup v2 group. In a container, the top group is not the real
-// root, so the kernel rejects this while the group has processes. enableMemory then moves them to a leaf group.
+// root, so the kernel refuses to enable the controller while that group has processes. enableMemory then moves the processes to a
+// leaf group.
 func enableMemory(dir string) error {
 	const attempts = 10 // a process that forks during the move can leave its child behind
 	for range attempts {

@@ -13,8 +13,8 @@ type Body struct {
 	Examples  map[string]any // example values, by name
 }
 
-// Bodies returns the request and response bodies of the operations for which include returns true. include receives the OpenAPI
-// operation object.
+// Bodies returns the request and response bodies of the operations that the include function accepts. That function receives the
+// OpenAPI operation object.
 func (c *File) Bodies(include func(operation map[string]any) bool) []Body {
 	bodies := map[string]Body{}
 	paths, _ := c.Resolve("#/paths")

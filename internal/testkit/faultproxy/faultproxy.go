@@ -69,7 +69,8 @@ func (p *Proxy) Set(rule Rule) {
 	p.hit = false
 }
 
-// Clear removes the rule. It returns the matching requests since Set, as "METHOD path", and whether the fault was injected.
+// Clear removes the rule. It returns the requests that matched since the call to Set, as "METHOD path", and whether the fault was
+// injected.
 func (p *Proxy) Clear() (seen []string, hit bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

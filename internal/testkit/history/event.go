@@ -51,19 +51,19 @@ type Event struct {
 
 	Action Action
 	Op     registry.OpID // the submitted operation
-	Prev   registry.OpID // the operation on which it builds; empty for a create
+	Prev   registry.OpID // the operation on which Op builds; empty for a create
 	Level  wire.Consistency
 	// MinIndex is the index that the read waited for; 0 for none.
 	MinIndex uint64
 
 	Outcome Outcome
-	Refusal registry.Kind // if Refused
+	Refusal registry.Kind // set if the outcome is Refused
 	// Head and Seq are the values that a read returned. For a Conflict, Head is the head that the node reported.
 	Head registry.OpID
 	Seq  uint64
 	// Position is the log position of the submitted operation, or of the head that was read.
 	Position uint64
-	// Index is the response's Dcann-Index. From this index on, every node's reads include the submitted operation.
+	// Index is the response's Dcann-Index. Any node that has reached this index includes the submitted operation in its reads.
 	Index     uint64
 	Staleness time.Duration // the header Dcann-Staleness
 }
@@ -82,8 +82,7 @@ type PassportHistory struct {
 	Events []Event
 }
 
-// AckedOperations returns the operations of the subject that some node acknowledged, each with its first
-// acknowledgement.
+// AckedOperations returns the passport's operations that some node acknowledged, each with its first acknowledgement.
 func (s *PassportHistory) AckedOperations() map[registry.OpID]Event {
 	acked := map[registry.OpID]Event{}
 	for _, e := range s.Events {
@@ -100,7 +99,7 @@ func (s *PassportHistory) AckedOperations() map[registry.OpID]Event {
 // Violation is an observed breach of a guarantee that a registry must always keep.
 type Violation struct {
 	Kind   ViolationKind
-	ID     registry.ID // empty if it does not concern a single passport
+	ID     registry.ID // empty if the violation does not concern a single passport
 	Detail string
 }
 
@@ -110,8 +109,8 @@ type ViolationKind string
 // The kinds of violation.
 const (
 	NotLinearizable  ViolationKind = "not linearizable"   // the writes contradict each other
-	StaleRead        ViolationKind = "stale linearizable" // only the linearizable reads contradict the rest
-	FalseRefusal     ViolationKind = "false refusal"      // only the rejections contradict the rest
+	StaleRead        ViolationKind = "stale linearizable" // the history is linearizable without the reads
+	FalseRefusal     ViolationKind = "false refusal"      // the history is linearizable without the rejections
 	OwnWriteGone     ViolationKind = "own write vanished" // a read misses a write that min_index covers
 	StalerThanStated ViolationKind = "staler than stated" // a read misses a write older than its Dcann-Staleness
 	TooStale         ViolationKind = "bounded over 5 s"   // a bounded read is too stale, or a read omits its staleness
@@ -126,7 +125,7 @@ const (
 	DuplicateNode    ViolationKind = "two of one name"    // a clone runs beside its original, or replaces it
 	WrongClock       ViolationKind = "wrong clock"        // a node is ready although its clock is wrong
 	WrongLog         ViolationKind = "wrong log"          // checkpoints disagree, or an acknowledged operation cannot be proved
-	WrongTime        ViolationKind = "wrong time"         // an operation's registry time is not when it was submitted
+	WrongTime        ViolationKind = "wrong time"         // an operation's registry timestamp differs from its submission time
 )
 
 // String formats the event as one line: the time, the client, the node, the request and the response.

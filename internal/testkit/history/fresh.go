@@ -8,8 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// freshness checks the guarantees that hold at every consistency level. A response with staleness s must include every write that
-// was acknowledged more than s before the call, and every write that min_index covers.
+// freshness checks the guarantees that hold at every consistency level. A response that states a staleness of N seconds must
+// include every write that was acknowledged more than N seconds before the call. It must also include every write that min_index
+// covers.
 func freshness(s *PassportHistory) []Violation {
 	var found []Violation
 	say := func(kind ViolationKind, e *Event, format string, args ...any) {

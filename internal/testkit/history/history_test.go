@@ -23,7 +23,7 @@ func opID(n int) registry.OpID {
 	return registry.OpID(fmt.Sprintf("op%d", n))
 }
 
-// wrote is a submission of operation n, which builds on n-1. It was acknowledged with index 10n.
+// The "wrote" helper returns a submission of operation n, which builds on n-1 and was acknowledged with index 10n.
 func wrote(client, call, ret, n int) Event {
 	return Event{
 		Client:   client,
@@ -40,7 +40,7 @@ func wrote(client, call, ret, n int) Event {
 	}
 }
 
-// lost is a submission of operation n that never returned, so its outcome is unknown.
+// The "lost" helper returns a submission of operation n that got no response, so its outcome is unknown.
 func lost(client, call, n int) Event {
 	e := wrote(client, call, 0, n)
 	e.Return = NeverReturned
@@ -50,7 +50,8 @@ func lost(client, call, n int) Event {
 	return e
 }
 
-// refused is a rejected submission of operation n on top of prev. head is the newest operation, as the rejection reported it.
+// The "refused" helper returns a rejected submission of operation n on top of prev. The head parameter is the newest operation,
+// as the rejection reported it.
 func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event {
 	return Event{
 		Client:  client,
@@ -66,7 +67,7 @@ func refused(client, call, ret, n, prev int, kind registry.Kind, head int) Event
 	}
 }
 
-// saw is a read that showed operation n, or "not found" if n is 0.
+// The "saw" helper returns a read that showed operation n, or "not found" if n is 0.
 func saw(client, call, ret, n int, consistency wire.Consistency) Event {
 	e := Event{
 		Client: client, Node: "n3", Call: ms(call), Return: ms(ret), Action: Read, Level: consistency, Outcome: OK, Head: opID(n),
@@ -81,7 +82,7 @@ func saw(client, call, ret, n int, consistency wire.Consistency) Event {
 	return e
 }
 
-// with returns a changed copy of an event.
+// The "with" helper returns a changed copy of an event.
 func with(e Event, change func(*Event)) Event {
 	change(&e)
 	return e

@@ -8,15 +8,15 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Result is the outcome of Check for one subject.
+// Result is the outcome of Check for one passport's history.
 type Result struct {
 	Violations []Violation
-	// Undecided is true if the search for a linearization timed out. The subject must then be treated as unchecked.
+	// Undecided is true if the search for a linearization timed out. The history must then be treated as unchecked.
 	Undecided bool
 }
 
-// Check checks the linearizability and freshness of one subject, whose calls have all ended. timeout limits the search for a
-// linearization; 0 means no limit.
+// Check checks the linearizability and freshness of one passport's history, whose calls have all ended. The timeout limits the
+// search for a linearization; 0 means no limit.
 func Check(s *PassportHistory, timeout time.Duration) Result {
 	var v Result
 	ops := s.operations()
@@ -46,7 +46,7 @@ func classify(ops []porcupine.Operation, timeout time.Duration) ViolationKind {
 	return NotLinearizable
 }
 
-// WriteHTML writes an HTML page that plots a subject's calls over time, with their longest partial linearizations.
+// WriteHTML writes an HTML page that plots a passport's calls over time, with their longest partial linearizations.
 func WriteHTML(s *PassportHistory, timeout time.Duration, w io.Writer) error {
 	_, info := porcupine.CheckOperationsVerbose(model, s.operations(), timeout)
 	return porcupine.Visualize(model, info, w)

@@ -13,7 +13,7 @@ type PositionChecker struct {
 	of map[registry.OpID]uint64
 }
 
-// Add records the positions that a subject's events report. It returns a violation for each position that contradicts an earlier
+// Add records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
 // one.
 func (l *PositionChecker) Add(s *PassportHistory) []Violation {
 	if l.at == nil {

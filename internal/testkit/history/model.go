@@ -12,12 +12,12 @@ import (
 )
 
 // chain is a passport's state in the model: one byte per operation, oldest first. Each byte is the operation's number within the
-// subject. The empty chain means that the passport does not exist.
+// passport's history. The empty chain means that the passport does not exist.
 type chain string
 
 func (c chain) head() byte { return c[len(c)-1] }
 
-// One event in the model's terms: in is the request, and out is the response.
+// One event in the model's terms: the type "in" is the request, and the type "out" is the response.
 type (
 	in struct {
 		action   Action
@@ -31,7 +31,7 @@ type (
 	}
 )
 
-// none stands for no operation. alien stands for an operation that no client submitted.
+// The constant "none" stands for no operation, and "alien" for an operation that no client submitted.
 const (
 	none  = 0
 	alien = 255
@@ -148,11 +148,12 @@ func (s *PassportHistory) operations() []porcupine.Operation {
 	return ops
 }
 
-// open returns the indexes of the unknown-outcome writes that can affect the result. The others would only lengthen the search:
+// The "open" method returns the indexes of the unknown-outcome writes that can affect the result. It omits writes that would only
+// lengthen the search:
 //   - If several calls sent the same operation, the earliest call represents them all, since it may take effect as late as any of
-//     them.
-//   - If no read, conflict or acknowledgement reveals an operation or one of its successors, the operation can only have taken
-//     effect after everything else, which makes no difference.
+//     the others.
+//   - If no read, conflict or acknowledgement reveals an operation or one of its successors, the operation is omitted. It can
+//     only have taken effect after everything else, which makes no difference.
 func (s *PassportHistory) open() map[int]bool {
 	prev := map[registry.OpID]registry.OpID{}
 	for _, e := range s.Events {
@@ -192,7 +193,7 @@ func (s *PassportHistory) open() map[int]bool {
 	return open
 }
 
-// without returns the operations that drop does not select.
+// The "without" function returns the operations for which drop() is false.
 func without(ops []porcupine.Operation, drop func(in, out) bool) []porcupine.Operation {
 	return slices.DeleteFunc(slices.Clone(ops), func(o porcupine.Operation) bool {
 		return drop(o.Input.(in), o.Output.(out))

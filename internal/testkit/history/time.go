@@ -11,8 +11,8 @@ import (
 const maxClockOffset = 5 * time.Second
 
 // CheckRegistryTime reports whether an acknowledged operation has a valid registry time: the leader's clock at some moment
-// between the operation's first submission and its first acknowledgement. start is when the run began, by the wall clock of the
-// clients' machine, which is assumed to be correct.
+// between the operation's first submission and its first acknowledgement. The start parameter is when the run began, by the wall
+// clock of the clients' machine. That clock is assumed to be correct.
 func (s *PassportHistory) CheckRegistryTime(op registry.OpID, at registry.Millis, start time.Time) (Violation, bool) {
 	first := NeverReturned
 	last := NeverReturned

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// bufferBytes is how much a writer can be ahead of its reader.
+// bufferBytes is how many bytes a writer can send before it has to wait for the reader.
 const bufferBytes = 64 << 10
 
 // resetDelay is how long writes still succeed after the peer has closed, as with TCP. It lets a client that is still sending its
@@ -125,7 +125,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if n == len(b) {
 			return n, nil
 		}
-		if fits == 0 { // after progress, recheck before waiting: a closed reader sends no wakeup
+		if fits == 0 { // after a partial write, loop again before waiting: a closed reader sends no wakeup
 			p.changed.Wait()
 		}
 	}

@@ -74,7 +74,7 @@ func Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	return DialFrom(ctx, net.IPv4(127, 0, 0, 1), address)
 }
 
-// DialFrom is like Dial, with the source address from, which need not be a loopback address.
+// DialFrom is like Dial, but connects from the given source address, which need not be a loopback address.
 func DialFrom(ctx context.Context, from net.IP, address string) (net.Conn, error) {
 	found, ok := listeners.Load(address)
 	if !ok {

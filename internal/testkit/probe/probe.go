@@ -40,8 +40,8 @@ func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 	return ReadOKBody(c.Do(request))
 }
 
-// SumMetric sums the samples in a Prometheus text page whose lines begin with prefix and contain all of texts. found reports
-// whether any sample matched.
+// SumMetric sums the samples in a Prometheus text page whose lines begin with prefix and contain all the given texts. The second
+// result reports whether any sample matched.
 func SumMetric(page []byte, prefix string, texts ...string) (sum float64, found bool) {
 	for line := range strings.Lines(string(page)) {
 		lacks := func(text string) bool { return !strings.Contains(line, text) }

@@ -11,11 +11,11 @@ import (
 	"testing"
 )
 
-// Build builds dcann from this tree and puts it at path. tags and flags are as for "go build", and GOFLAGS applies. The working
-// directory must be inside the module.
+// Build builds dcann from this tree and puts it at path. The tags and flags are those of "go build", and GOFLAGS applies. The
+// working directory must be inside the module.
 //
-// Go caches the linked binary for "go run", but not for "go build". So Build uses "go run", which links each variant once for all
-// processes. Build then copies the binary for each caller.
+// Go caches the linked binary for "go run", but not for "go build". So Build uses "go run", and all processes share one link step
+// for each variant. Build then copies the binary for each caller.
 func Build(ctx context.Context, path, tags string, flags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
 	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", tags}, flags, []string{"-exec", "cp", dcann, path})

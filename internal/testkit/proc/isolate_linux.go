@@ -7,8 +7,9 @@ import (
 )
 
 // ReexecInNamespaces re-executes the test binary in its own network and mount namespaces. Call it first in TestMain if the tests
-// create network interfaces or simulate a file system's power loss. Without isolation, Chromium drops its requests when the
-// host's network changes, and a host mount stays alive in each namespace that has copied it.
+// create network interfaces or simulate a file system's power loss. Without isolation, such tests would disturb other processes:
+// Chromium drops its requests when the host's network changes. Also, other namespaces could copy a test's mount and keep it
+// alive.
 //
 // It needs root. For other users it does nothing, and testkit.NeedRoot fails the tests.
 func ReexecInNamespaces() {

@@ -83,7 +83,7 @@ func (p *Process) Pid() int { return p.cmd.Process.Pid }
 // Signal sends a signal to the process, but not to its descendants. It does nothing if the process has exited.
 func (p *Process) Signal(signal os.Signal) { _ = p.cmd.Process.Signal(signal) }
 
-// Done is closed when the process has ended. The command's ProcessState is set by then.
+// Done returns a channel that is closed when the process has ended. The command's ProcessState is set by then.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
 // Wait waits for the process to exit, and returns its exit code, or -1 if a signal killed it. A process that is still running
@@ -107,7 +107,7 @@ func (p *Process) Stop(signal os.Signal) int {
 // awaitTimeout is only a guard against hangs. On a busy machine, an interpreter can take minutes to load a server.
 const awaitTimeout = 8 * time.Minute
 
-// Await polls ready until it returns nil. It gives up when the process exits, ctx is done, or 8 minutes have passed. The error
+// Await polls ready() until it returns nil. It gives up when the process exits, ctx is done, or 8 minutes have passed. The error
 // then includes the end of the process's output.
 func (p *Process) Await(ctx context.Context, ready func() error) error {
 	ctx, cancel := context.WithCancel(ctx)

@@ -28,7 +28,7 @@ func Start(t testing.TB, cmd *exec.Cmd) *Process {
 func Run(t testing.TB, cmd *exec.Cmd) Result {
 	t.Helper()
 	ctx := context.Background() // t.Context is already cancelled when t's cleanups run
-	// Kill a hung command just before go test's timeout, which would not show the command's output.
+	// Kill a hung command just before "go test" times out, because that timeout would not show the command's output.
 	if t, ok := t.(*testing.T); ok {
 		if deadline, ok := t.Deadline(); ok {
 			var cancel context.CancelFunc

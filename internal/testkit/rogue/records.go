@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Create adds a passport or an organisation, in addition to the built-in Alice and Vault. It overwrites record.Rotation.
+// Create adds a passport or an organisation to the built-in records r.Alice and r.Vault. It overwrites record.Rotation.
 func (r *Registry) Create(record *registry.Record) registry.ID {
 	record.Rotation = []jws.Multikey{r.key.Public().Multikey()}
 	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: record})
@@ -17,7 +17,8 @@ func (r *Registry) Create(record *registry.Record) registry.ID {
 	return id
 }
 
-// AddCustomer adds a passport with one public strand, which the Vault of provider has accepted. provider may be r.
+// AddCustomer adds a passport with one public strand, which the organisation provider.Vault has accepted. The provider registry
+// may be r itself.
 func (r *Registry) AddCustomer(provider *Registry) registry.ID {
 	strand := Must(registry.NewDisclosure(provider.Strand.Strand))
 	record := r.passport()
@@ -49,8 +50,8 @@ func (r *Registry) Change(id registry.ID, record *registry.Record) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: id, Record: record})
 }
 
-// Submit appends an update, recover or deactivate operation, signed with key, to the log. It sets Prev and Seq, and Iat if that
-// is 0.
+// Submit signs an "update", "recover" or "deactivate" operation with the key, and appends it to the log. It sets c.Prev and
+// c.Seq. It also sets c.Iat if that is 0.
 func (r *Registry) Submit(key jws.PrivateKey, c registry.Content) {
 	types := map[registry.Act]merkle.Type{registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
 		registry.Deactivate: merkle.TypeDeactivate}

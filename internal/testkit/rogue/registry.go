@@ -1,5 +1,5 @@
-// Package rogue simulates a malicious registry for tests. It holds the checkpoint key, and writes whatever a test asks for into
-// its log and its map, which a real node cannot be made to do. The scenarios in scripts/e2e/lies use it, as do the tests of the
+// Package rogue simulates a malicious registry for tests. The registry holds the checkpoint key and, unlike a real node, writes
+// whatever a test asks for into its log and its map. The scenarios in scripts/e2e/lies use this package, as do the tests of the
 // resolver, witness and auditor. It panics on errors that only a faulty test can cause.
 package rogue
 
@@ -34,7 +34,7 @@ type Registry struct {
 	Strand         registry.Disclosure
 
 	key      jws.PrivateKey // signs everything but checkpoints
-	listed   jws.PrivateKey // the signing and grant key listed in the records
+	listed   jws.PrivateKey // the key that the records list as signing key and grant key
 	now      registry.Millis
 	leaves   []merkle.Leaf
 	subjects map[merkle.Key]subject
@@ -93,7 +93,7 @@ func (r *Registry) Fork() *Registry {
 	return &f
 }
 
-// Restore simulates restoring r from backup. It returns a fork of backup on the next timeline, with a new log origin.
+// Restore simulates restoring r from a backup. It returns a fork of that backup on the next timeline, with a new log origin.
 func (r *Registry) Restore(backup *Registry) *Registry {
 	f := backup.Fork()
 	f.TimelineNumber = r.TimelineNumber + 1
@@ -192,12 +192,12 @@ func (r *Registry) EraseAlice() {
 	r.operate(merkle.TypeErase, registry.Content{Act: registry.Erase, ID: r.Alice})
 }
 
-// MoveVault changes the endpoint of the provider Vault.
+// MoveVault changes the endpoint of the built-in provider, r.Vault.
 func (r *Registry) MoveVault(url string) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: r.Vault, Record: r.vault(url)})
 }
 
-// SetVaultStatus sets the accreditation status of the provider Vault.
+// SetVaultStatus sets the accreditation status of the built-in provider, r.Vault.
 func (r *Registry) SetVaultStatus(t merkle.Type, status registry.OrgStatus) {
 	r.accredit(t, r.Vault, status, 1)
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// View is a snapshot of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign extends Note.
+// View is a snapshot of a Registry at one seal, with its signed checkpoint. It is immutable, except that Cosign appends to
+// v.Note.
 type View struct {
 	proof.Checkpoint
 	Leaves []merkle.Leaf
@@ -40,7 +41,7 @@ func (r *Registry) Seal() View {
 	return v.WithLeaves(r.leaves)
 }
 
-// WithLeaves returns a copy of v whose log consists of leaves, with a checkpoint signed by the same key.
+// WithLeaves returns a copy of v whose log consists of the given leaves, with a checkpoint signed by the same key.
 func (v View) WithLeaves(leaves []merkle.Leaf) View {
 	v.log = merkle.Log{}
 	v.tiles = map[merkle.Tile][]byte{}
@@ -78,9 +79,9 @@ func (v View) Tile(t merkle.Tile) ([]byte, error) {
 	return v.tiles[merkle.Tile{Level: t.Level, Index: t.Index}], nil
 }
 
-// WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at size old.
+// WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at the given size.
 func (v View) WitnessRequest(old int64) wire.AddCheckpoint {
-	p, _ := v.Prefix(old, v) // fails for old = 0 or a larger log, which have no proof
+	p, _ := v.Prefix(old, v) // fails if old is 0 or exceeds the log's size; no proof exists then
 	return wire.AddCheckpoint{Old: old, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 

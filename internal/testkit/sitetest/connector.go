@@ -47,8 +47,8 @@ func (s *Site) FormField(page, name string) string {
 	return m[1]
 }
 
-// StartFailingWebhookReceiver starts a fake application that rejects every webhook with 503, so that the connector keeps the events queued
-// whatever the date. The returned function waits for the next webhook, and returns its JSON values.
+// StartFailingWebhookReceiver starts a fake application that rejects every webhook with 503, so that the connector keeps the
+// events queued, no matter how old they are. The returned function waits for the next webhook, and returns its JSON values.
 func (s *Site) StartFailingWebhookReceiver(address string) (next func() []any) {
 	l, err := net.Listen("tcp", address)
 	s.Must(err)
@@ -95,12 +95,12 @@ func (s *Site) StartConnector() Connector {
 		issuer, callback, UseLocalhostName(application))
 	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
 	s.Accredit(company)
-	s.Run("wallet init --wallet dora --sheet dora.txt") // waits for its own proof, which also covers the accreditation
+	s.Run("wallet init --wallet dora --sheet dora.txt") // waits until this write is published, and so the accreditation too
 	webhook := s.StartFailingWebhookReceiver(application)
 	s.Start("connector", "connector --config connector/connector.yaml --http %s --api %s", public, api)
 	s.AwaitText(issuer+"/readyz", "")
 
-	// Sign in as a browser would: start the login, choose a wallet, and approve there.
+	// Sign in as a browser would: start the login, choose a wallet, and approve in that wallet.
 	jar, _ := cookiejar.New(nil)
 	page, _ := s.Visit(jar, issuer+"/authorize?"+url.Values{
 		"client_id":             {"app"},
@@ -119,7 +119,7 @@ func (s *Site) StartConnector() Connector {
 	return Connector{Company: company, Public: public, API: api, Application: application, Webhook: webhook()}
 }
 
-// FetchCustomers returns the response to GET /v1/customers from the connector's API at the address api.
+// FetchCustomers returns the response to GET /v1/customers from the connector's API at the given address.
 func (s *Site) FetchCustomers(api string) []any {
 	r, err := http.NewRequest(http.MethodGet, "http://"+api+"/v1/customers", nil)
 	s.Must(err)

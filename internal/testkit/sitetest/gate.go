@@ -19,7 +19,7 @@ func UseLocalhostName(address string) string {
 	return strings.Replace(address, "127.0.0.1", "localhost", 1)
 }
 
-// StartGate starts a node and a gate with s.Program, and stores the files "kept" and "deleted" and two grants.
+// StartGate starts a node and a gate with s.Program. It stores two grants, and two files named "kept" and "deleted".
 func (s *Site) StartGate(flags ...string) Gate {
 	s.T.Helper()
 	s.StartSingleNode()
@@ -36,7 +36,7 @@ func (s *Site) AddGate(flags ...string) (g Gate) {
 	g.Vault = s.RegisterOrg("vault", "--name Vault --role provider --endpoint http://%s/", UseLocalhostName(address))
 	const use = "--purpose ServicePersonalisation --class PurchasesAndSpendingHabit"
 	g.Shop = s.RegisterCompany()
-	s.Run("wallet init --sheet sheet.txt") // waits for its own proof, which also covers the accreditations
+	s.Run("wallet init --sheet sheet.txt") // waits until this write is published, and so the accreditations too
 
 	g.Line = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --http %s --min-free 1MiB", g.Vault, address)
 	for _, flag := range flags {

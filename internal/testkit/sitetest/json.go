@@ -22,9 +22,9 @@ func (s *Site) JSONValues(text string) (values []any) {
 	return values
 }
 
-// ExpectJSONSuperset fails the test unless the JSON value after contains everything in before. Objects may gain members. The JSON-LD
-// context is ignored, because it comes from the program and not from stored data. A strand's "endpoint" in a stored sample must
-// appear in "endpoints".
+// ExpectJSONSuperset fails the test unless the JSON value "after" contains everything in "before". Objects may gain members. The
+// JSON-LD context is ignored, because it comes from the program and not from stored data. If a strand in a stored sample has an
+// "endpoint" member, the value must appear in the strand's "endpoints" member in "after".
 func (s *Site) ExpectJSONSuperset(path string, before, after any) {
 	s.T.Helper()
 	switch was := before.(type) {
@@ -56,7 +56,7 @@ func (s *Site) ExpectJSONSuperset(path string, before, after any) {
 	s.T.Errorf("%s: got %v, want %v as before", path, after, before)
 }
 
-// asArray returns a JSON array as it is, and any other value as an array of one.
+// asArray returns a JSON array unchanged, and wraps any other value in an array.
 func asArray(value any) []any {
 	if array, ok := value.([]any); ok {
 		return array

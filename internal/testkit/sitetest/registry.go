@@ -64,8 +64,8 @@ func (s *Site) NewKeys(names ...string) {
 	}
 }
 
-// RegisterOrg creates and accredits an organisation. format and args give additional flags for "org create". The keys are in
-// NAME.pem and NAME-sign.pem.
+// RegisterOrg creates and accredits an organisation. The format and its args give additional flags for "org create". The keys are
+// in NAME.pem and NAME-sign.pem.
 func (s *Site) RegisterOrg(name, format string, args ...any) (id string) {
 	s.T.Helper()
 	s.NewKeys(name, name+"-sign")
@@ -86,7 +86,7 @@ func (s *Site) RegisterProvider() (id string) {
 	return s.RegisterOrg("vault", "--name Vault --role provider --endpoint https://vault.example/")
 }
 
-// RegisterCompany registers and accredits a company with one use.
+// RegisterCompany registers a company, and accredits it for a single use (purpose of processing).
 func (s *Site) RegisterCompany() (id string) {
 	s.T.Helper()
 	return s.RegisterOrg("shop", "--name Shop --role recipient --domain shop.example "+

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/timeutil"
 )
 
-// A Scenario is a Site that several goroutines use at once. The first failure stops them all. Any of them may run commands, use
-// NewServer, and call T.Fatal.
+// A Scenario is a Site that several goroutines use at once. The first failure stops all of them. Any of these goroutines may run
+// commands, use NewServer, and call T.Fatal.
 type Scenario struct {
 	*Site
 	Ctx  context.Context // cancelled with the first failure as its cause
@@ -22,8 +22,8 @@ type Scenario struct {
 	fail context.CancelCauseFunc
 }
 
-// RunScenario calls play with a site from NewWithDefaultSettings that keeps its logs, and waits for Work. It then fails t with the first
-// failure, if any.
+// RunScenario creates a site with NewWithDefaultSettings, turns on KeepLogs, and calls play(). It waits for the goroutines in
+// Scenario.Work, and then fails t with the first failure, if any.
 func RunScenario(t testing.TB, program string, play func(*Scenario)) {
 	t.Helper()
 	d := &Scenario{Site: NewWithDefaultSettings(t, program)}
@@ -39,7 +39,7 @@ func RunScenario(t testing.TB, program string, play func(*Scenario)) {
 	}
 }
 
-// Must fails the scenario if err is not nil. It exits the calling goroutine if the scenario has failed, here or elsewhere.
+// Must fails the scenario if err is not nil. It exits the calling goroutine if any goroutine has failed the scenario.
 func (d *Scenario) Must(err error) {
 	if err != nil || d.Ctx.Err() != nil {
 		d.fail(err)
@@ -53,7 +53,7 @@ func (d *Scenario) Sleep(pause time.Duration) {
 	d.Must(nil)
 }
 
-// Parallel calls do for 0 to count-1, each in a goroutine of its own, and waits for all.
+// Parallel calls do(i) for each i from 0 to count-1, each in its own goroutine, and waits for all calls.
 func (d *Scenario) Parallel(count int, do func(i int)) {
 	var calls sync.WaitGroup
 	for i := range count {

@@ -15,7 +15,7 @@ import (
 
 // A Process is a server that runs at a Site. It can be restarted after it exits, and is killed when the test ends.
 type Process struct {
-	*proc.Process // the latest run; nil before the first
+	*proc.Process // the latest run; nil until the server is first started
 
 	Name string
 	Args []string // arguments for the next run
@@ -107,8 +107,8 @@ func (p *Process) Kill() {
 	}
 }
 
-// KeepLogs makes all runs of a server append to its LogFile instead of Process.Log, and keeps the site's directory if the test
-// fails. Use it for long runs, and call it before WithEnv and WithCommandPrefix.
+// KeepLogs makes all runs of a server append to the server's LogFile instead of Process.Log. It also keeps the site's directory
+// if the test fails. Use it for long runs, and call it before WithEnv and WithCommandPrefix.
 func (s *Site) KeepLogs() { s.keepsLogs = true }
 
 // LogFile returns the path of the file to which the named server logs after a call to KeepLogs.

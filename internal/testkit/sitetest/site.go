@@ -42,14 +42,14 @@ type Site struct {
 	keepsLogs bool
 }
 
-// New returns an empty site that runs Program(t). Its commands retry until Timeout, and do not wait for proofs.
+// New returns an empty site that runs the binary from BinaryPath. Its commands retry until Timeout, and do not wait for proofs.
 func New(t testing.TB) *Site {
 	s := NewWithDefaultSettings(t, BinaryPath(t))
 	s.Env = append(s.Env, "DCANN_RETRY="+Timeout.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true")
 	return s
 }
 
-// NewWithDefaultSettings makes an empty site whose commands have their default settings. program is an absolute path.
+// NewWithDefaultSettings makes an empty site whose commands have their default settings. The program's path must be absolute.
 func NewWithDefaultSettings(t testing.TB, program string) *Site {
 	s := &Site{T: t, Program: program, CommandTimeout: 2 * Timeout, Accreditation: "xa/accreditation.pem",
 		Running: map[string]*Process{}, Registries: map[string]string{}}
@@ -137,7 +137,7 @@ func (s *Site) Read(name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-// Command returns a dcann command whose arguments are line, split at spaces.
+// Command returns a dcann command. It splits the given line at spaces to get the arguments.
 func (s *Site) Command(line string) *exec.Cmd {
 	return s.ProgramCommand(s.Program, strings.Fields(line)...)
 }
@@ -159,7 +159,7 @@ func (s *Site) TryRun(format string, args ...any) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// Run is like Try, but fails the test if the command fails.
+// Run is like TryRun, but fails the test if the command fails.
 func (s *Site) Run(format string, args ...any) string {
 	s.T.Helper()
 	out, err := s.TryRun(format, args...)
@@ -167,7 +167,7 @@ func (s *Site) Run(format string, args ...any) string {
 	return out
 }
 
-// ExpectOutput runs a command that must succeed and print want.
+// ExpectOutput runs a command that must succeed and print the wanted text.
 func (s *Site) ExpectOutput(want, format string, args ...any) {
 	s.T.Helper()
 	if out := s.Run(format, args...); !strings.Contains(out, want) {
@@ -183,7 +183,7 @@ func (s *Site) ExpectFailure(reason, format string, args ...any) {
 	}
 }
 
-// Await polls check until it returns nil. It fails the test at once if a server exits unexpectedly.
+// Await polls check() until it returns nil. It fails the test at once if a server exits unexpectedly.
 func (s *Site) Await(check func() error) {
 	s.T.Helper()
 	testkit.RetryWithin(s.T, Timeout, func() error {
@@ -202,7 +202,7 @@ func (s *Site) Await(check func() error) {
 	})
 }
 
-// AwaitText polls url until it responds with 200 and a body that contains want, and returns the body.
+// AwaitText polls url until it responds with 200 and a body that contains the wanted text. It returns that body.
 func (s *Site) AwaitText(url, want string) (body string) {
 	s.T.Helper()
 	s.Await(func() (err error) {
