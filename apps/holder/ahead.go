@@ -65,8 +65,8 @@ func (dev *Device) OpenForRequest(ctx context.Context, r *grant.Request) (_ *Pas
 		return nil, stop, err
 	}
 
-	// The current strands are known only now. Gates are not contacted earlier, because a vault that the holder has left
-	// must not see the holder's activity.
+	// Contact gates only now that the current strands are known. A vault that the holder has left must not see the holder's
+	// activity.
 	for _, provider := range providersFor(r, rec.strands()) {
 		p.Consent.parties.beginProof(ctx, &running, provider)
 		p.Consent.gates.beginDiscovery(ctx, &running, provider)

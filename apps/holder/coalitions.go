@@ -41,8 +41,9 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 	return compare.Fetch(ctx, transport, id, company, co.device.now())
 }
 
-// SubmitAnswer writes the holder's answer to the strand reserved for this coalition and, after confirmation, grants the coalition
-// access to it. If the grant already exists, only the answer changes. provider and invitation are as for Vaults.Add.
+// SubmitAnswer writes the holder's answer to the strand reserved for this coalition. After confirmation, it grants the coalition
+// access to that strand. If the grant already exists, only the answer changes. The provider and invitation arguments are as in
+// Vaults.Add.
 func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.Coalition, a compare.Answer, provider registry.ID,
 	invitation string) (*Grant, error) {
 	want := registry.Strand{ID: c.Questions.StrandID(c.ID), Provider: provider, Visibility: registry.Granted,
@@ -89,7 +90,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.Coalition, a 
 }
 
 // usableGrant returns the live grant that lets the coalition count the holder's answer, or nil. It revokes the coalition's other
-// grants on the strand, which are for other questions or contain an expired identity link.
+// grants on the strand, which either cover other questions or contain an expired identity link.
 func (co *Coalitions) usableGrant(ctx context.Context, c *compare.Coalition, strand registry.Strand) (found *Grant, _ error) {
 	grants, err := co.grants.at(ctx, strand.Provider)
 	if err != nil {

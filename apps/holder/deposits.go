@@ -16,8 +16,10 @@ import (
 )
 
 // deposits uploads new grants to their gates. It records each grant in unanswered/NAME.json before sending it, and keeps that
-// file until a command has reported the result. If the response is lost, approving again resends the same grant, and declining or
-// choosing differently revokes it.
+// file until a command has reported the result.
+//
+// If the gate's response is lost and the holder approves again, the same grant is resent. If the holder instead declines or makes
+// different choices, the grant is revoked.
 type deposits struct {
 	device      *Device
 	store       *grantStore
@@ -41,11 +43,11 @@ func (ds *deposits) path(name string) string {
 // clearNote deletes a grant's file in unanswered/, once the outcome of its upload is known. g may be nil.
 func (ds *deposits) clearNote(g *Grant) {
 	if g != nil {
-		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have no note
+		_ = hostfs.Remove(ds.path(string(g.Name) + ".json")) // most grants have no such file
 	}
 }
 
-// sameQuestion reports whether two grants answer one request, or publish the same strands.
+// sameQuestion reports whether two grants answer the same request, or publish the same strands.
 func sameQuestion(a, b *grant.Content) bool {
 	return a.Grantee.ID == b.Grantee.ID && a.Nonce == b.Nonce && (!a.Open() || slices.Equal(a.Paths, b.Paths))
 }
@@ -61,8 +63,8 @@ func sameAnswer(a, b *grant.Content) bool {
 	return sameParties && sameRequest && sameTerms
 }
 
-// unanswered returns the unconfirmed grants for the same request as c that their gates have received, or may still
-// receive.
+// unanswered returns the unconfirmed grants for the same request as c. It includes only grants that their gate has received, or
+// may still receive.
 func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*Grant, _ error) {
 	entries, err := hostfs.ReadDir(ds.path(""))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

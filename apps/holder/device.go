@@ -29,10 +29,10 @@ type Device struct {
 	// address, so it is not trusted.
 	Transport func(organisation registry.ID) (http.RoundTripper, error)
 
-	// Send signs the draft that next returns and submits it, like wallet.Wallet.Send. If an earlier call left an unconfirmed
-	// operation, Send resubmits that operation instead. It sends to Owner.Registry, which changes when the passport moves. The
-	// argument about identifies the record to change, and is empty for a create operation. The callback taken runs once the
-	// registry has accepted the operation, before the outbox is cleared.
+	// Send builds a draft with the "next" callback, then signs and submits it, like wallet.Wallet.Send. If an earlier call left
+	// an unconfirmed operation, Send resubmits that operation instead. It sends to Owner.Registry, which changes when the
+	// passport moves. The "about" argument identifies the record to change, and is empty for a create operation. The "taken"
+	// callback runs once the registry has accepted the operation, before the outbox is cleared.
 	Send func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
 		taken func(registry.ID) error) error
 
@@ -64,7 +64,7 @@ type Device struct {
 	// be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
 	RevokeOnly bool
 
-	replacesKeys bool // set by a recovery that removes all other devices; such a recovery may extend a history that a restore truncated
+	replacesKeys bool // the command is a recovery that removes all other devices, so it may ignore changes lost in a registry restore
 }
 
 // Passport is an opened passport. Each component calls only the components listed above it.
@@ -179,7 +179,7 @@ func isLoss(err error) bool {
 	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.PermanentlyLost)
 }
 
-// cachedOperations returns the operations in the cached proof of id, if cause shows that its registry is unavailable or
+// cachedOperations returns the operations in the cached proof of id, if the given error shows that the registry is unavailable or
 // has lost them. Otherwise it returns nil.
 func (dev *Device) cachedOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
@@ -220,9 +220,9 @@ func (dev *Device) operationsInCachedProof(id registry.ID) (all []registry.Accep
 // clocks compares this machine's clock with the registry's.
 func (dev *Device) clocks() skew.Reading { return skew.CompareClocks(dev.Wallet.Now(), dev.Client) }
 
-// now returns the time corrected for clock skew. Use it for timestamps that other parties set or check: requests,
-// sign-ins, links and grants. Use Wallet.Now, the local clock, for the age of proofs and to date operations and the
-// wallet's notes.
+// now returns the time corrected for clock skew. Use it for timestamps that other parties set or check: requests, sign-ins, links
+// and grants. Use the local clock (Wallet.Now) for the age of proofs, and for the timestamps of operations and of the wallet's
+// own files.
 func (dev *Device) now() time.Time {
 	clocks := dev.clocks()
 	if dev.RevokeOnly && clocks.Server.Before(clocks.Local) { // a fast local clock must not make a live grant look expired

@@ -2,7 +2,7 @@
 // grants. It is independent of commands and flags. Its errors and warnings
 // carry tags (package errtag), from which the program adds a hint.
 //
-// A Device opens a Passport, whose parts do the work. Calls go only downwards:
+// A Device opens a Passport, whose components do the work. Each calls only those below it in this list:
 //
 //	Closing, Rescues                close the passport; leave a vault that has shut down
 //	Moves, Coalitions, Recovery     other multi-step operations
@@ -36,8 +36,8 @@
 //	undeletes/         a file for each restore of a single version, until the gate has responded
 //	wishes.json        the holder's search criteria for offers (package wishes)
 //	passports/ID.json  the last operation that was sent for a passport, and its destination (package walletdir)
-//	decoys/ID.json     other keys' digests that the holder has confirmed to be decoys (package walletdir)
-//	checks/ID.json     the notices sent after checks, and since when checks have failed (package walletdir)
+//	decoys/ID.json     digests added by other keys, which the holder has confirmed as decoys (package walletdir)
+//	checks/ID.json     the notices sent after checks, and when the checks began to fail (package walletdir)
 //
 // Start reading at device.go.
 package holder

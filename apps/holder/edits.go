@@ -21,9 +21,11 @@ type StrandEditor struct {
 	successors *GrantReplacer
 }
 
-// Edit changes the classes, tags or visibility of a strand. A grant keeps working if it covers all of the strand's new
-// classes. edit receives the strand from the latest record, so that another device's recent changes are preserved.
-// A change of visibility ends the strand's open grants. The other strands of those grants stay open.
+// Edit changes the classes, tags or visibility of a strand. The edit callback receives the strand from the latest record, so that
+// another device's recent changes are preserved.
+//
+// A grant keeps working if it covers all of the strand's new classes. A change of visibility ends the strand's open grants, but
+// the other strands of those grants stay open.
 func (ed *StrandEditor) Edit(ctx context.Context, name string, edit func(*registry.Strand)) (Strand, error) {
 	d, err := ed.record.strand(name)
 	if err != nil {
@@ -120,7 +122,8 @@ func (ed *StrandEditor) keepOthersOpen(ctx context.Context, strand registry.Stra
 	return nil
 }
 
-// askToAccept warns the holder that a changed strand has no endpoint until its provider, which runs no gate, accepts it again.
+// askToAccept warns the holder that a changed strand has no endpoint until its provider accepts it again. It is used for
+// providers that run no gate.
 func (ed *StrandEditor) askToAccept(name string) {
 	d, _ := ed.record.strand(name) // update has just found it
 	ed.device.say("WARNING: %v", advice.AcceptanceNeeded.Wrap(fmt.Errorf("strand %s has no endpoint until its provider accepts it again", name),

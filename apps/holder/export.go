@@ -97,10 +97,11 @@ type export struct {
 	optional bool // no later step, such as a deletion, depends on the copy
 }
 
-// Export writes a copy of all strands to path. It continues after an unreachable vault or a corrupt file. If the existing copy at
-// path has data that a vault seems to have lost, the new copy is saved under another name. In all these cases, Export returns
-// both a result and an error. If the new copy is incomplete and is a subset of the existing one, Export discards it and returns
-// no result.
+// Export writes a copy of all strands to path. It returns both a result and an error in these cases:
+//   - A vault is unreachable, or a file is corrupt. The export continues without that data.
+//   - The existing copy at path has data that a vault seems to have lost. The new copy is saved under another name.
+//
+// If the new copy is incomplete and is a subset of the existing one, Export discards it and returns no result.
 func (ex *Exporter) Export(ctx context.Context, path string) (*ExportSummary, error) {
 	e, err := ex.begin(path)
 	if err != nil {
@@ -249,7 +250,7 @@ func (ex *Exporter) list(ctx context.Context, at registry.Strand,
 	return place, files, omitted, err
 }
 
-// addFile copies one file. unread is an error from the vault, and err is a local error.
+// addFile copies one file. Its first result is an error from the vault, and its second is a local error.
 func (ex *Exporter) addFile(ctx context.Context, e *export, s *copyfile.Strand, from folder, f vault.Item) (unread, err error) {
 	answer, unread := from.open(ctx, f)
 	if unread != nil {

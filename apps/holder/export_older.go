@@ -32,9 +32,9 @@ func (ex *Exporter) openOlder(path string) (*copyfile.Reader, error) {
 	return nil, invalid("%s exists and is not a readable copy of your passport, so it is not written over: name another file", path)
 }
 
-// commit moves the new copy to its final name. Data that only the older copy has is preserved, unless the holder is
-// known to have deleted or overwritten it. If there is evidence of data loss, the older copy keeps its name, and e.path
-// changes. An incomplete optional copy is discarded if it has only a subset of the older copy.
+// commit moves the new copy to its final name. Data that exists only in the older copy is preserved, unless the holder is known
+// to have deleted or overwritten it. If there is evidence of data loss, the older copy keeps its name, and e.path is set to a new
+// name. If the export is optional and incomplete, and adds nothing to the older copy, it is discarded.
 func (ex *Exporter) commit(ctx context.Context, e *export) error {
 	var lack copyfile.MissingData
 	var replaced string // the archive of the older files that the new copy lacks
@@ -86,9 +86,9 @@ func (ex *Exporter) commit(ctx context.Context, e *export) error {
 	return err
 }
 
-// deletedSince returns a function that reports whether the holder has deleted or overwritten a file since an older copy was
-// exported. made is the time of that export. The function checks the deletions that this device has recorded, and looks for the
-// file's version in the trash at the strand's vaults.
+// deletedSince returns a function that reports whether the holder has deleted or overwritten a file since the older copy was
+// made. The function checks the deletions that this device has recorded, and looks for the file's version in the trash at the
+// strand's vaults.
 func (ex *Exporter) deletedSince(ctx context.Context, made time.Time,
 	newer *copyfile.Index) func(*copyfile.Strand, copyfile.File) bool {
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // without the note, the older copy is kept, which is safe

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Find returns the grants that match words. A word is a prefix of a grant ID, or a company's identifier or name. A company
-// matches all its grants that have not ended. Find can return both grants and an error, which then names an unreachable vault
-// where a company may have more grants.
+// Find returns the grants that match the search words. Each word is a prefix of a grant ID, or a company's identifier or name. A
+// company matches all its grants that have not ended. If a company may have more grants at an unreachable vault, Find returns
+// both the grants and an error that names the vault.
 func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
 	return find(all, unreached, words, (*Grant).toRevoke)
@@ -44,7 +44,7 @@ func (gr *Grants) History(ctx context.Context, words ...string) ([]*Grant, error
 }
 
 // CompleteHistory is like History, but also returns an error if the vault of a former strand does not respond. Callers that total
-// the holder's earnings need that, because money earned through grants there is still owed.
+// the holder's earnings need that error, because money earned through grants at such a vault is still owed.
 func (gr *Grants) CompleteHistory(ctx context.Context, words ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), words)
 }
@@ -65,14 +65,14 @@ func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words 
 	return found, err
 }
 
-// Limits for mergeFormer, which follows each vault's unverified claim about the previous vault.
+// Limits for mergeFormer, which follows a chain of vaults. Each vault names the previous one, and that claim is unverified.
 const (
 	maxFormer          = 32
 	formerVaultTimeout = 10 * time.Second
 )
 
-// mergeFormer fetches the grants from the holder's former vaults, skipping the providers in asked. Former vaults are those of
-// past strands, and those that folders have moved from. A former vault may be permanently gone, so a failure is only a warning.
+// mergeFormer fetches the grants from the holder's former vaults, skipping the providers in the "asked" list. A former vault is
+// one that held a past strand, or that a folder has moved from. It may be permanently gone, so a failure is only a warning.
 func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 	for range maxFormer {
 		left := slices.DeleteFunc(slices.Concat(gr.record.everyProvider(), gr.movedFrom),
@@ -127,7 +127,7 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 	return found, nil
 }
 
-// companiesNamed returns the companies whose name equals word. It returns nil if word also matches a company identifier or a
+// companiesNamed returns the companies with the given name. It returns nil if the name also matches a company identifier or a
 // grant ID, so that a company cannot mislead the holder by using such an ID as its name.
 func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
 	for _, g := range all {

@@ -38,11 +38,11 @@ type Grant struct {
 	key      jws.Multikey // the key that signed it
 	held     string       // the status that the vault reports: see lifecycle.GrantFacts.Held
 	dropped  bool
-	revoking bool             // this device has started revoking it, in this command or in an earlier, unanswered attempt
+	revoking bool             // this device has started revoking it, now or in an earlier attempt that got no response
 	renewals []depositNote    // successors that this device has sent to the same vault
 	asked    *string          // first month of data in the approved request; "" for all months; nil if not recorded on this device
 	movable  bool             // another vault would accept a successor
-	receipts []*grant.Receipt // verified and sorted by Seq; unless loaded is set, only ending receipts and newly fetched ones
+	receipts []*grant.Receipt // verified and sorted by Seq; until the loaded flag is set, only ending and newly fetched receipts
 	loaded   bool
 	void     []grant.Name // IDs of the receipts from its vault that have invalid signatures
 

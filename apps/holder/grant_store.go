@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// grantStore stores grants and their receipts in the wallet directory. It reads each grant once, so a command has a
-// single Grant value per grant. It loads only the receipts that end a grant, until loadReceipts is called.
+// grantStore stores grants and their receipts in the wallet directory. It reads each grant once, so a command has a single Grant
+// value per grant. At first it loads only the receipt that ends a grant; loadReceipts loads the rest.
 type grantStore struct {
 	device  *Device
 	record  *record
@@ -43,7 +43,7 @@ type grantFile[R any] struct {
 	Receipts R             `json:"receipts"`
 }
 
-// endings decodes a list of receipts as a stream, and keeps only those that end a grant.
+// endings is a list of receipts whose streaming JSON decoder keeps only the receipts that end a grant.
 type endings []*grant.Receipt
 
 func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
@@ -93,8 +93,8 @@ func (st *grantStore) parse(text string) (*Grant, error) {
 	return nil, registry.Errorf(registry.BadSignature, "no key of your passport has signed grant %s", g.Name)
 }
 
-// open loads the grants from the wallet directory, if they are not loaded yet. Call it before using list, byName or
-// successors.
+// open loads the grants from the wallet directory, if they are not loaded yet. Call it before using st.list, st.byName or
+// st.successors.
 func (st *grantStore) open() error {
 	if st.opened {
 		return nil

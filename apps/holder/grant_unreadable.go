@@ -62,7 +62,7 @@ func (st *grantStore) parseOutline(text string) (_ *Grant, ok bool) {
 	return g, true
 }
 
-// signerOf returns the grant key of the passport, past or present, that has signed a message.
+// signerOf returns the key that signed a message, if it is one of the passport's past or present grant keys.
 func (st *grantStore) signerOf(message jws.Message) (_ jws.Multikey, found bool) {
 	tried := map[jws.Multikey]bool{}
 	for _, record := range slices.Backward(st.record.records) {
@@ -109,8 +109,8 @@ func (st *grantStore) parseListed(provider registry.ID, held vault.Held) (_ *Gra
 // grant is neither saved nor exported.
 func (g *Grant) opaque() bool { return g.unreadable && g.key == "" }
 
-// linkOpaque records an opaque grant as old's successor, if old's ending receipt names it. That is the only way to find out,
-// because the wallet cannot read which grant an opaque grant replaces.
+// linkOpaque records an opaque grant as the old grant's successor, if the old grant's ending receipt names it. The receipt is the
+// only source for this link, because the wallet cannot read which grant an opaque grant replaces.
 func (st *grantStore) linkOpaque(old *Grant) {
 	if old.opaque() { // a vault could otherwise create a cycle of opaque grants
 		return
@@ -146,8 +146,8 @@ func (g *Grant) unreadableStatus(now time.Time) string {
 	return statusUnreadable
 }
 
-// checkCompaniesKnown returns an error for each opaque grant that may be in force and is not in found. The wallet cannot tell
-// which company such a grant belongs to.
+// checkCompaniesKnown returns an error for each opaque grant that may be in force and is not in the "found" list. The wallet
+// cannot tell which company such a grant belongs to.
 func checkCompaniesKnown(grants, found []*Grant) (failed error) {
 	for _, g := range grants {
 		if g.opaque() && g.toRevoke() && !slices.Contains(found, g) {

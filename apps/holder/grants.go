@@ -35,8 +35,8 @@ type listing struct {
 	at       time.Time
 }
 
-// listingLife is the TTL of a vault's grant listing. If the user takes longer to answer a prompt, another device may
-// have issued the same grant in the meantime.
+// listingLife is the TTL of a vault's grant listing. It is short, because another device may issue the same grant while the user
+// considers a prompt.
 const listingLife = 2 * time.Second
 
 // List returns the holder's grants, oldest first, from the vaults' listings and the wallet directory. The error reports
@@ -98,8 +98,8 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	return append(asked, left...), errors.Join(unreached, cmp.Or(gr.record.unsure, gr.parties.unsure))
 }
 
-// runsNoGate reports whether err means that the provider runs no gate, so that its strands were added manually. If there is any
-// evidence that the holder has used a gate there, the gate is treated as unreachable instead.
+// runsNoGate reports whether err means that the provider runs no gate, in which case its strands were added manually. If there is
+// any evidence that the holder has used a gate at this provider, the gate is treated as unreachable instead.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.knownToRunGate(provider) &&
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil
@@ -118,7 +118,7 @@ func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error
 	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil
 }
 
-// currentAt is like at, but reuses the vault's listing if that is at most listingLife old.
+// currentAt is like Grants.at, but reuses the vault's listing if it is at most listingLife old.
 func (gr *Grants) currentAt(ctx context.Context, provider registry.ID) ([]*Grant, error) {
 	if gr.latest.provider != provider || timeutil.Since(gr.latest.at) > listingLife {
 		return gr.at(ctx, provider)
@@ -126,8 +126,8 @@ func (gr *Grants) currentAt(ctx context.Context, provider registry.ID) ([]*Grant
 	return gr.describe(ctx, onlyAt(provider, gr.store.list)), nil
 }
 
-// successorsAt returns the grants at a vault that replace old. It queries the vault only once per command. That is
-// safe, because old's ending receipt settles any race between devices.
+// successorsAt returns the old grant's successors at a vault. It queries the vault only once per command. That is safe, because
+// the old grant's ending receipt settles any race between devices.
 func (gr *Grants) successorsAt(ctx context.Context, provider registry.ID, old *Grant) ([]*Grant, error) {
 	if !gr.listed[provider] {
 		if err := gr.merge(ctx, provider); err != nil {
@@ -141,8 +141,8 @@ func onlyAt(provider registry.ID, grants []*Grant) []*Grant {
 	return slices.DeleteFunc(slices.Clone(grants), func(g *Grant) bool { return g.Provider != provider })
 }
 
-// merge fetches a vault's grant listing, and adds it to the store. If the vault lists a grant as live that the wallet knows has
-// ended, merge ends the grant again. It also completes unconfirmed revocations.
+// merge fetches a vault's grant listing, and adds it to the store. If the wallet knows that a grant has ended but the vault lists
+// it as live, merge ends the grant again. It also completes unconfirmed revocations.
 func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	if err := gr.store.open(); err != nil {
 		return err
@@ -203,8 +203,8 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// takeListed returns the grant for an entry in a vault's listing, and saves the grant or its ending receipt if they are new.
-// known holds the saved grants for that vault. ok has the same meaning as in parseListed.
+// takeListed returns the grant for an entry in a vault's listing, and saves the grant or its ending receipt if they are new. The
+// "known" map holds the saved grants for that vault. The boolean result is as in parseListed.
 func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[grant.Name]*Grant) (g *Grant, ok bool) {
 	g = known[held.Name]
 	if g == nil || g.Text != held.Grant {

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// takeEnding adds the receipt from a vault's listing to a grant, if it is a valid ending receipt and the grant has none
-// yet.
+// takeEnding adds a receipt from a vault's listing to a grant. It does so only if the receipt is a valid ending receipt, and the
+// grant has none yet.
 func (gr *Grants) takeEnding(g *Grant, text string) (taken bool) {
 	if text == "" || g.end() != nil {
 		return false

@@ -19,9 +19,9 @@ type formerFolders struct {
 	device *Device
 	record *record
 
-	left    []registry.Strand // vacated when this device moved a strand using an export; this device must end their grants
-	arrived []registry.Strand // vacated by a move that the new gate lists as finished
-	undone  []registry.Strand // vacated when a recovery undid the operation that listed them
+	left    []registry.Strand // this device moved the strand out using an export, and must end the folder's grants
+	arrived []registry.Strand // the new gate lists the move from this folder as finished
+	undone  []registry.Strand // a recovery undid the operation that added the folder to the passport
 }
 
 // leftFile is the content of left.json.
@@ -118,8 +118,8 @@ func (gr *Grants) endLeft(ctx context.Context) {
 	}
 }
 
-// endOld ends a grant on a former folder. If the grant had already ended in another way, such as a revocation after the
-// export, endOld revokes its successor too.
+// endOld ends a grant on a former folder. If the grant had already ended in another way, such as a revocation after the export,
+// endOld revokes its successor too.
 func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && g.atGate() {
 		err = gr.endFor(ctx, g, gr.heirOf(g))
@@ -132,8 +132,8 @@ func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	return err
 }
 
-// beforeReturn ends the old grants on a folder that is about to be added to the passport. A folder that was in the
-// passport before keeps its path, so its old grants would otherwise work again.
+// beforeReturn ends the old grants on a folder that is about to be added to the passport. Otherwise these grants would work
+// again, because a folder that returns to the passport keeps its path.
 func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	if gr.record.has(s) {
 		return nil
@@ -196,8 +196,8 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	return nil
 }
 
-// endStray revokes a successor grant whose predecessor ended without naming it as the replacement. It also revokes all later
-// successors.
+// endStray revokes a stray successor: a grant whose predecessor ended without naming it as the replacement. It also revokes all
+// later successors.
 func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
 		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",

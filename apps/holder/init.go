@@ -15,11 +15,10 @@ import (
 
 var errNoSheet = errors.New("your passport exists, but has no recovery sheet yet")
 
-// Init creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to keep.
+// Init creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to the "keep" callback.
 //
-// The recovery key exists only in memory. If Init is interrupted before keep returns, that key is lost, but the
-// wallet's rotation key is on disk. The next Init then continues with the same passport, and gives it a new recovery
-// key.
+// The recovery key exists only in memory. If Init is interrupted before the callback returns, that key is lost, but the wallet's
+// rotation key is on disk. The next Init then continues with the same passport, and gives it a new recovery key.
 func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error {
 	if err := dev.mayInit(dev.Owner); err != nil {
 		return err

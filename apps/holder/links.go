@@ -18,8 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The strand and file extension under which the holder's identity links are stored, and their limits (FORMAT.md, "Identity
-// links").
+// The storage location and limits of the holder's identity links (FORMAT.md, "Identity links").
 const (
 	LinksStrand = "identity-links"
 
@@ -48,7 +47,7 @@ type IdentityLinks struct {
 	vaults  *Vaults
 }
 
-// verify verifies an attestation in the same way as a company will, and returns it as a Link.
+// verify verifies an attestation in the same way as a company will, and returns it as an IdentityLink.
 func (ls *IdentityLinks) verify(ctx context.Context, a *grant.Attestation) *IdentityLink {
 	l := &IdentityLink{Attested: a.Attested, Name: string(a.Kind) + "-" + string(a.Iss[len(a.Iss)-16:]), By: string(a.Iss),
 		Status: vault.Live, Expires: time.Unix(a.Exp, 0).UTC(), attestation: a}
@@ -181,8 +180,8 @@ func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, at Ident
 		vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "application/" + grant.TypAttestation})
 }
 
-// ObtainFromAttestor lets the holder log in at an attestor, and stores the identity link that the attestor issues. kind may be empty if the
-// attestor offers only one kind. The callback open receives the login URL, and wait is the timeout for the login.
+// ObtainFromAttestor lets the holder log in at an attestor, and stores the identity link that the attestor issues. The kind may
+// be empty if the attestor offers only one. The "open" callback receives the login URL, and "wait" is the timeout for the login.
 func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID, kind grant.LinkKind, at IdentityLinkVault, wait time.Duration,
 	open func(name, url string)) (*IdentityLink, error) {
 	p, err := ls.parties.party(ctx, id)
@@ -231,7 +230,8 @@ func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, id registry.ID,
 	return ls.Add(ctx, a, at)
 }
 
-// Remove deletes an identity link. word is the link's name, or its kind if the holder has only one link of that kind.
+// Remove deletes an identity link. The "word" argument is the link's name, or its kind if the holder has only one link of that
+// kind.
 func (ls *IdentityLinks) Remove(ctx context.Context, word string) (*IdentityLink, error) {
 	list, err := ls.List(ctx)
 	if err != nil {

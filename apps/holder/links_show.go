@@ -129,7 +129,8 @@ func (ls *IdentityLinks) currentLinks(ctx context.Context, old *Grant) (texts []
 	return texts, nil
 }
 
-// currentLink returns a currently valid link with the same attestor and values as shown, or the reason why there is none.
+// currentLink returns a currently valid link with the same attestor and values as the given attestation, or the reason why there
+// is none.
 func currentLink(kept []*IdentityLink, shown *grant.Attestation) (_ *IdentityLink, why string) {
 	why = "is removed"
 	for _, l := range kept {

@@ -29,7 +29,7 @@ type copier struct {
 	swapped    bool // the passport points to the target, so the holder's changes there must be kept
 	onlyCopies bool // before the swap: nothing but a move has written to the target
 	unchanged  bool // after the swap: the source has been frozen since it was compared
-	late       bool // an earlier command updated the passport, so the holder may have deleted a missing copy
+	late       bool // an earlier command did the swap, so a missing copy may be one that the holder deleted
 
 	copied map[string]version // by source file name; includes earlier attempts
 	missed []string           // source files that were listed but not found; this attempt only
@@ -45,7 +45,7 @@ type copier struct {
 	lossy    bool                       // the source may have lost files, so the target may have the only remaining copy
 }
 
-// untilEqual repeats pass until it finds no difference in names, sizes or digests.
+// untilEqual repeats copier.pass until a pass finds no difference in names, sizes or digests.
 func (c *copier) untilEqual(ctx context.Context) error {
 	for range maxPasses {
 		if changed, err := c.pass(ctx); !changed || err != nil {
@@ -87,7 +87,7 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 		return nil, err
 	}
 
-	return files, c.guard(ctx) // checked last, so that the listing cannot include files written after another device's swap
+	return files, c.guard(ctx) // check last, to reject a listing made after another device's swap
 }
 
 func (c *copier) listTarget(ctx context.Context) error {
@@ -138,8 +138,8 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 }
 
 // safeToDelete returns the source's files that have been copied, and the names of the files that must stay. Call it after the
-// last pass. Damaged files stay. A file in c.withheld stays unless this device copied it: an earlier listing may have omitted the
-// file, so that it never reached the target.
+// last pass. Damaged files stay. So does a withheld file that this device has not copied, because an earlier listing may have
+// omitted it, in which case it never reached the target.
 func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	left = slices.Clone(c.damaged)
 	for _, name := range c.withheld {
@@ -210,7 +210,7 @@ func (c *copier) copyAfterSwap(ctx context.Context, f vault.Item) (changed bool,
 	}
 
 	outdatedCopy := there == was && !c.lossy
-	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // the third case is a corrupt copy
+	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // if only the listed digest matches, the copy is corrupt
 		return true, c.copy(ctx, f, f.Name)
 	}
 
@@ -231,7 +231,8 @@ func (c *copier) replacedByHolder(ctx context.Context, f vault.Item, want string
 	if !noted && !c.unchanged {
 		return false, nil
 	}
-	// An upstream can omit a file from a listing. The move itself then deletes the copy, so the trash proves nothing.
+	// If the source's upstream omits a file from a listing, the move itself deletes the copy. Finding the copy in the trash then
+	// proves nothing.
 	if hasNoTrash(c.source.Session) && (!noted || c.have[f.Name] == nil) {
 		return false, nil
 	}
@@ -312,7 +313,7 @@ func (c *copier) targetDigest(ctx context.Context, name string) (string, error) 
 	return sum, err
 }
 
-// copy copies a source file to the target under the name as, and records its version.
+// copy copies a source file to the target under the given name, and records its version.
 func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	sum, err := c.transfer(ctx, c.source, f, as)
 	if errors.Is(err, vault.Precondition) || err == nil && c.sent[as] == sum {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// dropStale deletes the target's copies of files that the holder has since deleted at the source. It keeps a file that
-// may not be a copy, and a copy of a file that the source may have lost.
+// dropStale deletes the target's copies of files that the holder has since deleted at the source. It keeps a target file if it
+// may not be a copy, or if the source may have lost the original.
 func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed bool, _ error) {
 	listed := make(map[string]bool, len(files))
 	for _, f := range files {
@@ -56,10 +56,10 @@ func (c *copier) drop(ctx context.Context, name string) error {
 	return c.target.Delete(ctx, c.target.path, name)
 }
 
-// spare keeps a target file that the source no longer lists. The argument there is the file's digest at the target, and versions
-// lists its deleted versions at the source. The holder may have overwritten the file before deleting it, so spare updates the
-// target file to the last deleted version. If the source cannot provide that version, spare renames the target file, since it may
-// be out of date.
+// spare keeps a target file that the source no longer lists. The "there" argument is the target file's digest, and "versions"
+// lists the file's deleted versions at the source. The holder may have overwritten the file before deleting it, so the target
+// file is updated to the last deleted version. If the source cannot provide that version, the target file may be out of date, and
+// is renamed.
 func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, versions []vault.Deleted) (changed bool, err error) {
 	unsure := hasNoTrash(c.source.Session)
 	if slices.ContainsFunc(versions, func(d vault.Deleted) bool { return d.SHA256 == there }) {

@@ -21,8 +21,7 @@ type PendingRecoverySheet struct {
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
 
-	// Abandon accepts this sheet even if the holder had already switched to another new sheet, and a registry restore has lost
-	// that change.
+	// Abandon accepts this sheet even if a registry restore has lost the holder's earlier switch to a different new sheet.
 	Abandon bool
 
 	paper   sheet.Sheet
@@ -82,8 +81,8 @@ func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 	return nil
 }
 
-// checkRepeatsLost applies if a registry restore has lost an earlier replacement of the sheet. It then rejects any sheet other
-// than the lost replacement, unless n.Abandon is set.
+// checkRepeatsLost does nothing unless a registry restore has lost an earlier sheet replacement. In that case, it accepts only
+// the sheet from the lost replacement, unless n.Abandon is set.
 func (n *PendingRecoverySheet) checkRepeatsLost(rec *record) error {
 	lost := walletdir.FirstKeyLostInRestore(rec.replay, rec.device.Wallet.Dir)
 	if lost == "" || lost == n.multikey() {
@@ -105,7 +104,7 @@ func (n *PendingRecoverySheet) refuse(reason string) error {
 	return advice.NewSheetFileUnusable.Wrap(invalid("%s %s", n.File, reason))
 }
 
-// replaces reports whether record r lists this sheet as its strongest key, and no longer lists the key old.
+// replaces reports whether record r lists this sheet as its strongest key, and no longer lists the old key.
 func (n *PendingRecoverySheet) replaces(old jws.Multikey, r *registry.Record) bool {
 	return r.Rotation[0] == n.multikey() && !r.Entitled(old)
 }
@@ -198,8 +197,8 @@ func (dev *Device) ReplaceLostSheet(ctx context.Context, next *PendingRecoverySh
 	return done, dev.noteNewSheet("")
 }
 
-// noteNewSheet saves the key of an unfinished sheet replacement in owner.json. Without that key, a repeated command would look
-// the same as a command in which the user passed the old sheet's file by mistake.
+// noteNewSheet saves the key of an unfinished sheet replacement in owner.json. Without that key, the wallet could not tell
+// whether the user is repeating the command, or has passed the old sheet's file by mistake.
 func (dev *Device) noteNewSheet(key jws.Multikey) error {
 	stored, err := walletdir.ReadOwner(dev.Wallet.Dir) // reread, because this command's --registry flag may have changed dev.Owner
 	if err != nil {

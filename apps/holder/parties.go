@@ -60,8 +60,8 @@ func homeOf(ctx context.Context, at *client.Client, id registry.ID) (*client.Cli
 	return at.Home(ctx, id)
 }
 
-// prove fetches and verifies an organisation's record, starting at the registry at. It is safe for concurrent use unless
-// Device.RevokeOnly is set.
+// prove fetches and verifies an organisation's record, starting with the given registry client. It is safe for concurrent use
+// unless Device.RevokeOnly is set.
 func (ps *parties) prove(ctx context.Context, at *client.Client, id registry.ID) (p grant.Party, err error) {
 	home, err := homeOf(ctx, at, id)
 	if err != nil {
@@ -98,7 +98,7 @@ func (ps *parties) prove(ctx context.Context, at *client.Client, id registry.ID)
 	return p, nil
 }
 
-// wallet returns a Wallet without Say, so that an organisation's operations are not reported to the holder.
+// wallet returns a Wallet without its Say callback, so that an organisation's operations are not reported to the holder.
 func (ps *parties) wallet() *wallet.Wallet {
 	return &wallet.Wallet{Dir: ps.device.Wallet.Dir, Trust: ps.trust, Now: ps.device.Wallet.Now}
 }
@@ -171,8 +171,8 @@ func (ps *parties) nameOf(ctx context.Context, id registry.ID) string {
 	return string(id)
 }
 
-// companyName is like nameOf, for a grant's company. It prefers a saved name, because a lookup right after the holder's
-// signed read of the passport would show the registry which companies have grants.
+// companyName is like nameOf, for a grant's company. It prefers a saved name, for privacy: the holder has just sent a signed read
+// of the passport, so a lookup would show the registry which companies have the holder's grants.
 func (ps *parties) companyName(ctx context.Context, id registry.ID) string {
 	if _, proved := ps.proved[id]; !proved && ps.companies[id] != "" {
 		return ps.companies[id]

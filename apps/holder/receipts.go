@@ -84,8 +84,8 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out ReceiptRepo
 	return out, faults
 }
 
-// fetch downloads a vault's receipts, and adds them to the given grants. It reports an invalid receipt in faults, and
-// continues.
+// fetch downloads a vault's receipts, and adds them to the given grants. It continues after an invalid receipt, and reports it in
+// the returned error.
 func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*Grant) (faults error) {
 	s, err := rc.gates.session(ctx, provider)
 	if err != nil {
@@ -143,8 +143,8 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	return faults
 }
 
-// add verifies a receipt and adds it to its grant, unless it is a duplicate. The provider's record must already be
-// proved, which opening its session does.
+// add verifies a receipt and adds it to its grant, unless it is a duplicate. The provider's record must already be proved.
+// Opening a session at the provider's gate proves it.
 func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	at, found := g.receiptIndex(r)
 	if found {

@@ -9,9 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// checkChain checks that a grant's receipts form a hash chain. After a gate is restored from a backup, the wallet may
-// have only some of the receipts that the gate lost. Such a gap is not an error. An access after an ending receipt is
-// always an error.
+// checkChain checks that a grant's receipts form a hash chain. A gap is allowed if a gate lost receipts in a restore, because the
+// wallet may have saved only some of them. An access after an ending receipt is always an error.
 func (rc *Receipts) checkChain(g *Grant) (faults error) {
 	chain := grant.Chains{}
 	runs := runsOf(g.receipts)

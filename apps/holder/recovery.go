@@ -22,7 +22,7 @@ import (
 type RecoverOptions struct {
 	Passport registry.ID
 
-	// Key returns the key to sign with. among lists every rotation key that the passport ever had.
+	// Key returns the key to sign with. Its argument lists every rotation key that the passport ever had.
 	Key func(among []jws.Multikey) (jws.PrivateKey, error)
 
 	// Choose decides which of the recent changes to undo. All earlier changes become final. Choose is not called if nothing can
@@ -31,7 +31,7 @@ type RecoverOptions struct {
 
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
 
-	// NewSheet, if set, replaces the key that Key returns, and all stronger keys. KeepKeys must be false.
+	// NewSheet, if set, replaces the recovery's signing key and all stronger keys. KeepKeys must be false.
 	NewSheet *PendingRecoverySheet
 }
 
@@ -75,9 +75,9 @@ type Recovery struct {
 	successors  *GrantReplacer
 }
 
-// Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's strands. If the
-// recovery undoes changes, it also restores the folders of the strands that return. It signs in at each vault, so that the vault
-// stops accepting the removed keys. Call Recovery.ReviewGrants next.
+// Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's strands. If
+// undoing changes brings strands back, it also restores their folders. It signs in at each vault, so that the vault stops
+// accepting the removed keys. Call Recovery.ReviewGrants next.
 func (dev *Device) Recover(ctx context.Context, r RecoverOptions) (*Passport, RecoverResult, error) {
 	if dev.Owner.Passport != "" && dev.Owner.Passport != r.Passport {
 		return nil, RecoverResult{}, advice.DirectoryInUse.Wrap(invalid("the wallet directory %s belongs to another passport, %s",
@@ -224,8 +224,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	return d, re.device.Preview(inv.PreviewEffects(d.Content))
 }
 
-// keepPresentKeys reuses this device's existing keys instead of new ones, if record still lists the device. Otherwise each undo
-// of the holder's own mistake would use up one of the passport's five rotation keys.
+// keepPresentKeys reuses this device's existing keys instead of new ones, if the record still lists the device. Otherwise the
+// holder would use up one of the passport's five rotation keys each time they undo their own mistake.
 func (re *Recovery) keepPresentKeys(record *registry.Record) {
 	if re.device.Owner.Keys.Rotation == "" {
 		return
@@ -237,8 +237,8 @@ func (re *Recovery) keepPresentKeys(record *registry.Record) {
 	}
 }
 
-// warnOfOtherOwners warns if somebody else may still control the passport after a recovery with key. It returns the keys that
-// outrank key. A recovery keeps them, because they may be the holder's own.
+// warnOfOtherOwners warns if somebody else may still control the passport after a recovery signed with the given key. It returns
+// the keys that outrank the given key. A recovery keeps them, because they may be the holder's own.
 func (re *Recovery) warnOfOtherOwners(key jws.Multikey) []jws.Multikey {
 	history := re.record.replay
 	if warning := walletdir.CheckRecoverySheetNotRevived(history, re.device.Wallet.Dir); warning != nil {
@@ -309,8 +309,8 @@ func (re *Recovery) ReviewGrants(ctx context.Context, ask bool) ([]*Grant, error
 	return left, unreached
 }
 
-// CanReissue reports whether the passport still lists a grant's strands at the grant's vault. It does not if a recovery has
-// undone the strands' move to that vault. The vault would then reject a successor.
+// CanReissue reports whether the passport still lists a grant's strands at the grant's vault. It returns false if a recovery has
+// undone the strands' move to that vault, which would then reject a successor.
 func (re *Recovery) CanReissue(g *Grant) bool {
 	if re.record.unsure != nil { // only the vault can tell
 		return true

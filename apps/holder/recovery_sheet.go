@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// This file holds the extra steps of a recovery that also replaces the recovery sheet. The parameter old is always the old
-// sheet's key.
+// This file holds the extra steps of a recovery that also replaces the recovery sheet. In this file, "old" is always the old
+// sheet's key, and "next" is the new sheet.
 
 // deviceKeys returns the device keys that the recovery adds to the passport. They are new, unless the command repeats a finished
-// sheet replacement. next may be nil.
+// sheet replacement. The new sheet may be nil.
 func (re *Recovery) deviceKeys(old jws.Multikey, next *PendingRecoverySheet) (keys, error) {
 	dev := re.device
 	if next == nil {
@@ -80,7 +80,7 @@ func (re *Recovery) approveReplacement(inv *walletdir.StrandInventory, d *wallet
 //
 // If the new sheet's file existed before this run, the run may be repeating a replacement that a registry restore has lost. Gates
 // that saw the lost replacement reject the passport until the new sheet has signed an operation. So finishReplacement signs a
-// no-op update with it.
+// no-op update with the new sheet's key.
 func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, next *PendingRecoverySheet) (*SheetReplacement, error) {
 	done, err := next.confirm(re.record)
 	if err != nil || next.Saved == nil || !re.mayBeRestored(ctx) {

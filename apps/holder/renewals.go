@@ -12,7 +12,7 @@ import (
 // A renewal is recorded in the old grant's file before it is sent. Otherwise a renewal that reaches the gate late could
 // survive the old grant's revocation, or stay in force alongside the successor from a retry.
 
-// renewalsInFlight yields the recorded renewals of old that the vault has neither confirmed nor listed, but may still
+// renewalsInFlight yields the old grant's recorded renewals that the vault has neither confirmed nor listed, but may still
 // receive.
 func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant] {
 	return func(yield func(depositNote, *Grant) bool) {

@@ -92,7 +92,7 @@ func (rs *StrandRescuer) choose(ctx context.Context, old []*Grant, moves []*move
 	return along, nil
 }
 
-// successorAt returns the successor that a grant has in force at a provider, or nil.
+// successorAt returns the grant's active successor at a provider, or nil.
 func (rs *StrandRescuer) successorAt(ctx context.Context, g *Grant, provider registry.ID) *Grant {
 	for _, next := range rs.grants.describe(ctx, onlyAt(provider, rs.store.successors[g.Name])) {
 		if !next.Ended() {
@@ -143,8 +143,8 @@ func (rs *StrandRescuer) carry(ctx context.Context, grants []*Grant, moves []*mo
 	return successors, failed
 }
 
-// endOld makes one attempt to end the old grants. It returns the successors that their companies cannot discover, and
-// prints a warning for each.
+// endOld makes one attempt to end the old grants. It returns the successor grants that the companies cannot discover, and prints
+// a warning for each.
 func (rs *StrandRescuer) endOld(ctx context.Context, moves []*move, successors []*Grant) (untold []*Grant) {
 	var providers []registry.ID
 	for _, m := range moves {

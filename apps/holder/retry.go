@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// RetryOnTemporaryError calls try again while a gate returns a temporary error, and waits for the gate's Retry-After time in between.
-// Callers need it only for uploads: sessions retry all other requests, but only the caller can read an upload's content again.
+// RetryOnTemporaryError repeats the callback while a gate returns a temporary error, and waits for the gate's Retry-After time in
+// between. Only uploads need it, because only the caller can read an upload's content again. Sessions retry all other requests.
 func (dev *Device) RetryOnTemporaryError(ctx context.Context, try func() error) error {
 	began := time.Now()
 	temporary := func(err error) (bool, time.Duration) {
@@ -61,7 +61,8 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 
 	var inDoubt bool
 
-	// The caller gets the last attempt's response and error, so the callback returns an error only for the retryable statuses.
+	// The callback returns an error only for the retryable statuses, to request a retry. The caller gets the last attempt's own
+	// response and error.
 	_ = t.device.RetryOnTemporaryError(r.Context(), func() error {
 		if answer != nil {
 			answer.Body.Close()

@@ -15,7 +15,7 @@ import (
 // the gate must work around.
 
 // Check tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
-// Finding with an error.
+// CheckResult with an error.
 func (v *Client) Check(ctx context.Context) []CheckResult {
 	if err := v.Ping(ctx); err != nil {
 		err = folder{Client: v}.failure("PROPFIND and HEAD", "", "405 and 200, or WebDAV's 207", err)
@@ -63,7 +63,7 @@ func (f folder) checkCredential(ctx context.Context) (string, error) {
 	return quirkIf(succeeded(status), "it serves files without a credential, so make sure that only the gate can reach it"), err
 }
 
-// checkContent writes a binary file that is too large for the memory buffer, and reads it back. Its name ends in .gz,
+// checkContent writes a binary file that is too large for the memory buffer, and reads it back. The file's name ends in .gz,
 // because some servers label such files as encoded.
 func (t *trial) checkContent(ctx context.Context) (string, error) {
 	content := strings.Repeat("\x00\xff\r\n", inMemory)

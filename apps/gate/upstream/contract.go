@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// This file tests the part of the upstream's contract (docs/apps/upstream.md) on which moves and erasures depend. The tests
-// run in order in one scratch folder, and later ones use the files of earlier ones.
+// This file tests the upstream behaviour that moves and erasures depend on (see the contract in docs/apps/upstream.md). The tests
+// run in order in one scratch folder, and later tests use the files of earlier ones.
 
 var (
 	// ErrNoListing means that the upstream stores and deletes files, but cannot list a folder. The contract allows that.
@@ -25,7 +25,8 @@ var (
 	ErrNoScratch = errors.New("the upstream refuses the files of the gate's test")
 )
 
-// These test files have portable names, since a server may reject or change unusual names. Check tests unusual names separately.
+// These test files have portable names, since a server may reject or change unusual names. Client.Check tests unusual names
+// separately.
 const (
 	keptFile    = "sub.txt" // never deleted by a test; its name shares a prefix with the subfolder "sub/"
 	plainFile   = "plain.txt"
@@ -33,15 +34,15 @@ const (
 	testContent = "content"
 )
 
-// How many files the paging test creates. The full test needs one more than fits into a page of an S3 listing.
+// How many files the paging test creates. The full test needs one file more than a page of an S3 listing holds.
 const (
 	QuickPagingFiles = 101
 	FullPagingFiles  = 1001
 )
 
-// FilesNeededToTestPaging returns how many files the paging test needs in order to show that dir is listed completely. If the tree has
-// fewer than QuickPagingFiles entries, the quick test is enough: a server that passes it cannot have truncated such short
-// listings.
+// FilesNeededToTestPaging returns how many files the paging test needs to show that dir is listed completely. If dir's tree has
+// fewer than QuickPagingFiles entries, the quick test is enough, because a server that passes it does not truncate listings that
+// short.
 func (v *Client) FilesNeededToTestPaging(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
@@ -61,9 +62,11 @@ func (v *Client) FilesNeededToTestPaging(ctx context.Context, dir string) int {
 	return QuickPagingFiles
 }
 
-// VerifyListAndDelete tests that the upstream returns complete listings and really deletes files. To test paging, it creates the given
-// number of small files in a scratch folder, and removes them afterwards. The scratch folder is created in the root or, if the
-// gate may not write there, in fallback, which is a folder path that ends in a slash, or is empty.
+// VerifyListAndDelete tests that the upstream returns complete listings and really deletes files. To test paging, it creates the
+// given number of small files in a scratch folder, and removes them afterwards.
+//
+// The scratch folder is created in the root. If the gate may not write there, it uses the fallback folder, whose path is empty or
+// ends in a slash.
 //
 // The error is ErrNoListing, ErrNoScratch, or an error that names the failed request.
 func (v *Client) VerifyListAndDelete(ctx context.Context, fallback string, paging int) error {
@@ -138,7 +141,7 @@ func (t *trial) expectContent(ctx context.Context, name, content string) (http.H
 	return resp.Header, t.failure(http.MethodGet, name, want, err)
 }
 
-// checkAbsence tests the responses from which the gate learns whether a name is free, a file or a folder.
+// checkAbsence tests the responses that tell the gate whether a name is unused, a file or a folder.
 func (t *trial) checkAbsence(ctx context.Context) (string, error) {
 	if err := t.expect(ctx, http.MethodHead, "absent", isAbsent, "404 for a file that does not exist"); err != nil || t.dav {
 		return "", err

@@ -140,7 +140,7 @@ func (v *Client) statBy(ctx context.Context, method, path string) (*File, error)
 	return file, nil
 }
 
-// verifySize returns the metadata of the file at path, or an error if its size differs from size.
+// verifySize returns the metadata of the file at path, or an error if the file does not have the expected size.
 func (v *Client) verifySize(ctx context.Context, path string, size int64) (*File, error) {
 	file, err := v.stat(ctx, path)
 	if err == nil && file.Size != size {

@@ -32,9 +32,9 @@ const unknownType = "application/octet-stream"
 
 var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 
-// Forward proxies a GET or HEAD for path to the upstream, and streams the response to w. It ignores r's URL. An error status
-// that the client has caused, such as 404 or 412, is passed on without the upstream's body. If the upstream answers 404 for
-// its root too, it is broken, and Forward returns an error instead.
+// Forward proxies a GET or HEAD for path to the upstream, and streams the response to w. It ignores r's URL. An error status that
+// the client has caused, such as 404 or 412, is passed on without the upstream's body. But if the upstream's root is also a 404,
+// the upstream is broken, and Forward returns an error.
 //
 // If Forward returns an error, it has not written to w. If the transfer fails later, it panics with http.ErrAbortHandler, as
 // httputil.ReverseProxy does, so that no client mistakes a partial response for a complete one.
@@ -108,8 +108,8 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	header["Content-Type"] = []string{unknownType} // otherwise net/http would guess one from the content
 	copyHeaders(header, resp.Header, contentHeaders)
 	copyHeaders(header, resp.Header, responseHeaders)
-	// The gate requests no encoding, so a Content-Encoding describes the stored file, as Apache's does for *.gz. It is not
-	// forwarded, because a client would then decompress the file.
+	// The gate requests no encoding, so a Content-Encoding header describes the stored file. Apache sends one for *.gz, for
+	// example. The header is not forwarded, because a client would then decompress the file.
 	if encoding := resp.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
 		header["Content-Type"] = []string{unknownType}
 	}

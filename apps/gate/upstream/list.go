@@ -62,7 +62,7 @@ func (v *Client) ListAll(ctx context.Context, dir string) ([]Item, error) {
 }
 
 // ListSubfolder is like ListAll, but lists the named subfolder of dir, or dir itself if name is empty. Both dir and name end in a
-// slash. A missing subfolder is reported as empty only if its parent does not list it. Otherwise the error is ErrListedFolderMissing.
+// slash. A missing subfolder is reported as empty, unless its parent lists it, in which case the error is ErrListedFolderMissing.
 func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, error) {
 	dir += name
 	if err := CheckPath(dir); err != nil {
@@ -91,8 +91,8 @@ func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, e
 	}), err
 }
 
-// FindFolder returns the path of a subfolder of dir that matches, or "" if dir lists none. dir is empty for the root. All paths
-// end in a slash.
+// FindFolder returns the path of a subfolder of dir that the callback accepts, or "" if there is none. For the root, dir is
+// empty. All other paths end in a slash.
 func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path string) bool) (string, error) {
 	items, err := v.list(ctx, dir)
 	for _, item := range usable(items) {
@@ -103,8 +103,8 @@ func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path s
 	return "", err
 }
 
-// maxSearched is the most folders that HasFiles lists. The limit keeps finishing a small move about as cheap as deleting the
-// whole folder.
+// maxSearched is the maximum number of folders that HasFiles lists. With this limit, finishing a small move costs about as much
+// as deleting the whole folder.
 const maxSearched = 3
 
 // HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder that cannot
@@ -170,8 +170,8 @@ func (v *Client) listExisting(ctx context.Context, dir string) ([]Item, error) {
 
 	switch {
 	case isAbsent(resp.StatusCode) && (davStatus == http.StatusForbidden || davStatus/100 == 3):
-		// The PROPFIND was forbidden or redirected. The 404 does not prove that the folder is absent, because Apache
-		// answers 404 to a GET of any folder.
+		// The PROPFIND was forbidden or redirected, so only the GET returned 404. That does not prove that the folder is absent,
+		// because Apache returns 404 for a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
 		// Trust the 404 only if the root exists. A server without folders cannot list at all.

@@ -25,7 +25,7 @@ import (
 var (
 	scratchNames  = regexp.MustCompile(`^dcann-scratch-[a-z2-7]{26}/?$`)
 	portableNames = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9 ._-]{0,126}[A-Za-z0-9])?$`)
-	// Some servers filter these names as desktop clutter or as unfinished uploads, or Windows reserves them.
+	// Names that some servers filter out as desktop clutter or unfinished uploads, and names that Windows reserves.
 	filteredNames = regexp.MustCompile(`(?i)^(thumbs\.db|desktop\.ini|.*\.(file)?part|(con|prn|aux|nul|com\d|lpt\d)(\..*)?)$`)
 )
 
@@ -50,15 +50,15 @@ func swapCase(c rune) rune {
 	return unicode.ToUpper(c)
 }
 
-// errName returns the client's error for an unusable name. The argument does is a verb, such as "refuses", that describes how the
-// upstream treats the name.
+// errName returns the client's error for an unusable name. The "does" argument is a verb, such as "refuses", that describes how
+// the upstream treats the name.
 func errName(name, does string) error {
 	return grant.Errorf(vault.Invalid, "the server behind this vault %s the name %.80q: choose another", does, name)
 }
 
-// refusesName reports whether status, returned for a request with an unusual name in dir, means that the server rejects this
-// name. Most 4xx statuses do. Solid returns 401 or 500 for a name that is too long for its disk. To distinguish that from a real
-// failure, refusesName writes a file with a portable name: if this works, the name was at fault.
+// refusesName reports whether an error status means that the server rejects an unusual name in dir. Most 4xx statuses do. Solid
+// returns 401 or 500 for a name that is too long for its disk. To distinguish that from a real failure, refusesName writes a file
+// with a portable name: if the write succeeds, the unusual name was at fault.
 func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
 		control := dir + scratchName()
@@ -70,14 +70,14 @@ func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	return status/100 == 4 && !temporary
 }
 
-// lookup is the result of find.
+// lookup is the result of folder.find.
 type lookup struct {
 	missing  []string // the trailing segments of the name that do not exist; none if the file exists
 	unlisted string   // a segment that exists, but that its folder's listing omits
 }
 
-// find looks a file name up, one segment at a time. Its error has the reason Conflict if the name is that of a folder,
-// passes through a file, or matches something with a different spelling.
+// find looks up a file name, one segment at a time. It returns a Conflict error if the name belongs to a folder, has a file as a
+// parent, or matches an entry that is spelled differently.
 func (f folder) find(ctx context.Context, name string) (at lookup, _ error) {
 	dir := f.dir
 	parts := strings.Split(name, "/")

@@ -14,7 +14,7 @@ import (
 )
 
 // Delete removes the file with this name in the folder dir. It never removes a folder, or a file whose name is spelled
-// differently. check is a precondition as in Upload, and may be nil. A rejected request returns a *grant.Error.
+// differently. The optional check function is a precondition, as in Upload. A rejected request returns a *grant.Error.
 func (v *Client) Delete(ctx context.Context, dir, name string, check func(old *File) error) error {
 	if err := checkFile(dir, name); err != nil {
 		return err
@@ -88,8 +88,8 @@ func (v *Client) cleanUp(ctx context.Context, path string) {
 	_ = v.remove(ctx, path)
 }
 
-// RemoveAll removes a folder with its contents. A missing folder is not an error, but a folder that still lists children
-// afterwards is. The result is only as reliable as the upstream's listings: see VerifyListAndDelete.
+// RemoveAll removes a folder with its contents. A missing folder is not an error. It is an error if the folder still lists
+// children afterwards. The result is only as reliable as the upstream's listings: see VerifyListAndDelete.
 func (v *Client) RemoveAll(ctx context.Context, dir string) error {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {

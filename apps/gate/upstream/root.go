@@ -26,8 +26,8 @@ func (v *Client) Ping(ctx context.Context) error {
 	return nil
 }
 
-// checkRoot requests the root with PROPFIND, and failing that with HEAD. A 403 counts as success, since the gate may have
-// permissions only inside its customers' folders.
+// checkRoot requests the root with PROPFIND, and falls back to HEAD. A 403 counts as success, since the gate may have permissions
+// only inside its customers' folders.
 func (v *Client) checkRoot(ctx context.Context) error {
 	davStatus, err := v.status(ctx, propfindRequest(""))
 	if err != nil || davStatus == http.StatusMultiStatus {
@@ -43,9 +43,9 @@ func (v *Client) checkRoot(ctx context.Context) error {
 	}
 	discard(resp)
 
-	// A 404 for the root has two meanings. On a WebDAV or Solid server, it means that the root is missing. A WebDAV server
-	// returns 404 to the PROPFIND too, and a Solid server sends a Link header even for an absent resource. Any other server is a
-	// plain HTTP store, for which the 404 is normal.
+	// A 404 for the root is normal on a plain HTTP store, but on a WebDAV or Solid server it means that the root is missing. A
+	// WebDAV server is recognised by its 404 to the PROPFIND, and a Solid server by its Link header, which it sends even for an
+	// absent resource.
 	solid := resp.Header.Get("Link") != ""
 	switch status := resp.StatusCode; {
 	case isAbsent(status) && (isAbsent(davStatus) || solid):
@@ -65,7 +65,8 @@ func (v *Client) HasFolder(ctx context.Context, dir string) (bool, error) {
 		return false, err
 	}
 
-	// open sends a PROPFIND for the folder, and sets f.dav if that finds it. Otherwise try HEAD, for servers without WebDAV.
+	// The open method sends a PROPFIND, and sets f.dav if the folder is found. If it is not, try HEAD, for servers without
+	// WebDAV.
 	const create = false
 	f, err := v.open(ctx, dir, create)
 	if err != nil || f.dav {

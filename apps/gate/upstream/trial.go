@@ -25,7 +25,7 @@ type CheckResult struct {
 	Err   error  // the gate cannot work with this upstream
 }
 
-// test is one named test of an upstream. run returns a description of the quirk that it found, or "".
+// test is one named test of an upstream. Its run function returns a description of the quirk that it found, or "".
 type test struct {
 	name string
 	run  func(context.Context) (quirk string, _ error)
@@ -44,7 +44,7 @@ type trial struct {
 	written map[string]bool // the paths of files and folders
 }
 
-// beginTrial creates a scratch folder with one file in the folder dir. After a success, the caller must call run.
+// beginTrial creates a scratch folder in dir, and writes one file to it. If that succeeds, the caller must call trial.run.
 func (v *Client) beginTrial(ctx context.Context, dir string) (*trial, error) {
 	t := &trial{written: map[string]bool{}}
 	noting := *v
@@ -68,7 +68,7 @@ func (v *Client) beginTrial(ctx context.Context, dir string) (*trial, error) {
 // retries.
 const (
 	busyRetryTimeout = 30 * time.Second // how long one request is retried
-	busyRest         = 2 * time.Second  // pause after the trial, so that the move that follows does not hit the limit
+	busyRest         = 2 * time.Second  // pause after the trial, so that a subsequent move does not hit the rate limit
 )
 
 var errBusy = errors.New("the upstream is busy")
@@ -172,7 +172,8 @@ func (t *trial) removeWritten(ctx context.Context) (failure error) {
 	return failure
 }
 
-// expect sends a request without a body for a name in the scratch folder. want describes the statuses that ok accepts.
+// expect sends a request without a body for a name in the scratch folder, and checks the status with the ok function. The "want"
+// argument describes the expected statuses, for the error message.
 func (t *trial) expect(ctx context.Context, method, name string, ok func(status int) bool, want string) error {
 	status, err := t.status(ctx, request{method: method, path: t.dir + name})
 	if err == nil && !ok(status) {

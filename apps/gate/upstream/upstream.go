@@ -107,8 +107,8 @@ func New(base string, o Options) (*Client, error) {
 	return &Client{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
 }
 
-// watchCredential loads the credential file, and reloads it when it changes. The file may be empty from the start. A file that
-// becomes empty is an error, because it is probably being rewritten.
+// watchCredential loads the credential file, and reloads it when it changes. A file that is empty from the start is accepted. A
+// file that becomes empty later is an error, because it is probably being rewritten.
 func (o Options) watchCredential() (*pemfile.WatchedFile[string], error) {
 	hadCredential := false
 	return pemfile.Watch(o.AuthorizationFile, func() (string, error) {
@@ -185,12 +185,13 @@ func (v *Client) urlOf(path string) *url.URL {
 
 type request struct {
 	method, path string
-	header       http.Header // send adds to it
+	header       http.Header // Client.send adds more headers
 	body         io.Reader   // nil for none
-	length       int64       // of body; -1 if unknown
+	length       int64       // length of the body; -1 if unknown
 }
 
-// send makes a request, and follows no redirect. The caller must close the response body. After that, r.body is no longer read.
+// send makes a request, and follows no redirect. The caller must close the response body. After that Close, r.body is not read
+// again.
 func (v *Client) send(ctx context.Context, r request) (*http.Response, error) {
 	if v.trial != nil {
 		return v.trial.sendWithRetry(ctx, r, v.sendOnce)
@@ -214,7 +215,8 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		req.Body = io.NopCloser(body)
 		req.ContentLength = r.length
 	} else {
-		// With this key, net/http retries a request of any method if its idle connection was closed. A nil value is not sent.
+		// If this header key is present, net/http retries a request of any method when its idle connection was closed. The nil
+		// value keeps the header from being sent.
 		r.header["Idempotency-Key"] = nil
 	}
 
@@ -228,8 +230,8 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	return resp, nil
 }
 
-// status makes a request, and returns only its status. It retries a request without a body for a few seconds while the
-// resource has a WebDAV lock, as when two uploads create the same folder.
+// status makes a request, and returns only its status. If the resource has a WebDAV lock, as when two uploads create the same
+// folder, a request without a body is retried for a few seconds.
 func (v *Client) status(ctx context.Context, r request) (int, error) {
 	locked := errors.New("locked")
 	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.On(locked)}

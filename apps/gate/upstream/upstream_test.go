@@ -19,7 +19,8 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// The server and the caller each send many headers, with the values "vault" and "caller". Only ETag and If-Match may pass.
+// The server sends many headers with the value "vault", and the caller sends many with the value "caller". Only ETag and If-Match
+// may be forwarded.
 func TestForwardPassesOnlyAllowlistedHeaders(t *testing.T) {
 	seen := make(chan *http.Request, 1)
 	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -283,7 +284,7 @@ func TestParseWebDAVAndSolidListings(t *testing.T) {
 		}
 	}
 
-	// Each malformed listing maps to a substring of the expected error.
+	// The map's keys are malformed listings, and its values are substrings of the expected errors.
 	for text, want := range map[string]string{
 		`{"contains":"../other/a"}`:           "outside the requested folder",
 		`<html></html>`:                       "multistatus",

@@ -25,8 +25,9 @@ type Upload struct {
 	Size int64     // -1 if unknown
 	Type string    // default application/octet-stream
 
-	// Check is the write's precondition, and may be nil. old is nil if there is no such file. Check may be called twice. Between
-	// the last call and the write, no other Put or Delete on this Client changes the file. Check's error is returned unchanged.
+	// Check is the write's precondition, and may be nil. Its argument is nil if the file does not exist. Check may be called
+	// twice. Between the last call and the write, no other Put or Delete on this Client changes the file. Check's error is
+	// returned unchanged.
 	Check func(old *File) error
 
 	// BeforeOverwrite is called with the old file's metadata right before the file is overwritten, if the server provides the
@@ -36,11 +37,11 @@ type Upload struct {
 
 // Put stores a file under a name in the folder dir, and checks its stored size. dir ends in a slash.
 //
-// A WebDAV server gets the content under a scratch name, followed by a MOVE. Any other server gets it only once the gate has
-// received all of it. Either way, an interrupted upload leaves the old version intact.
+// On a WebDAV server, Put uploads the content under a scratch name, and then sends a MOVE. For any other server, it first buffers
+// the whole content at the gate. Either way, an interrupted upload leaves the old version intact.
 //
-// A rejected upload returns a *grant.Error. Its reason is Invalid for a name that the upstream would hide or change, and
-// Conflict for one that it would merge with another.
+// A rejected upload returns a *grant.Error. Its reason is Invalid if the upstream would hide or change the name, and Conflict if
+// the upstream would confuse the name with an existing one.
 func (v *Client) Put(ctx context.Context, dir, name string, u Upload) (_ File, created bool, _ error) {
 	if err := checkFile(dir, name); err != nil {
 		return File{}, false, err
@@ -141,8 +142,7 @@ func (v *Client) write(ctx context.Context, r request) error {
 	}
 }
 
-// canMove reports whether the server supports MOVE. It tests that with scratch files on every call, until one test has
-// succeeded.
+// canMove reports whether the server supports MOVE. Each call tests this with scratch files, until a test has succeeded.
 func (f folder) canMove(ctx context.Context) (bool, error) {
 	if !f.dav || f.writes.moves.Load() {
 		return f.dav, nil
@@ -157,8 +157,8 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	}
 
 	status, err := f.status(ctx, f.moveRequest(from, to, false))
-	// A 502 does not mean an outage here. A server behind a proxy returns it if it mistakes the Destination URL for another
-	// server's.
+	// A 502 does not mean an outage here. A server behind a proxy returns 502 when it wrongly concludes that the Destination URL
+	// belongs to another server.
 	if err == nil && isOutage(status) && status != http.StatusBadGateway {
 		err = unexpected("MOVE", status)
 	}
@@ -184,8 +184,8 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	return err
 }
 
-// checkWrite checks that the server can store a file under this name, and that the precondition, check, passes. The result at
-// lists the segments of the name that do not exist yet. The result old is nil unless the file exists and check is set.
+// checkWrite checks that the server can store a file under this name, and runs the optional precondition. It returns a lookup
+// with the name's missing segments. If the file exists and there is a precondition, it also returns the file's metadata.
 func (f folder) checkWrite(ctx context.Context, name string, check func(*File) error) (at lookup, old *File, _ error) {
 	at, err := f.find(ctx, name)
 	if err != nil {
@@ -213,7 +213,7 @@ func (f folder) checkWrite(ctx context.Context, name string, check func(*File) e
 	return at, old, err
 }
 
-// checkOld runs the precondition check on an existing file, and returns the file's metadata. It returns nil if check is nil.
+// checkOld runs the precondition on an existing file, and returns the file's metadata. Without a precondition, it returns nil.
 func (f folder) checkOld(ctx context.Context, name string, check func(*File) error) (old *File, err error) {
 	if check == nil {
 		return nil, nil
@@ -252,7 +252,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	}
 
 	r := putRequest(path, u.Type, u.Body, u.Size)
-	switch { // the conditions guard against another gate's write, if the server obeys them
+	switch { // conditional headers guard against another gate's write, if the server honours them
 	case staged != "":
 		r = f.moveRequest(staged, path, !created)
 	case created:

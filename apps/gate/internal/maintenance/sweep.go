@@ -44,12 +44,13 @@ type Sweeper struct {
 	failedAt sync.Map // job key -> time.Time of its last failure; in memory, so a wrong clock cannot postpone the stored job
 }
 
-// retryJobAfter is the delay before a failed job is retried. A failed receipt job is retried sooner, by the next sweep.
+// retryJobAfter is the delay before a failed job is retried. The jobs in sweepRun.postponed are retried sooner, by the next
+// sweep.
 const retryJobAfter = 10 * time.Minute
 
 // Sweep runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *Sweeper) Sweep(ctx context.Context) error {
-	_, _ = m.Provider.Record(ctx) // refreshes the proven time; if that fails, some jobs just wait
+	_, _ = m.Provider.Record(ctx) // refreshes the proven time; on failure, the jobs that depend on that time wait
 
 	month, err := m.Meter.DueMonth(ctx)
 	if month != "" {
@@ -143,7 +144,7 @@ func (m *Sweeper) FlushJournal(ctx context.Context) error {
 
 // sweepRun is the state that one RunJobs call keeps between its iterations over the jobs.
 type sweepRun struct {
-	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep
+	purgesOnHold bool  // the store has lost writes, so purge jobs are left for a later sweep
 	failure      error // the error of the last job that failed
 
 	// postponed holds the keys of failed receipt jobs, and of erase jobs that returned grants.ErrUndecided. The next sweep
@@ -215,7 +216,7 @@ func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
 	if !m.Deleter.UsesUpstream() {
 		return kind == rows.JobDeleteBlob
 	}
-	return kind == rows.JobErase || kind == rows.JobDropUnused // JobDropUnused lists a folder, which removes old scratch files
+	return kind == rows.JobErase || kind == rows.JobDropUnused // JobDropUnused lists a folder, and listing removes old scratch files
 }
 
 func (m *Sweeper) finishJob(ctx context.Context, j rows.Job) error {

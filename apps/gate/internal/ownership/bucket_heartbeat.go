@@ -45,8 +45,8 @@ func ReadHeartbeat(ctx context.Context, bucket storage.HeartbeatStore, provider 
 	return m, nil
 }
 
-// CheckBucketNotInUse returns ErrBucketInUse if a gate renews the bucket's heartbeat within heartbeatWatch. It returns nil as soon as
-// the harmless callback returns true for a heartbeat.
+// CheckBucketNotInUse watches the bucket's heartbeat for heartbeatWatch, and returns ErrBucketInUse if a gate renews it. The
+// watch ends early, with nil, if the "harmless" callback accepts a heartbeat.
 func CheckBucketNotInUse(ctx context.Context, blobs storage.Blobs, provider registry.ID, harmless func(Heartbeat) bool) error {
 	bucket, ok := blobs.(storage.HeartbeatStore)
 	if !ok {

@@ -38,8 +38,8 @@ var (
 		"It may run on a copy of the database, so %w", errNeedsPromotion)
 )
 
-// IsDeletionBlocked reports whether an error from Claim.CheckMayDelete is a deliberate refusal, as opposed to a failure to read
-// the store or the bucket.
+// IsDeletionBlocked reports whether an error from DeletionGuard.CheckMayDelete is a deliberate refusal, as opposed to a failure
+// to read the store or the bucket.
 func IsDeletionBlocked(err error) bool {
 	return errors.Is(err, errNeedsPromotion) || errors.Is(err, ErrBucketInUse)
 }
@@ -51,7 +51,7 @@ type CopyFlagRow struct {
 	Heir string `cbor:",omitempty"`
 
 	Behind bool   `cbor:",omitempty"` // written by MarkAsCopyIfBehind, not by a restore
-	Branch string `cbor:",omitempty"` // random, and set only if Behind; a restored store gets a new ID instead
+	Branch string `cbor:",omitempty"` // random name of the copy, set only if Behind; a restored store has a new ID instead
 }
 
 // DeletionGuard decides whether the gate's jobs may delete files, and renews the gate's heartbeat in the bucket.
@@ -83,7 +83,7 @@ func (o *DeletionGuard) CheckMayDelete(ctx context.Context) error {
 		return nil
 	}
 
-	// The gate may have been replaced while it was stopped.
+	// Another gate may have replaced this one while it was stopped.
 	if err := o.lookForRival(ctx, bucket); err != nil {
 		return err
 	}
@@ -125,16 +125,16 @@ func (o *DeletionGuard) requireOriginal(ctx context.Context) error {
 	})
 }
 
-// DatabaseBranch returns a name that distinguishes a copied database from its original, since both have the same store ID. Promotion does
-// not change the name.
+// DatabaseBranch returns a name that distinguishes a copied database from its original, since both have the same store ID.
+// Promotion does not change the name.
 func (o *DeletionGuard) DatabaseBranch(ctx context.Context) (branch string, _ error) {
 	o.listing.Do(func() { o.awaitListing(ctx) })
 
 	return rows.Query(ctx, o.Store, func(t *rows.Txn) string { return branchOf(t, o.Guard.StoreID(), o.Guard.JournalID()) })
 }
 
-// awaitListing waits up to listingWait for this gate to be added to the store's owners. Otherwise Branch would briefly treat a
-// gate that has just joined production as a copy.
+// awaitListing waits up to listingWait for this gate to be added to the store's owners. Without the wait, DatabaseBranch would
+// briefly mistake a new production gate for a copy.
 func (o *DeletionGuard) awaitListing(ctx context.Context) {
 	const pause = 100 * time.Millisecond
 	for range listingWait / pause {
@@ -164,8 +164,8 @@ func (o *DeletionGuard) Promote(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database has the same store ID as the original, so the ID in the heartbeat proves nothing. But if the gate that
-	// writes the heartbeat shares this store, it will add this gate to the store's owners, and the watch then ends.
+	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. But a running gate that really
+	// shares this store will add this gate to the store's owners. In that case, stop watching the heartbeat.
 	err := CheckBucketNotInUse(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
@@ -190,9 +190,10 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.AddStoreOwners(t, storeID, journal, branch)
 }
 
-// MarkAsCopyIfBehind detects a database that was copied together with its journal, and flags the store as a copy. The sign of such a
-// copy is that the starting gate is an owner, but the store lacks the commit named in m, the bucket's heartbeat. Call it before
-// the gate writes its first heartbeat to the store, because that write raises a stamp.
+// MarkAsCopyIfBehind flags the store as a copy if its database was copied together with the journal. A gate on such a copy is
+// listed as an owner, but its store lacks the commit named in the bucket's heartbeat m.
+//
+// Call it before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
 func MarkAsCopyIfBehind(t *rows.Txn, storeID, journal string, m Heartbeat) {
 	if m.store != storeID || !rollback.IsStoreOwner(t, storeID, journal) {
 		return
@@ -222,8 +223,8 @@ func (o *DeletionGuard) RenewHeartbeats(ctx context.Context) {
 
 	isOriginal := false
 	for {
-		// If the store cannot be read, keep the previous result, so that an original renews its heartbeat during a database
-		// outage too.
+		// If the store cannot be read, isOriginal keeps its value, so that the original gate still renews its heartbeat during a
+		// database outage.
 		limited, cancel := context.WithTimeout(ctx, heartbeatInterval/2)
 		err := o.requireOriginal(limited)
 		cancel()
@@ -272,7 +273,7 @@ func (o *DeletionGuard) hasWrittenHeartbeat() bool {
 func (o *DeletionGuard) lookForRival(ctx context.Context, bucket storage.HeartbeatStore) error {
 	marked := o.hasWrittenHeartbeat()
 	found, err := ReadHeartbeat(ctx, bucket, o.Provider)
-	predecessor := !marked && (found.ReadOnly || o.TakesOver) // after a migration, or an accepted loss
+	predecessor := !marked && (found.ReadOnly || o.TakesOver) // this gate replaces a migrated or lost store
 	if found.store == "" || found.store == o.Guard.StoreID() || predecessor {
 		return err
 	}
@@ -291,7 +292,7 @@ func (o *DeletionGuard) Warnings(ctx context.Context) (all []string) {
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.failure != nil && !errors.Is(o.failure, storage.ErrUnavailable) { // storeHealth reports an outage
+	if o.failure != nil && !errors.Is(o.failure, storage.ErrUnavailable) { // storeHealth already warns of a bucket outage
 		all = append(all, "the gate cannot renew its heartbeat in the bucket, "+
 			"so a restore would not notice that it runs: "+o.failure.Error())
 	}

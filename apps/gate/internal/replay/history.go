@@ -9,11 +9,11 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 )
 
-// This file replays the deletes and undeletes of one file from the journal, into a store that has lost writes, as after a
-// restore from a backup. A file has at most one live version, and any number of deleted or overwritten ones in the trash.
+// This file replays one file's deletes and undeletes from the journal into a store that has lost writes, as after a restore. A
+// file has at most one live version, and any number of deleted or overwritten versions in the trash.
 //
-// Events are ordered by a counter that rises within the holder's account. Each journal entry has one. A version keeps the
-// counter from when it was stored, and in File.Act the counter of its last delete or undelete.
+// Events are ordered by a counter that rises within the holder's account. Each journal entry carries a counter. A version records
+// two: the counter of its upload, and File.Act, the counter of its last delete or undelete.
 
 // fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the
 // result must not depend on their order. So whatever a replay learns is saved in the versions' rows for the next replay.
@@ -32,11 +32,11 @@ type fileHistory struct {
 type pastVersion struct {
 	key     string // the key in the trash; empty for the live version
 	row     rows.TrashItem
-	wanted  bool // this specific version has not been deleted by the holder
+	wanted  bool // the holder has not deleted this version
 	changed bool // the row must be written back
 }
 
-// counter returns the counter of the version's last store, delete or undelete.
+// counter returns the counter of the version's last upload, delete or undelete.
 func (v *pastVersion) counter() int64 { return max(v.row.File.CounterAtWrite(), v.row.File.Act) }
 
 // readHistory reads the live file at the target, and the trashed versions stored under keys.
@@ -75,8 +75,8 @@ func (h *fileHistory) apply(a journal.Entry) {
 	}
 }
 
-// current returns the version with the highest counter, if this replay has changed that version. Otherwise it prefers the live
-// version, which an earlier release may have undeleted without raising its counter.
+// current returns the version with the highest counter. But if this replay left that version unchanged and a live version exists,
+// it returns the live version, which an earlier release may have undeleted without raising its counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {
@@ -85,7 +85,7 @@ func (h *fileHistory) current() *pastVersion {
 	return latest
 }
 
-// store writes the versions back, and reports whether that has changed which version is live.
+// store writes the versions back, and reports whether the live version changed.
 func (h *fileHistory) store(t *rows.Txn, at rows.FileLocation, tr *trash.Bin) (changed bool) {
 	if len(h.versions) == 0 {
 		return false
@@ -109,7 +109,7 @@ func (h *fileHistory) store(t *rows.Txn, at rows.FileLocation, tr *trash.Bin) (c
 	}
 
 	// The file exists unless the holder has deleted the current version, or the newest event is the deletion of a lost version.
-	// The Swap calls pass zeros, because they leave total usage unchanged and have no deletion counter to record.
+	// ReplaceFileWithoutJournal gets zeros below: total usage does not change, and there is no deletion counter to record.
 	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
 	live := current.wanted && !lostDeleteIsNewest
 	switch {

@@ -14,15 +14,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// matcher finds the rows that journal entries refer to. An entry names its subject only by a hash, its alias, so the store must
-// be scanned for it.
+// matcher finds the rows that journal entries refer to. An entry identifies its subject only by a hash (the alias), so finding
+// the subject's row requires a scan of the store.
 //
 // Neither an old journal nor a large store fits into memory. So this is a partitioned hash join: entries and rows are divided by
 // alias, and matched part by part. The journal and the store are each read once.
 type matcher struct {
 	entries spool.Spool // journal entries in text form
 	rows    spool.Spool // alias + " " + key
-	named   []bool      // filter indexed by alias hash: false if no entry has that alias; nil until the first entry
+	named   []bool      // Bloom filter of the entries' aliases; nil until the first entry
 	erases  bool        // some entry erases a customer
 }
 

@@ -151,8 +151,8 @@ func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal
 	})
 }
 
-// erase repeats the erase of a customer. It skips a customer whose erase is already in progress: the periodic maintenance
-// (Sweep) finishes that erase, and also deletes the files at an upstream.
+// erase repeats a customer's erasure. If the erasure is already in progress, erase leaves it to the periodic maintenance (Sweep),
+// which also deletes the files at an upstream.
 func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
 	var mustErase bool
 	err := r.store.View(ctx, func(t *rows.Txn) error {
@@ -162,9 +162,9 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 			return nil
 		}
 
-		// A customer who has joined again after the erase must stay. Usually the entry does not match then, because the
-		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case, a folder
-		// that is newer than the erase shows that the customer has returned.
+		// Keep a customer who rejoined after the erasure. Usually the entry does not even match such a customer, whose alias
+		// includes Since, the time of joining. But an earlier release leaves Since at 0, so also look for a folder that is newer
+		// than the erasure.
 		erasedAt := entry.Counter / 1e6 // in seconds, like Created
 		hasNewerPlace := slices.ContainsFunc(t.FoldersOf(passport), func(p rows.Folder) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
@@ -200,7 +200,7 @@ func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry
 			return nil
 		}
 
-		t.Delete(rows.PrefixFolderSeen + p.Path) // a deletion removed the upstream's folder, so do not expect it there
+		t.Delete(rows.PrefixFolderSeen + p.Path) // deletion removed the folder from the upstream, so stop expecting it there
 		current.Act = last.Counter
 		switch {
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
@@ -324,7 +324,7 @@ func (r *Replayer) file(t *rows.Txn, at rows.FileLocation, versions []string, en
 	}
 }
 
-// remove drops the versions of a file that an entry has removed or purged.
+// remove drops the file's versions that are covered by an EntryRemove or an EntryPurge.
 func (r *Replayer) remove(t *rows.Txn, at rows.FileLocation, versions []string, entries []journal.Entry) (changed bool) {
 	gone := func(f rows.File) bool {
 		return slices.ContainsFunc(entries, func(a journal.Entry) bool {

@@ -10,8 +10,8 @@ import (
 
 // This file decides which part of its journal a gate replays, at its start and after a rollback.
 
-// catchUp replays the revocation journal from a byte offset. awaited is true if History.Waiting lists this journal, in which case
-// catchUp removes it from the list.
+// catchUp replays the revocation journal from a byte offset. awaited is true if LossHistory.Waiting lists this journal, in which
+// case catchUp removes it from the list.
 func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error {
 	size, err := gd.journal.Size()
 	if err != nil {
@@ -38,10 +38,10 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
 	}
 
-	// Decide whether entries missing from the store indicate a rollback. If the gate has the stamps from its last run, it has
-	// already checked for a rollback, and the entries are just revocations that the store failed to save. Without stamps it
-	// assumes a rollback. The exception is a store without an offset: it is from an earlier release, which left unsaved
-	// revocations behind in normal operation.
+	// Entries that were missing from the store may indicate a rollback. A gate that has the stamps from its last run has already
+	// checked for one, so the entries are just revocations that the store failed to save. A gate without stamps assumes a
+	// rollback, unless the store has no offset. Such a store is from an earlier release, in which unsaved revocations were
+	// normal.
 	lostEntries := hadOffset && changed > 0
 	if gd.stampsMissing && lostEntries && !awaited {
 		seen, knownRestore := gd.stamps.snapshot()
@@ -50,8 +50,8 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 
 	if awaited {
 		err := gd.heartbeat(ctx, func(past *LossHistory) {
-			// Entries may be missing, so grants must stay paused. They do, because the list of awaited journals gets a
-			// placeholder ID, "unreadable", which no gate ever removes.
+			// The journal may have lost entries, so grants must stay paused. To keep them paused, wait for a journal with the
+			// placeholder ID "unreadable", which no gate ever replays.
 			if damaged || truncated {
 				past.Waiting[unreadable] = past.Waiting[gd.journal.ID()]
 			}

@@ -7,17 +7,15 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// Several gates can share one store. Each also writes its revocations to a file of its own, its journal. If the store loses
-// commits (a rollback), grants stay paused until every gate that was running has replayed its journal into the store
-// (rollback.go).
+// Several gates can share one store, and each gate also writes its revocations to its own journal file. If the store loses
+// commits (a rollback), grants stay paused until every gate that was running has replayed its journal (rollback.go).
 //
-// This file records clean shutdowns, so that nobody waits for the journal of a gate that was not running.
+// This file records clean shutdowns, so that grants need not wait for the journal of a gate that was not running.
 
 // cleanStop is what a gate records in the store when it shuts down cleanly. The gate deletes the record at its next start.
 //
-// After a rollback the record alone proves nothing: the gate may have started again, and the rollback may have undone the
-// deletion. So each running gate reads these records at every check of the store, and after a rollback relies on the ones
-// that it last saw (Guard.stopped).
+// A record found after a rollback proves nothing: its gate may have restarted, and the rollback may have brought the record back.
+// So a running gate relies on the records that it read at its last verification before the rollback (Guard.stopped).
 type cleanStop struct {
 	Time int64 // Unix time of the gate's last heartbeat in the store
 	Size int64 // size of the gate's journal, in bytes
@@ -52,9 +50,9 @@ func stoppedGates(t *rows.Txn) map[string]int64 {
 	return sizes
 }
 
-// hasWholeJournal reports whether a rolled-back store contains every entry of another gate's journal. It does if the other gate
-// had already stopped at the last check before the rollback, and the offset recorded in the store has reached the end of the
-// journal. The caller holds checkLock.
+// hasWholeJournal reports whether a rolled-back store contains every entry of another gate's journal. This requires that the
+// other gate had stopped by the last verification before the rollback, and that the store's offset is at the end of that journal.
+// The caller holds checkLock.
 func (gd *Guard) hasWholeJournal(t *rows.Txn, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64

@@ -59,13 +59,13 @@ type Guard struct {
 	journaledKeys []string
 
 	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
-	// Both flags are cleared by the first replay.
+	// The first replay clears needsReplay and stampsMissing.
 	needsReplay   bool
-	stampsMissing bool // this store has no saved stamps from the gate's last run
+	stampsMissing bool // the gate's last run saved no stamps for this store
 
 	lastHeartbeat  time.Time
 	journalWarning string           // reported by Check until the gate restarts
-	stopped        map[string]int64 // journal ID -> size, for the gates that were shut down at the last verification
+	stopped        map[string]int64 // journal ID -> size, for the gates that the last verification found stopped
 	closing        bool
 }
 
@@ -78,7 +78,7 @@ type RestoreState struct {
 	paused int64
 }
 
-// ReplayFunc applies the lines of a revocation journal to a store. It skips the entries whose text is a key of stored.
+// ReplayFunc applies the lines of a revocation journal to a store. It skips the entries listed in the "stored" set.
 type ReplayFunc func(ctx context.Context, s rows.Store, lines io.Reader, stored map[string]bool) (changed int, _ error)
 
 type Options struct {
@@ -88,7 +88,7 @@ type Options struct {
 	ReadOnly bool // gate.Config.ReadOnly
 }
 
-// NewGuard returns a guard that owns the journal j. last is the content of the marker file, in which the gate's previous run
+// NewGuard returns a guard that owns the journal j. The "last" argument is the marker file, in which the gate's previous run
 // saved its stamps. That run may have used a different store.
 func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.StoreInfo, last MarkerFile) (*Guard, error) {
 	gd := &Guard{
@@ -195,8 +195,8 @@ func (gd *Guard) ensureVerified(ctx context.Context) error {
 	})
 }
 
-// ReadVerified runs read, and then makes sure that the store is verified. It runs read again if read may have seen a
-// rolled-back store.
+// ReadVerified calls the read function, and then makes sure that the store is verified. If the function may have seen a
+// rolled-back store, it is called again.
 func (gd *Guard) ReadVerified(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()
@@ -223,8 +223,8 @@ func (gd *Guard) EffectiveGrantState(name grant.Name, row *rows.Grant) grant.Dep
 	return d
 }
 
-// EnforceUnsavedRevocation enforces a grant's revocation or replacement at this gate although the store failed to save it. It reports
-// whether the entry was written to the journal.
+// EnforceUnsavedRevocation makes this gate enforce a revocation or replacement that the store failed to save. It reports whether
+// the entry was written to the journal.
 func (gd *Guard) EnforceUnsavedRevocation(ending journal.GrantEnding) bool {
 	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
 	err := gd.journal.Append(journal.Entry{Ending: ending}.String())
@@ -247,7 +247,7 @@ var errUnverified = errors.New("the gate cannot use its store until it has check
 // Update implements storage.Rows. It runs fn only on a verified store, and appends fn's entries to the journal after the
 // commit.
 func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	for range 100 { // a growing connection pool raises the generation many times in a row
+	for range 100 { // many attempts, because each new connection of a growing pool raises the generation
 		if err := gd.ensureVerified(ctx); err != nil {
 			return err
 		}
@@ -266,7 +266,7 @@ func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
 func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
 	defer gd.dirty.Store(true)
 
-	// Concurrent updates use different stamps, numbered by slot, so that they do not all wait for one row.
+	// Each concurrent update takes its own slot, which has its own stamp row, so that updates do not all wait for one row.
 	slot := gd.stamps.acquireSlot()
 	defer gd.stamps.releaseSlot(slot)
 	var committed *stampedTx
@@ -303,7 +303,7 @@ type internalRows struct {
 }
 
 func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	// journal.QueueEntry adds journal entries only if it is given a *stampedTx. The wrapper hides that type.
+	// Hide tx's type from fn, because journal.QueueEntry adds journal entries whenever it is given a *stampedTx.
 	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 

@@ -2,7 +2,7 @@ package rollback
 
 // This file holds the Guard's accessors for the state of the store. None of them does I/O.
 
-// StoreID returns the id of the store that the gate started with.
+// StoreID returns the ID of the store that the gate started with.
 func (gd *Guard) StoreID() string { return gd.stamps.storeID }
 
 // JournalID returns the id of the journal, which identifies this gate in the store.

@@ -29,8 +29,8 @@ type MissingData struct {
 	LastWrite int64  // when that data was last written, in Unix seconds; 0 if unknown
 }
 
-// WrongStoreError wraps ErrWrongStore in a message that lists each loss's cause, and the --accept-loss argument that accepts
-// exactly these losses.
+// WrongStoreError wraps ErrWrongStore. Its message lists the cause of each loss, and gives the --accept-loss argument that
+// accepts exactly these losses.
 func WrongStoreError(now time.Time, losses ...MissingData) error {
 	var causes, parts []string
 	for _, l := range losses {

@@ -23,7 +23,7 @@ import (
 //
 // The file has two lines. Earlier releases read only the first:
 //
-//	1 <journal's id> <store> <restored> <stamp>... <CRC-32 of the preceding fields>
+//	1 <journal ID> <store ID> <restored> <stamp>... <CRC-32 of the preceding fields>
 //	<LastWrite> <CRC-32 of the first line's CRC and LastWrite>
 type MarkerFile struct {
 	store    string // the store's id; empty if the file is missing or damaged
@@ -56,8 +56,8 @@ func ReadMarkerFile(path, journalID string) (marker MarkerFile, _ error) {
 		return marker, nil
 	}
 
-	// After any other read error the text is invalid, so one of the next two checks fails and returns that error. If the file was
-	// read but is invalid, they return a nil error.
+	// Any other read error leaves the text invalid, so one of the next two checks returns err. For a file that is readable but
+	// invalid, err is nil.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp
@@ -104,17 +104,17 @@ func MarkerFileOf(j *journal.File) (MarkerFile, error) {
 	return marker, err
 }
 
-// DataMissingFrom reports whether the store that storeRow describes lacks data that the gate wrote in its last run.
+// DataMissingFrom reports whether the store described by storeRow lacks data that the gate wrote in its last run.
 //
-// A store whose ID differs from the last run's can still have the data: it may have been filled from the old store, by a
-// migration or by restoring a backup. It is accepted if that happened after the gate's last write.
+// A store with a new ID can still have the data, if it was migrated from the old store or restored from a backup. It is accepted
+// if the migration or restore happened after the gate's last write.
 func (f MarkerFile) DataMissingFrom(storeRow rows.StoreInfo) bool {
 	switch {
 	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store
 		return false
 	case f.store == "": // no marker file, so only an empty store is known to be wrong
 		return storeRow.IsStoreUnused()
-	case storeRow.Migrated != 0: // the time of the last write that the migration copied, in microseconds like LastWrite
+	case storeRow.Migrated != 0: // Migrated is the time of the last write that was copied, in microseconds like LastWrite
 		return f.LastWrite > storeRow.Migrated
 	}
 

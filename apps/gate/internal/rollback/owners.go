@@ -9,11 +9,12 @@ import (
 // A database copied with a tool such as pg_dump has the same rows as the original, but different gates run on it. So the store
 // lists its owners: the gates whose jobs may delete files. A gate is identified by the ID of its revocation journal.
 //
-// An owner adds each gate whose heartbeat it finds in the store. No owner runs on a copy, so the copy's gates are never added.
+// When an owner finds another gate's heartbeat in the store, it adds that gate to the list. No owner runs on a copy, so the
+// copy's gates are never added.
 
 // ownersRow lists the owners of a store.
 type ownersRow struct {
-	Store    string // rows.StoreInfo.StoreID. A restore changes the ID, which invalidates the restored list
+	Store    string // rows.StoreInfo.StoreID; a restored store has a new ID, so it ignores this row
 	Journals []string
 	Branch   string `cbor:",omitempty"` // see DatabaseBranch
 }
@@ -42,7 +43,8 @@ func IsStoreOwner(t *rows.Txn, storeID, journal string) bool {
 	return len(owners) == 0 || slices.Contains(owners, journal)
 }
 
-// DatabaseBranch returns the ownership.DeletionGuard.DatabaseBranch of the store's owners. It is empty until a copied database is promoted.
+// DatabaseBranch returns the branch name in the list of owners. The name distinguishes a promoted copy of a database from the
+// original, whose name is empty.
 func DatabaseBranch(t *rows.Txn, storeID string) string {
 	var row ownersRow
 	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
@@ -65,8 +67,8 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	return !upToDate && IsStoreOwner(t, storeID, journal)
 }
 
-// updateOwners brings the stored list of owners up to date. Call it before each heartbeat: in a store without a list, writing a
-// heartbeat would make any gate an owner.
+// updateOwners brings the stored list of owners up to date. Call it before each heartbeat, because in a store without a list,
+// every gate that has written a heartbeat is an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
 		AddStoreOwners(t, storeID, journal, DatabaseBranch(t, storeID))

@@ -30,11 +30,11 @@ const (
 	heartbeatInterval = 10 * time.Second
 	// JournalActivePeriod is how long a journal is considered in use after its gate's last heartbeat.
 	JournalActivePeriod = time.Hour
-	// maxLost is the number of lost time spans that a store keeps. Beyond it, the two oldest are merged.
+	// maxLost is the number of lost time spans that a store keeps. If there are more, the two oldest are merged.
 	maxLost = 16
 	// showLost is how long holders are told about a time span in which writes were lost.
 	showLost = 90 * 24 * time.Hour
-	// unreadable is the placeholder ID in History.Waiting for a journal that could not be replayed completely.
+	// unreadable is the placeholder ID in LossHistory.Waiting for a journal that could not be replayed completely.
 	unreadable = "unreadable"
 )
 
@@ -46,8 +46,8 @@ type LossHistory struct {
 	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
 }
 
-// AddLostSpan records a time span in which writes were lost, and merges it with the spans that it overlaps. It must end after all
-// recorded spans.
+// AddLostSpan records a time span in which writes were lost, and merges it with any overlapping spans. The new span must end
+// after all recorded spans.
 func (r *LossHistory) AddLostSpan(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
 		from = min(from, r.Lost[last][0])
@@ -62,8 +62,8 @@ func (r *LossHistory) AddLostSpan(from, to int64) {
 	}
 }
 
-// FirstLossAfter returns the start of the first lost time span that was caused by a restore or rollback later than the Unix time
-// restored.
+// FirstLossAfter finds the first restore or rollback after the given Unix time, and returns the start of the time span that it
+// lost.
 func (r LossHistory) FirstLossAfter(restored int64) (from int64, found bool) {
 	for _, span := range r.Lost {
 		if span[1] > restored+1 { // a span ends at most a second after its restore
@@ -79,7 +79,7 @@ func ReadLossHistory(t *rows.Txn) (r LossHistory) {
 	return r
 }
 
-// waitingSince returns the time of the latest restore for which a journal is not yet replayed, or 0.
+// waitingSince returns the time of the latest restore that is still waiting for a journal to be replayed, or 0.
 func (r LossHistory) waitingSince() (last int64) {
 	for _, since := range r.Waiting {
 		last = max(last, since)
@@ -87,9 +87,9 @@ func (r LossHistory) waitingSince() (last int64) {
 	return last
 }
 
-// PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal may
-// record the undelete of a file that the store still has in the trash. So nothing is purged from the trash for
-// accounts.TrashRetention after that time.
+// PurgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. A file in the
+// store's trash may have been undeleted in that journal. So nothing is purged from the trash for accounts.TrashRetention after
+// the returned time.
 func (r LossHistory) PurgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // LostSpansFor returns the recent spans in which a holder may have lost writes. ownFolders are the holder's folders. A span is
@@ -160,7 +160,7 @@ func (gd *Guard) verify(ctx context.Context) error {
 			stopped = stoppedGates(t)
 			gd.stamps.recordHasCustomers(t)
 			if mustAddOwners(t, gd.stamps.storeID, gd.journal.ID()) {
-				gd.dirty.Store(true) // so that a new gate need not wait for heartbeatInterval
+				gd.dirty.Store(true) // forces a heartbeat, which adds the new gate to the owners without delay
 			}
 			return nil
 		})
@@ -254,8 +254,8 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 // awaitJournals adds to past.Waiting each journal that may contain entries that the store has lost. It returns the earliest time
 // at which the loss can have begun.
 func (gd *Guard) awaitJournals(t *rows.Txn, past *LossHistory, restored int64) (lostSince int64) {
-	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
-	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
+	// This gate's writes survived up to its last heartbeat in the store, so the loss began after that time. If the store has no
+	// heartbeat from this gate, use the oldest heartbeat of any gate.
 	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", rows.NoLimit)
 	if !t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &lostSince) && len(heartbeats) > 0 {
 		oldest := slices.MinFunc(heartbeats, func(a, b rows.KeyValue[int64]) int { return int(a.Value - b.Value) })
@@ -291,9 +291,9 @@ func (gd *Guard) hasPending() bool {
 	return false
 }
 
-// heartbeat records in the store that this gate's journal is in use, and the journal offset up to which the store has every
-// entry. Right after a replay, the caller passes afterReplay to edit the History row in the same transaction. Otherwise
-// afterReplay is nil.
+// heartbeat records in the store that this gate's journal is in use, and up to which offset the store has the journal's entries.
+// Right after a replay, the caller passes afterReplay to edit the LossHistory row in the same transaction. Otherwise afterReplay
+// is nil.
 func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) error {
 	gd.dirty.Store(false)
 
@@ -329,7 +329,7 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) 
 
 		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.LastError() == nil
 		recordStop(t, gd.journal.ID(), now, size, stoppedCleanly)
-		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
+		// These jobs exist to append their entries after a crash. The entries are already in the journal, so delete the jobs.
 		for _, key := range journaledKeys {
 			t.Delete(key)
 		}

@@ -79,7 +79,7 @@ func TestAddLostSpanMergesOverlappingSpans(t *testing.T) {
 	}
 }
 
-// A gate whose marker file has the stamp 5 starts on a store that it shares with another gate.
+// A gate starts on a store that it shares with another gate. The starting gate's marker file has the stamp 5.
 func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	for name, test := range map[string]struct {

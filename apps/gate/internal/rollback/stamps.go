@@ -76,8 +76,8 @@ func (s *stamps) recordWrite() {
 	s.change(func() { s.lastWrite.Store(max(s.lastWrite.Load()+1, now)) })
 }
 
-// recordHasCustomers makes lastWrite non-zero if the store contains any folder, even if only other gates have written to it. The
-// gate then refuses to start on an empty store.
+// recordHasCustomers makes lastWrite non-zero if the store contains any folder, even one written by another gate. With a non-zero
+// lastWrite, this gate refuses to start on an empty store.
 func (s *stamps) recordHasCustomers(t *rows.Txn) {
 	if s.lastWrite.Load() == 0 && t.HasFolders() {
 		s.change(func() { s.lastWrite.CompareAndSwap(0, UnknownTime) })
@@ -147,14 +147,16 @@ func stampKey(journal string, slot int) string {
 	return rows.PrefixJournalOffset + journal + "/" + strconv.Itoa(slot)
 }
 
-// StoredCommitStamp returns the stored stamp for the Guard's own updates (such as heartbeats) at the gate with this journal.
+// StoredCommitStamp returns the store's guardSlot stamp for the gate with this journal. That gate's Guard raises the stamp with
+// its own updates, such as heartbeats.
 func StoredCommitStamp(t *rows.Txn, journal string) (stamp int64) {
 	t.Get(stampKey(journal, guardSlot), &stamp)
 	return stamp
 }
 
-// storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before t
-// begins. Otherwise seen could include a commit that t cannot see yet, which would look like a rollback.
+// storeIsBehind reports whether any stored stamp is lower than its remembered value in the "seen" slice. The caller must get that
+// slice from the snapshot method before t begins. Otherwise it could include a commit that is not yet visible to t, which would
+// look like a rollback.
 func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	stored := map[string]int64{}
 	for _, e := range rows.Scan[int64](t, s.prefix(), "", rows.NoLimit) {
@@ -169,8 +171,8 @@ func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	return false
 }
 
-// forget resets the remembered stamps that still equal those in seen. It is called once the rollback that lost them is recorded
-// in the store.
+// forget resets each remembered stamp that has not changed since the "seen" snapshot. Call it after the rollback that lost these
+// stamps has been recorded in the store.
 func (s *stamps) forget(seen []int64, restored int64) {
 	s.change(func() {
 		for slot, stamp := range seen {

@@ -18,5 +18,5 @@ func HashedAlias(parts ...string) string {
 	return fmt.Sprintf("%x", sum[:16])
 }
 
-// PassportAlias returns the Alias of a passport.
+// PassportAlias returns the HashedAlias of a passport.
 func PassportAlias(passport registry.ID) string { return HashedAlias(string(passport)) }

@@ -28,8 +28,8 @@ type checksummed interface {
 	validUnchecked(value []byte) bool
 }
 
-// failsClosed is implemented by the row types for which damage is not an error, so that one damaged row does not block other
-// work. FailClosed turns the partly decoded value into one that allows nothing.
+// failsClosed is implemented by row types that decode without an error even if damaged, so that one damaged row does not block
+// other work. FailClosed turns the partly decoded value into one that allows nothing.
 type failsClosed interface{ FailClosed() }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A restore loses the Folder and Leftovers rows that are newer than its backup, but the files stay at the upstream. So the
-// revocation journal also records which customer's files each upstream folder holds. The journal outlives an erased customer, and
-// therefore identifies both the customer and the folder by their aliases.
+// A restore loses the Folder and Leftovers rows that are newer than the backup, but the files stay at the upstream. So the
+// revocation journal also records which customer uses each upstream folder. Because the journal outlives an erased customer, it
+// identifies the customer and the folder only by their aliases.
 
 // FolderClaim records whether a folder at the upstream may contain a customer's files.
 type FolderClaim struct {
@@ -16,28 +16,29 @@ type FolderClaim struct {
 	State            ClaimState
 	Counter          int64 // orders the journal's entries for this customer and folder
 
-	// Reserved is true if the store may have neither a Folder nor a Leftovers row for the upstream folder. The claim then
-	// prevents other passports from getting the folder, and lets an erasure find it.
+	// Reserved is true if the store may have neither a Folder nor a Leftovers row for the upstream folder. A reserved claim keeps
+	// the folder from being assigned to another passport, and lets the customer's erasure find the folder.
 	Reserved bool   `cbor:",omitempty"`
 	Name     string `cbor:",omitempty"` // the real name of a reserved folder, if known
 }
 
-// ClaimState is the state of a Claim. It is empty for a claim that was never recorded.
+// ClaimState is the state of a FolderClaim. It is empty for a claim that was never recorded.
 type ClaimState string
 
 // The states of a claim.
 const (
 	ClaimAssigned  ClaimState = "assigned" // the provider has given the folder to the customer
 	ClaimLeftovers ClaimState = "left"     // the Folder row is deleted, but the upstream folder has Leftovers
-	ClaimUncertain ClaimState = "doubted"  // an erasure has kept the folder, because it may belong to another customer
+	ClaimUncertain ClaimState = "doubted"  // an erasure skipped the folder, because it may belong to another customer
 	ClaimReleased  ClaimState = "released" // the folder is deleted or unassigned. The row stays, so that a replay skips older entries
 )
 
 // IsHeld reports whether the claim was recorded, and not released.
 func (c FolderClaim) IsHeld() bool { return c.State != "" && c.State != ClaimReleased }
 
-// UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. It consists of the hash of
-// each parent followed by the folder's own hash, so one alias is a prefix of another exactly when the folders are nested.
+// UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. The path lists the hashes
+// of the folder's ancestors, and then the folder's own hash. So one alias is a prefix of another exactly when the folders are
+// nested.
 func UpstreamFolderAlias(folder string) string {
 	var hashes []string
 	for above := range PathPrefixes(folder + "/") {

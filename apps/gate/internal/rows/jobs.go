@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// This file defines jobs: work that is scheduled as a row in the store, and that gate.Gate.RunMaintenance runs when it is due. A job is
-// committed together with the change that needs it, so it survives a crash.
+// This file defines jobs: work that is scheduled as a row in the store. Gate.RunMaintenance runs each job when it is due. A job
+// is committed together with the change that needs it, so it survives a crash.
 
 // JobKind identifies what a job does. Every job is idempotent, so gates that share a store need not agree on which of them runs
 // it.
@@ -26,7 +26,7 @@ const (
 	JobJournal    JobKind = "journal" // append an entry to the journal; subject: the entry's text
 	JobReceipt    JobKind = "receipt" // sign the final receipt of a grant that ended without one; subject: grant ID
 
-	// Erasure. Only earlier releases schedule the last two.
+	// Erasure. Only earlier releases schedule JobOrphans and JobWipe.
 	JobErase   JobKind = "erase"   // finish erasing a customer; subject: passport
 	JobOrphans JobKind = "orphans" // delete an erased customer's leftover blobs or folders; subject: alias [+ " " + period]
 	JobWipe    JobKind = "wipe"    // overwrite deleted rows in the store's file; no subject
@@ -47,8 +47,8 @@ func ParseJob(key string) Job {
 	return Job{Key: key, Due: when, Kind: JobKind(kind), Subject: subject}
 }
 
-// DueImmediately is the due time of a job that need not wait. Unlike the current time, it is still in the past after a fast clock
-// has been corrected.
+// DueImmediately is the due time of a job that need not wait. The current time would not do: if the clock is fast and is later
+// corrected, the job would be due in the future.
 var DueImmediately = time.Unix(1, 0)
 
 // IsDestructive reports whether a job of this kind expires or deletes something once its due time has passed.
@@ -72,7 +72,7 @@ type Lease struct {
 	Renewed int64
 }
 
-// HeldByOther reports whether the lease is unexpired and belongs to a gate other than the one with this journal.
+// HeldByOther reports whether another gate holds an unexpired lease. The journal argument identifies the calling gate.
 func (l Lease) HeldByOther(journal string, now time.Time) bool {
 	return l.Journal != journal && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseTTL
 }

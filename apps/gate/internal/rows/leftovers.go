@@ -2,8 +2,9 @@ package rows
 
 import "github.com/dcann/dcann/registry"
 
-// LeftoverReason records why the upstream may still hold files of a deleted folder. Its row outlives the Folder row, so that an
-// erasure can find the upstream folder, and so that the folder is not assigned to another passport.
+// LeftoverReason is the value of a Leftovers row. It records why the upstream may still hold files of a deleted folder. The row
+// outlives the Folder row, so that an erasure can find the upstream folder, and so that no other passport is assigned that
+// folder.
 type LeftoverReason bool
 
 // The causes of leftovers.
@@ -42,9 +43,9 @@ func (t *Txn) HasLeftoversFromMove(p Folder) bool {
 	return t.Get(leftoversKey(PassportAlias(p.Holder), t.UpstreamFolder(p.Path)), &cause) && cause == LeftByMove
 }
 
-// OverlappingLeftovers looks for leftovers in this upstream folder, its parents or its subfolders. It returns the passport's
-// alias and the folder of the first match. It ignores a PrefixReserved row that has no matching PrefixLeftovers row, because a
-// gate of release 0.21.0 deletes only the PrefixLeftovers row.
+// OverlappingLeftovers looks for leftovers in this upstream folder, its parents or its subfolders. For the first match, it
+// returns the owner's passport alias and the folder. It ignores a PrefixReserved row without a matching PrefixLeftovers row,
+// which a gate of release 0.21.0 leaves behind when it deletes leftovers.
 func (t *Txn) OverlappingLeftovers(folder string) (alias, found string) {
 	var candidates []string
 	for above := range PathPrefixes(folder + "/") {

@@ -13,9 +13,9 @@ const (
 	maxCachedRowSize = 2 << 10 // a larger row is decoded each time
 )
 
-// rowCache caches the decoded values of recently read rows. The caller always reads a row's bytes from the store, and the
-// cache only maps these bytes to their decoded form. So it cannot be stale. A hash of the bytes selects a slot, and a new
-// row evicts the row in its slot.
+// rowCache caches the decoded values of recently read rows. It cannot be stale, because the caller always reads a row's bytes
+// from the store, and the cache only maps those bytes to their decoded form. A hash of the bytes selects a slot, and a new row
+// evicts the slot's previous row.
 type rowCache struct {
 	seed  maphash.Seed
 	slots [cacheSlots]atomic.Pointer[cachedRow]

@@ -34,15 +34,14 @@ import (
 const (
 	FormatFirst = 1 // also the format of every journal. Format 2 adds grants with shapes, subscriptions, and mapped folders
 
-	FormatSecrets = 3 // all gates sign tokens with Gate.Tokens. A gate raises its store to this format when it starts
+	FormatSecrets = 3 // tokens are signed with StoreInfo.Tokens. A gate raises its store to this format when it starts
 	FormatNewest  = FormatSecrets
 )
 
-// The keys of all rows. Each comment gives the rest of the key, and after the colon the value. Values are CBOR maps keyed by
-// field name, so renaming a field needs a new format. Times are Unix seconds in values, and TimeKey strings in keys. "path" is a
-// folder's path.
+// The keys of all rows. Each comment has the form "+ rest of the key: value". "path" means a folder's path. Values are CBOR maps
+// keyed by field name, so renaming a field needs a new format. Times are Unix seconds in values, and TimeKey strings in keys.
 const (
-	KeyGate           = "!gate"      // Gate; sorts first
+	KeyGate           = "!gate"      // StoreInfo; sorts first
 	KeyConsents       = "!ok-losses" // gate.usedConsents
 	KeyCopy           = "!is-copy"   // ownership.CopyFlagRow
 	KeyFilesAt        = "!files-at"  // gate.filesLocation
@@ -50,7 +49,7 @@ const (
 	KeyLoss           = "!loss"      // the time of the last accepted loss of files
 	KeyMonth          = "!month"     // the last month for which the usage meter's pass ran
 	KeyOwners         = "!owners"    // rollback.ownersRow
-	KeyIntegrityCheck = "!scrub"     // IntegrityCheck
+	KeyIntegrityCheck = "!scrub"     // IntegrityCheckProgress
 	KeyRollbacks      = "!rollbacks" // rollback.LossHistory
 	KeyStopped        = "!stopped"   // map from journal ID to rollback.cleanStop
 
@@ -58,7 +57,7 @@ const (
 	prefixSubscriber     = "b/"  // + path + " " + grant ID: no value; indexes subscribed grants
 	PrefixGrantFeed      = "c/"  // + company + "/" + time: vault.Change; + company + "~": the newest time in that list
 	PrefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
-	PrefixUncounted      = "e/"  // + path + " " + grant ID: number of file changes to count once the grant is checked
+	PrefixUncounted      = "e/"  // + path + " " + grant ID: number of file changes not yet in the grant feed
 	PrefixFile           = "f/"  // + path + "/" + file name: File
 	PrefixGrant          = "g/"  // + grant ID: Grant; + grant ID + "/" + path: grant.Accesses
 	PrefixHolderFolder   = "h/"  // + passport + "/" + path: the folder's ID
@@ -76,17 +75,17 @@ const (
 	PrefixTrash          = "t/"  // + passport + "/" + id: TrashItem
 	PrefixAssertion      = "u/"  // + hash of client and jti: when the used assertion expires
 	PrefixHeartbeat      = "v/"  // + journal ID: the time of that gate's last heartbeat
-	PrefixJournalOffset  = "w/"  // + journal ID: the offset up to which the store has its entries; + ID + "/" + slot: a stamp
+	PrefixJournalOffset  = "w/"  // + journal ID: the offset up to which the store has the entries; + ID + "/" + slot: a stamp
 	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Row
-	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when retention next checks it
+	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when grants.Pruner next checks the grant
 	PrefixUpstreamFolder = "z/"  // + path: the upstream folder's name, if that name is not a valid path
 	PrefixUnaccepted     = "za/" // + passport + "/" + path: the folder's strand still needs a new acceptance
-	PrefixClaim          = "zc/" // + alias of a passport + "/" + alias of a folder at the upstream: Claim
-	PrefixReservedClaim  = "zd/" // + alias of a folder + "//" + alias of a passport: the Claim, while it is reserved
+	PrefixClaim          = "zc/" // + alias of a passport + "/" + alias of a folder at the upstream: FolderClaim
+	PrefixReservedClaim  = "zd/" // + alias of a folder + "//" + alias of a passport: a reserved FolderClaim
 	PrefixFolderPath     = "zf/" // + upstream folder whose name is not a valid path: the path that maps to it
 	PrefixInvitationID   = "zi/" // + invitation ID: the hash of its code; earlier releases store none
 	PrefixReplayed       = "zj/" // + journal ID: journal.ReplayPosition
-	PrefixLeftovers      = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: Leftovers
+	PrefixLeftovers      = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: LeftoverReason
 	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of its passport
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: storewalk.PassState
@@ -111,8 +110,8 @@ type IntegrityCheckProgress struct {
 	Lease   Lease
 }
 
-// CheckFormat returns an error if the format version found is newer than the newest one that this release can read. what names
-// the data in the error message.
+// CheckFormat returns an error if the "found" format version is above "newest", the highest that this release can read. The
+// "what" argument names the data in the error message.
 func CheckFormat(what string, found, newest int) error {
 	if found > newest {
 		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
@@ -123,13 +122,13 @@ func CheckFormat(what string, found, newest int) error {
 
 // Account is what the gate stores about a passport or a company.
 type Account struct {
-	// The keys and the sequence number in the party's registry record, as last verified by any gate. Proved is the Unix time of
-	// that proof.
+	// Keys and Seq come from the party's registry record, as last verified by any gate. Proved is the Unix time of the record's
+	// proof.
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
 	Log    string `cbor:",omitempty"` // origin of the log that proved the record; earlier releases store neither this nor Mark
-	Mark   []byte `cbor:",omitempty"` // see lookups/restore.go
+	Mark   []byte `cbor:",omitempty"` // the resolver's summary of the record; see lookups/restore.go
 
 	Customer, Blocked bool  `cbor:",omitempty"`
 	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last folder
@@ -200,7 +199,7 @@ func (p Folder) Alias() string {
 	return HashedAlias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
 
-// StrandInRecord returns the version of the folder's strand that the record lists, or nil.
+// StrandInRecord returns the version of the folder's strand that is listed in the registry record, or nil.
 func (p *Folder) StrandInRecord(record *registry.Record) *DisclosedStrand {
 	for i := range p.Strands {
 		if p.Strands[i].In(record) {
@@ -226,7 +225,7 @@ var ErrNotYourFolder = grant.Errorf(grant.NotYours, "this vault has no folder at
 // discloses the content to the gate.
 type DisclosedStrand struct {
 	grant.Strand
-	Missing int64 `cbor:",omitempty"` // Unix time since which the holder's record is known to lack this version
+	Missing int64 `cbor:",omitempty"` // when the gate found that the holder's record lacks this version, in Unix seconds
 }
 
 // File is one version of a file. Its content is in the blob store.
@@ -244,8 +243,8 @@ type File struct {
 	Lost *LostVersionCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
 }
 
-// LostVersionCounters holds the counters of the journal's newest delete entry and newest undelete entry for file versions that the store
-// has lost.
+// LostVersionCounters describes the file versions that the store has lost. It holds the counters of the newest delete and the
+// newest undelete that the journal records for them.
 type LostVersionCounters struct{ Delete, Undelete int64 }
 
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
@@ -270,11 +269,11 @@ type Grant struct {
 	Seq      uint64     // sequence number of the next receipt
 	Prev     grant.Name // the hash of the last receipt
 	Appended Usage
-	Restored int64 `cbor:",omitempty"` // the time of the last restore that its receipts have reported
+	Restored int64 `cbor:",omitempty"` // time of the last restore that the grant's receipts have reported
 }
 
-// storedGrant is the encoding of a Grant. A grant with shapes, which covers only certain types of records, is stored with its
-// actions in Shaped and not in Content.
+// storedGrant is the encoding of a Grant. If the grant has shapes (it covers only certain types of records), its actions are
+// stored in Shaped instead of Content.
 type storedGrant struct {
 	plainGrantRow
 	Shaped []grant.Action `cbor:",omitempty"`
@@ -302,8 +301,8 @@ func (r *Grant) UnmarshalCBOR(value []byte) error {
 	return err
 }
 
-// validUnchecked requires the row to have the member Stopped. Otherwise a flipped bit in that member's name would make an ended
-// grant decode as a live one.
+// validUnchecked requires the row to contain a CBOR member named "Stopped". Otherwise a flipped bit in that name would make an
+// ended grant decode as a live one.
 func (Grant) validUnchecked(value []byte) bool {
 	var probe struct{ Deposit struct{ Stopped *string } }
 	return DecodeRow("", value, &probe) == nil && probe.Deposit.Stopped != nil
@@ -374,9 +373,9 @@ func (t *Txn) FoldersOf(holder registry.ID) (all []Folder) {
 	return all
 }
 
-// MergeAllFolders merges the disclosed strands of all the holder's folders into one Folder without a path. It is used to check a
-// grant that only shows links (attestations), and so names no folder. Such a grant is valid while the holder's record lists one
-// of these strands.
+// MergeAllFolders merges the disclosed strands of all the holder's folders into one Folder without a path. The result is used to
+// check a grant that names no folder because it only shows identity links. Such a grant is valid while the holder's record lists
+// one of these strands.
 func (t *Txn) MergeAllFolders(holder registry.ID) (all Folder) {
 	for _, p := range t.FoldersOf(holder) {
 		if p.BelongsTo(holder) {
@@ -386,7 +385,7 @@ func (t *Txn) MergeAllFolders(holder registry.ID) (all Folder) {
 	return all
 }
 
-// LossAcceptedAt returns the Unix time of the last loss of files that an operator accepted at any gate on this store, or 0.
+// LossAcceptedAt returns the Unix time of the last file loss that an operator accepted, or 0. It covers all gates on this store.
 func (t *Txn) LossAcceptedAt() (until int64) {
 	t.Get(KeyLoss, &until)
 	return until

@@ -43,8 +43,8 @@ type Txn struct {
 	storage.Txn
 	cache *rowCache
 
-	// Presigned is a receipt that the caller signed before the update, so as to hold the lock for less time. It may be nil.
-	// grants.Receipts.add signs again if another receipt was added to the grant meanwhile.
+	// Presigned is a receipt that the caller signed before the update, to hold the lock for less time. It may be nil. If the
+	// grant has received another receipt meanwhile, grants.Receipts.add signs a new one.
 	Presigned *grant.Receipt
 
 	Actor    registry.ID   // the client that requested the update, or empty; it is not notified of its own actions

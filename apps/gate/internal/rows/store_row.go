@@ -15,9 +15,9 @@ type StoreInfo struct {
 	Restored  int64  // the time of the last restore or rollback
 	Restoring bool   // a restore has begun and not finished
 	Rehearsal bool   `cbor:",omitempty"` // the unfinished restore is a test restore, which never finishes
-	Migrated  int64  `cbor:",omitempty"` // set by a migration: time of the last write it copied, as in rollback.MarkerFile.LastWrite
+	Migrated  int64  `cbor:",omitempty"` // time of the last write that a migration copied, like rollback.MarkerFile.LastWrite
 
-	ID     string         `cbor:",omitempty"` // the store's id, once an upgrade has changed Secret
+	ID     string         `cbor:",omitempty"` // the store's ID; set only after an upgrade has replaced Secret
 	Tokens []TokenSecret  `cbor:",omitempty"` // the current token secret and the previous one
 	Thefts []jws.Multikey `cbor:",omitempty"` // the provider's signing keys that were reported stolen before Tokens was generated
 }

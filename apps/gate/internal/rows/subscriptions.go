@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A company whose grant has the action subscribe is told how often the files under that grant have changed. A change may be
-// counted only while the grant is valid, and checking that may need a request to a registry, which is too slow for a transaction.
-// So counting has two steps.
+// A company whose grant has the "subscribe" action is told how often the files under that grant have changed. A change may be
+// counted only while the grant is valid. Checking validity may need a request to a registry, which is too slow for a transaction,
+// so counting has two steps.
 //
 // This file is the first step: the transaction that changes a file records a pending change for each grant that covers the file,
 // in a row under PrefixUncounted. Afterwards package grantfeed checks these grants in the background, and adds the pending
@@ -21,7 +21,7 @@ type ChangeCount struct {
 	Cursor string // key of the grant's entry in the company's grant feed
 }
 
-// Subscribe registers a grant with the action subscribe as a subscriber of each folder that it covers.
+// Subscribe subscribes a grant to each folder that it covers. Call it only for a grant with the "subscribe" action.
 func (t *Txn) Subscribe(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Put(prefixSubscriber+path+" "+string(name), true)
@@ -72,11 +72,11 @@ func (s Store) RecordChange(ctx context.Context, at FileLocation) error {
 	return s.Update(ctx, at.Holder, func(t *Txn) error { t.RecordChange(at); return nil })
 }
 
-// NextCursor returns the key for the next item in a party's list of receipts or changes. list is the list's key prefix, and
-// the row list + "~" keeps the last cursor.
+// NextCursor returns the key for the next item in a party's list of receipts or changes. The list is identified by its key
+// prefix. The last cursor is stored under that prefix followed by "~".
 //
-// The caller holds that party's lock, so cursors rise in commit order, and a client that resumes from a cursor skips
-// nothing. Cursors are times, so they keep rising after a restore.
+// The caller holds that party's lock, so cursors rise in commit order, and a client that resumes from a cursor skips nothing.
+// Cursors are times, so they keep rising after a restore.
 func (t *Txn) NextCursor(list string, now time.Time) string {
 	var last int64
 	t.Get(list+"~", &last)

@@ -17,13 +17,13 @@ type FileLocation struct {
 	Name   string // relative to Path; empty for the strand's folder itself; a subfolder's name ends in "/"
 }
 
-// IsFolder reports whether the target is the strand's folder or a subfolder, as opposed to a file.
+// IsFolder reports whether the location is the strand's folder or a subfolder, as opposed to a file.
 func (t FileLocation) IsFolder() bool { return t.Name == "" || strings.HasSuffix(t.Name, "/") }
 
-// Route returns the target's URL path, relative to the gate's issuer URL.
+// Route returns the location's URL path, relative to the gate's issuer URL.
 func (t FileLocation) Route() string { return t.Path + "/" + t.Name }
 
-// LocateFile returns the file or subfolder that a route names in the strand's folder at path.
+// LocateFile resolves a route to a file or subfolder within the strand's folder at the given path.
 func LocateFile(holder registry.ID, path, route string) (FileLocation, error) {
 	name := route[len(path)+1:]
 	t := FileLocation{holder, path, vault.StoredName(name)}
@@ -33,8 +33,8 @@ func LocateFile(holder registry.ID, path, route string) (FileLocation, error) {
 	return t, vault.CheckName(strings.TrimSuffix(name, "/"))
 }
 
-// PathPrefixes returns the prefixes of a route that could be the path of a strand's folder, which has at most four segments.
-// These folders are never nested, so at most one of the prefixes matches a folder.
+// PathPrefixes returns each prefix of a route that could be a strand's folder path, so up to four segments. Strands' folders are
+// never nested, so at most one of the prefixes matches a folder.
 func PathPrefixes(route string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		segments := 0
@@ -83,7 +83,7 @@ func (t *Txn) UpstreamFolderInUse(folder string) bool {
 // ErrNoFile is returned for a file that is missing, or that a grant does not cover.
 var ErrNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
-// File returns the live file at a target, or nil.
+// File returns the live file at a location, or nil.
 func (t *Txn) File(at FileLocation) *File {
 	if f := new(File); t.Get(PrefixFile+at.Route(), f) {
 		return f
@@ -96,8 +96,8 @@ var ErrStrandMoving = grant.Errorf(vault.Moving, "this strand is moving to anoth
 	"Writes are refused until the holder finishes or cancels the move or closure. If the wallet is too old to cancel it, "+
 	"edit the strand or add it again")
 
-// CheckWritable returns an error unless the target's strand folder exists and is not frozen. A folder is frozen while its files
-// move to another vault, or while its passport is being closed.
+// CheckWritable returns an error if the strand's folder is missing or frozen. A folder is frozen while its files move to another
+// vault, or while its passport is being closed.
 func (t *Txn) CheckWritable(at FileLocation) error {
 	switch p, ok := t.FolderOf(at.Holder, at.Path); {
 	case !ok:

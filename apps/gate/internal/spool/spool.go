@@ -30,7 +30,7 @@ type extent struct {
 	size   int
 }
 
-// Add appends a line, which must not contain a newline, to a part.
+// Add appends a line to a partition. The line must not contain a newline.
 func (s *Spool) Add(part uint32, line string) error {
 	s.buffers[part] = append(s.buffers[part], line...)
 	s.buffers[part] = append(s.buffers[part], '\n')
@@ -66,7 +66,7 @@ func (s *Spool) spill() (err error) {
 	return nil
 }
 
-// Each calls fn for the lines of a part, in the order in which they were added.
+// Each calls fn for the lines of a partition, in the order in which they were added.
 func (s *Spool) Each(part int, fn func(line string) error) error {
 	for _, e := range s.extents[part] {
 		text := make([]byte, e.size)

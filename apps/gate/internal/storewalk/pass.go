@@ -17,26 +17,26 @@ type Pass struct {
 	Name string
 	Poll time.Duration // how often the gate checks whether the pass is due
 
-	// Due returns the goal of the next run, such as the month to process, or "" if no run is needed. last describes the previous
-	// run.
+	// Due returns the goal of the next run, such as the month to process, or "" if no run is needed. It is passed the state of
+	// the previous run.
 	Due    func(ctx context.Context, last PassState) (goal string, _ error)
 	Stages func(goal string) []Stage
 	Hold   func(context.Context) error // the pass is suspended while this returns an error; may be nil
 }
 
-// Stage is one scan within a pass. The argument after is the position from which to resume: either empty, or a prefix of a
-// position that the stage has reported to step.
+// Stage is one scan within a pass. It resumes from the "after" position, which is either empty, or a prefix of a position that
+// the stage reported to its StepFunc.
 type Stage func(ctx context.Context, after string, step StepFunc) error
 
-// StepFunc is a stage's progress callback. after is the position up to which all work is finished, and items is the number of
-// items visited since the last call.
+// StepFunc is a stage's progress callback. All work up to the "after" position is finished, and "items" counts the items visited
+// since the last call.
 type StepFunc func(after string, items int) error
 
 const (
 	passPause = 100 * time.Millisecond // pause after every rows.PageSize items
 	passSave  = 10 * time.Second       // between two saves of the position
 
-	// positionChars is how many characters of a position are stored. That is too few to identify a passport, which matters
+	// positionChars is how many characters of a position are stored. The stored part must be too short to identify a passport,
 	// because the passport may be erased later.
 	positionChars = 21
 )
@@ -67,8 +67,8 @@ func RunStages(ctx context.Context, stages []Stage) error {
 	return nil
 }
 
-// PauseBetweenPages sleeps between two pages of rows. It throttles a scan that runs without a Runner because a client is waiting for its
-// result.
+// PauseBetweenPages sleeps between two pages of rows. It throttles the scans that a client is waiting for, which run without a
+// Runner.
 func PauseBetweenPages(ctx context.Context) error {
 	timeutil.Sleep(ctx, passPause)
 	return ctx.Err()
@@ -101,7 +101,8 @@ type Runner struct {
 	Journal string // the id of this gate's journal
 	Now     func() time.Time
 
-	// Polling is a mutex that runners share during claim. Otherwise each idle pass would keep a database connection open.
+	// Polling is a mutex shared by all runners, and held during Runner.claim. Without it, each idle pass would keep a database
+	// connection open.
 	Polling chan struct{}
 
 	row, stored PassState // the current state, and the state that this gate last saw in the store

@@ -34,7 +34,7 @@ func countingPass(visits *int) Pass {
 	return Pass{Name: "count", Due: due, Stages: func(string) []Stage { return []Stage{count} }}
 }
 
-// A pass saves its position, so that the same gate can resume it at once, and another gate once the lease has expired.
+// A pass saves its position. The same gate can resume it immediately, and another gate can do so after the lease expires.
 func TestPassIsRateLimitedAndResumesFromSavedPosition(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -41,8 +41,8 @@ func (q *Queue) Trigger(key string) {
 	}
 }
 
-// Serve calls run for the triggered keys until ctx is cancelled. run may consume a pending trigger itself, by receiving from its
-// channel argument, which avoids another call.
+// Serve calls the run function for each triggered key until ctx is cancelled. That function can avoid another call by receiving a
+// pending trigger from its channel argument.
 func (q *Queue) Serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()

@@ -24,8 +24,8 @@ import (
 // using a proof from the registry. The client's rows.Account, which all the provider's gates share, caches the newest keys that
 // any of these gates has verified, and the record's version (Seq).
 
-// MaxStaleKeyAge limits the age of the last proof of a client's keys while the client's registry is unreachable. Within that
-// limit, the client may still revoke and list.
+// MaxStaleKeyAge is how old the last proof of a client's keys may be while the client's registry is unreachable. Until then, the
+// client may still make requests that only revoke or list.
 const MaxStaleKeyAge = 24 * time.Hour
 
 // UnauthenticatedCaller is the sender of a request, before authentication.
@@ -146,8 +146,8 @@ func (tk *Service) Verify(ctx context.Context, from limit.Source, need ProofFres
 	return who, nil
 }
 
-// lastKeys returns the newest keys that any of the provider's gates has verified within MaxStaleKeyAge. It falls back to the keys
-// in the account if this gate's own copy of the record is unproved or older.
+// lastKeys returns the newest keys that any of the provider's gates has verified within MaxStaleKeyAge. It uses the keys stored
+// in the account if this gate's own copy of the record is unproved, or older than the account's.
 func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.PartyIfFresh(MaxStaleKeyAge, now)
 	err := lookups.RequireProved(keys)

@@ -14,15 +14,15 @@ import (
 // grants.
 const maxSuccessors = 32
 
-// lostEnding returns how a lost grant has ended, provided that the signed grant in text shows that it was issued to client. The
-// caller must still authenticate the client.
+// lostEnding returns how a lost grant has ended. The text argument is the signed grant, which must have been issued to the
+// client. The caller must still authenticate the client.
 func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (grant.Deposit, bool) {
 	stored, err := grant.Parse(text)
 	if err != nil || stored.Grantee.ID != client || !leadsTo(t, stored, name) {
 		return grant.Deposit{}, false
 	}
 
-	// Txn.Get would report a damaged row as revoked, and the company would delete the data of a live grant.
+	// Avoid Txn.Get, which reports a damaged row as revoked. The company would then delete the data of a live grant.
 	var row rows.Grant
 	key := rows.PrefixGrant + string(name)
 	value, found := t.Bytes(key)
@@ -32,8 +32,8 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 	return row.Deposit, row.Ended() && row.Content.Grantee.ID == ""
 }
 
-// leadsTo reports whether name identifies g or one of its successors at the same provider. The gate has already checked that such
-// a successor is for the same company. It has not checked successors at other providers, so they do not qualify.
+// leadsTo reports whether the name identifies g or one of its successors at the same provider. Successors at other providers are
+// excluded, because the gate has not checked that they are for the same company.
 func leadsTo(t *rows.Txn, g *grant.Grant, name grant.Name) bool {
 	current := g.Name
 	for range maxSuccessors {

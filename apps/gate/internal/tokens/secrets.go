@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// secretSigns is how long one secret signs new tokens.
+	// secretSigns is how long a secret is used to sign new tokens.
 	secretSigns = time.Hour
 	// secretVerifies is how long a secret is accepted: until the last token signed with it expires.
 	secretVerifies = secretSigns + Lifetime
@@ -61,8 +61,8 @@ func (ts *Secrets) load(ctx context.Context) (rows.StoreInfo, error) {
 	return fresh.row, nil
 }
 
-// change edits the stored rows.StoreInfo row. It first records newly reported key thefts, which revokes all secrets, and upgrades the
-// row's format.
+// change edits the stored rows.StoreInfo row. Before the edit, it records any newly reported key thefts and upgrades the row's
+// format. A new theft revokes all secrets.
 func (ts *Secrets) change(ctx context.Context, edit func(*rows.StoreInfo)) error {
 	return ts.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		var row rows.StoreInfo
@@ -159,9 +159,9 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	return matches(row), nil
 }
 
-// SaveKnownKeyTheft records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at other
-// gates and after a restart. It also upgrades the format of a store that has a permanent secret, which a database failover can
-// bring back.
+// SaveKnownKeyTheft records in the store any key theft that this gate has learned of, so that the old secrets stay revoked at
+// other gates and after a restart. It also upgrades the store's format, because a database failover can bring back an old format
+// with a permanent secret.
 func (ts *Secrets) SaveKnownKeyTheft(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {

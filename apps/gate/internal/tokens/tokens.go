@@ -100,8 +100,8 @@ func (tk *Service) forGrant(ctx context.Context, name grant.Name, req Request, a
 		return "", grant.CheckScope(&row.Content, &grant.Facts{Deposit: row.Deposit})
 	}
 
-	// A grant may cover no strand, and only show links (attestations about the holder). It then has no locations to list. The row
-	// of an erased holder's grant has no paths either, and Authorize reports how that grant has ended.
+	// A grant has no paths to list if it only shows identity links (attestations about the holder), or if its holder was erased.
+	// In the second case, Authorize reports how the grant has ended.
 	if len(row.Content.Paths) == 0 {
 		noPath := func([]string) string { return "" }
 		if _, err := tk.Access.Authorize(ctx, name, key, noAction, noPath); err != nil {
@@ -165,10 +165,9 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 		use = registry.UseAuth
 	}
 
-	// verify checks the assertion against the newest known keys: either from the registry record p, or saved in the client's
-	// account. If the check fails and p has no recent proof, verify returns the missing-proof error instead, so that the response
-	// does not reveal whether the client has an account. The exception is p.Missing, which occurs only for clients with an
-	// account.
+	// verify checks the assertion against the newest known keys, from the registry record p or from the client's account. If the
+	// check fails and p has no recent proof, the error reports the missing proof, so that it does not reveal whether the client
+	// has an account. If p.Missing is set, which happens only for clients with an account, the check's own error is returned.
 	verify := func(p *lookups.ResolvedRecord) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {
@@ -181,9 +180,8 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 		return key, err
 	}
 
-	// A company with an account is first checked against the cached record. A holder's record is always fetched anew. After
-	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
-	// at once.
+	// A company with an account is first checked against the cached record. A holder's record is always fetched anew: when the
+	// holder replaces a stolen key and signs in, the gate sees the new record and rejects the thief at once.
 	if found && scope != vault.ScopeHolder {
 		if key, err := verify(tk.Lookups.GetNotOlderThan(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)

@@ -34,7 +34,8 @@ type Bin struct {
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
-// keep moves a file of folder p into the trash, or the folder itself if name is empty. It returns the ID to pass to Undelete.
+// keep moves a file of folder p into the trash. If name is empty, it moves the folder itself. It returns the ID to pass to
+// Undelete.
 func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id string) {
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
@@ -47,8 +48,8 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 	return id
 }
 
-// ReplaceFile stores f as the file at a target, or deletes the target's file if f is nil. The old version is moved to the trash, and
-// a deletion is recorded in the revocation journal. heldChange is added to the account's Held total, which grows with a new
+// ReplaceFile stores f at a location, or deletes the file at that location if f is nil. The old version is moved to the trash,
+// and a deletion is recorded in the revocation journal. heldChange is added to the account's Held total, which grows with a new
 // upload, but not with a move to or from the trash.
 func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, heldChange rows.Usage) {
 	var counter int64
@@ -65,8 +66,8 @@ func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, held
 	tr.ReplaceFileWithoutJournal(t, at, f, heldChange, counter)
 }
 
-// ReplaceFileWithoutJournal is like Replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
-// version in the trash.
+// ReplaceFileWithoutJournal is like ReplaceFile, but adds no journal entry. The counter argument is the deletion's counter, or 0.
+// The result is the key of the old version in the trash.
 func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *rows.File, heldChange rows.Usage, counter int64) (key string) {
 	var p rows.Folder
 	var change rows.Usage
@@ -91,8 +92,8 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 	return key
 }
 
-// DeleteFolder moves a folder into the trash, and stores its row. The argument by gives the cause of the deletion, such as
-// journal.DeletedByMove, for the Version field of the journal entry.
+// DeleteFolder moves a folder into the trash, and stores its row. The "by" argument is the cause of the deletion, such as
+// journal.DeletedByMove. It goes into the Version field of the journal entry.
 func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, by string) {
 	if by == journal.DeletedByMove {
 		t.PutLeftovers(p.Holder, t.UpstreamFolder(p.Path), rows.LeftByMove)
@@ -204,9 +205,9 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 // ErrPurgeOnHold means that purges are suspended: see Bin.Purge.
 var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// Purge permanently removes an item from the trash. key is passport + "/" + id. requested is true for an explicit request, and
-// false if the item has expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet
-// replayed, because that journal may undelete the item.
+// Purge permanently removes an item from the trash. The key is passport + "/" + ID. The "requested" flag is false if the item has
+// merely expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet replayed, because
+// that journal may undelete the item.
 //
 // Only a requested purge goes into the journal. After a restore from a backup, a version that merely expired may be the newest
 // one left, so a replay must not remove it.
@@ -227,7 +228,7 @@ func (tr *Bin) Purge(ctx context.Context, key string, requested bool) error {
 
 // PurgeAll purges what a customer has deleted so far, at the provider's request.
 func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
-	// Trash IDs begin with the deletion time, so comparing with began skips items that are deleted from now on.
+	// Trash IDs begin with the deletion time, so items that are deleted during this call sort after this key, and are skipped.
 	began := rows.TimeKey(tr.Now().Add(time.Microsecond))
 	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.RawValue) error {
 		if id >= began {
@@ -256,7 +257,7 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 	}
 
 	var p rows.Folder
-	ownsFolder := t.Get(rows.PrefixStrandFolder+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+	ownsFolder := t.Get(rows.PrefixStrandFolder+d.Path, &p) && p.Holder == holder // an unfinished erasure may have freed the path
 	if d.Name != "" {
 		tr.DropFile(t, holder, d.File)
 	} else if ownsFolder {

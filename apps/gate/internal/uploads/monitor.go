@@ -9,7 +9,7 @@ import (
 // connection's deadline.
 const (
 	ChunkBytes    = 256 << 10
-	chunkInterval = 100 * time.Millisecond // on a slow connection, a shorter chunk ends after this time
+	chunkInterval = 100 * time.Millisecond // on a slow connection, a chunk is cut short after this time
 	chunkTimeout  = time.Minute            // the deadline for one chunk
 )
 
@@ -25,8 +25,8 @@ type TransferMonitor struct {
 	unchecked                int64 // bytes transferred since the last check
 }
 
-// Watch starts monitoring. ended is the cheap per-chunk check, and may be nil. allowed is the full access check, which runs once
-// a second.
+// Watch starts monitoring. The "ended" function is the cheap per-chunk check, and may be nil. The "allowed" function is the full
+// access check, which runs once a second.
 func (w *TransferMonitor) Watch(ended, allowed func() error) {
 	now := time.Now()
 	*w = TransferMonitor{checkEnded: ended, checkAllowed: allowed, lastCheck: now, lastFullCheck: now}
@@ -35,8 +35,8 @@ func (w *TransferMonitor) Watch(ended, allowed func() error) {
 // AddTransferred records that n more bytes were transferred.
 func (w *TransferMonitor) AddTransferred(n int64) { w.unchecked += n }
 
-// RunDueChecks runs the checks that are due before more bytes are transferred. It calls renew with a new deadline for each
-// chunk.
+// RunDueChecks runs the checks that are due before more bytes are transferred. For each chunk, it passes a new deadline to the
+// renew function.
 func (w *TransferMonitor) RunDueChecks(renew func(time.Time) error) error {
 	now := time.Now()
 	if w.unchecked < ChunkBytes && now.Sub(w.lastCheck) < chunkInterval {

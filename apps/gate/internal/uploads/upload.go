@@ -92,7 +92,7 @@ func (us *Limiter) Begin(r *http.Request, connection *http.ResponseController, c
 	}
 
 	maxSize := us.MaxFileBytes
-	// Start with maxSize + 1, so that the LimitSize call below lowers the maximum and sets its error.
+	// Start above maxSize, because the LimitSize call below sets the size error only if it lowers the limit.
 	u := &Upload{MediaType: mediaType, DeclaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.HasRoom}
 	u.connection = connection
 	// After End, every Read fails: the request's body must not be read once the handler has returned.
@@ -197,7 +197,7 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// UnderlyingError replaces a non-nil err with the error from reading the upload, if reading failed. Otherwise it returns err. It
+// UnderlyingError returns the error from reading the upload, if reading failed and err is not nil. Otherwise it returns err. It
 // is needed because storage backends wrap a reader's error in many ways.
 func (u *Upload) UnderlyingError(err error) error {
 	u.mu.Lock()
