@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// format is the file's format version, which is stored in metaBucket. linksBucket maps the SHA-256 of each
-// account's sub to a Link in JSON.
+// format is the version of the file format. It is stored in metaBucket. In linksBucket, a key is the SHA-256 of an account's sub
+// claim, and the value is an AccountLink in JSON.
 const format = 1
 
 var metaBucket, linksBucket, formatKey = []byte("meta"), []byte("links"), []byte("format")
@@ -64,8 +64,9 @@ func keyOf(account string) []byte {
 	return sum[:]
 }
 
-// link durably links the account to want. If the account has an unexpired link to another passport, link changes nothing and
-// returns that link. The exception is gone, the ID of a deactivated passport: a link to it is overwritten even before it expires.
+// link durably stores want as the account's link. If the account has an unexpired link to another passport, link changes nothing
+// and returns that link. The caller can pass the ID of a deactivated passport as gone, to overwrite an unexpired link to that
+// passport.
 func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)
@@ -93,7 +94,7 @@ func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now 
 	return other, err
 }
 
-// Unlink unlinks one account, given by its sub at the identity provider, or all accounts of a passport. It returns
+// Unlink takes an account's sub claim or a passport ID. It unlinks that account, or all accounts of that passport, and returns
 // the removed links.
 func (a *Accounts) Unlink(accountOrPassport string) ([]AccountLink, error) {
 	key := keyOf(accountOrPassport)

@@ -28,7 +28,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// The fixture's attestor issues links for 30 days with high assurance. Its login provider reports +33 6 12 34 56 78.
+// The fixture's attestor issues identity links that have high assurance and last 30 days. Its identity provider reports the
+// number +33 6 12 34 56 78.
 func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	s := newFixture(t)
 	a, err := s.client.LogIn(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
@@ -258,8 +259,8 @@ func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	expect(late, used)
 }
 
-// A token request that fails because the registry is down does not use up the code. The code still works only once, and for
-// one request at a time.
+// A token request that fails because the registry is down does not use up the code. Even so, only one request at a time can use
+// the code, and only one can succeed.
 func TestAuthorizationCodeSurvivesRegistryOutage(t *testing.T) {
 	s := newFixture(t)
 	l := s.client.BeginLogin(s.alice.ID, grant.LinkMobile, walletURL)
@@ -282,8 +283,8 @@ func TestAuthorizationCodeSurvivesRegistryOutage(t *testing.T) {
 	expect("after its use", registry.Forbidden)
 }
 
-// An account at the login provider is linked to one passport at a time. Logins use the account customer-1, unless the test
-// overrides the claim sub.
+// An account at the identity provider is linked to one passport at a time. Logins use the account customer-1, unless the test
+// overrides the "sub" claim.
 func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	s := newFixture(t)
 	expect := func(p gatetest.Passport, want error) {
@@ -301,13 +302,14 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	expect(second, nil)
 	s.provider.set(nil, nil)
 
-	// The account link survives a restart, and lasts until the passport's deactivation is proved and final.
+	// The account link survives a restart. It ends only when the registry proves that the passport is deactivated, and the
+	// deactivation is final.
 	s.server.Accounts.Close()
 	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
 	s.SetFault(s.alice.ID, gatetest.RespondFalseNotFound) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.AccountLinked)
 	s.SetFault(s.alice.ID, nil)
-	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // outranks the key that signs
+	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey()) // stronger than Deactivate's key
 	s.alice.Update()
 	s.alice.Deactivate()
 	s.advanceClock(registry.DefaultRecoveryWindow - time.Hour)

@@ -18,10 +18,10 @@ var refusedStatus = regexp.MustCompile(`^40[013]\b`)
 
 var errUserInfoRefused = errors.New("the userinfo endpoint refuses the access token")
 
-// addUserInfo adds the claims that many identity providers omit from the ID token. AD FS and Entra ID can reject their
-// own access token at the userinfo endpoint; the error is then errUserInfoRefused. The caller tolerates that error, and
-// uses only the ID token. An outage returns a different error, because tolerating an outage would give the holder an
-// identity link with claims missing.
+// addUserInfo adds the claims from the userinfo endpoint, because many identity providers omit them from the ID token. AD FS and
+// Entra ID can reject their own access token at that endpoint. addUserInfo then returns errUserInfoRefused, and the caller
+// continues with the ID token alone. An outage returns a different error, which fails the login. Otherwise the holder would get
+// an identity link with claims missing.
 func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
 	if l.oidc.UserInfoEndpoint() == "" {
 		return nil
@@ -50,8 +50,8 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	return nil
 }
 
-// unverify deletes the NAME_verified flags of one claim, which the identity provider calls "their". NAME can be either the
-// provider's or the attestor's name for that claim.
+// unverify deletes the NAME_verified flags of one claim. The last argument is the identity provider's name for the claim. NAME
+// can be that name or the attestor's name for the claim.
 func (l *login) unverify(claims map[string]any, their string) {
 	for flag, value := range claims {
 		name, ok := strings.CutSuffix(flag, "_verified")
@@ -70,8 +70,8 @@ func isFalse(flag any) bool { return flag == false || flag == "false" }
 func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
 
 // renamed maps the identity provider's claims to the attestor's claim names, and omits those marked as unverified. With
-// RequireVerified, it also omits a phone number or e-mail address that is not marked as verified, and lists those claims in
-// unflagged.
+// RequireVerified, a phone number or e-mail address must be marked as verified. If it has no flag, it is omitted too, and is
+// listed in unflagged.
 func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged []string) {
 	ours = maps.Clone(theirs)
 	for name, their := range l.Names {
@@ -82,7 +82,7 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
 		otherFlag := theirs[name+"_verified"]
-		if theirs[name] != nil { // otherFlag then describes a different claim of the provider
+		if theirs[name] != nil { // the provider uses this name for another claim, and otherFlag belongs to that claim
 			otherFlag = nil
 		}
 

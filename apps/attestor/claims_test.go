@@ -87,8 +87,8 @@ func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	}
 }
 
-// The fixture's provider has no pushed authorization endpoint, and accepts only PS256 client assertions. newKey returns an ES256
-// key.
+// The fixture's provider has no pushed authorization endpoint, and accepts only PS256 client assertions. It therefore does not
+// support the ES256 key that newKey returns.
 func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 	s := newFixture(t)
 	tests := map[string]func(*attestor.IdentityProvider){

@@ -58,7 +58,7 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 
 	audience := l.oidc.Endpoint().TokenURL
 	if l.offers.PushURL != "" {
-		audience = l.Issuer // RFC 9126, section 2 requires support for this audience, and FAPI 2.0 allows no other
+		audience = l.Issuer // RFC 9126, section 2 requires providers to accept the issuer; FAPI 2.0 accepts nothing else
 	}
 	payload, _ := json.Marshal(map[string]any{"iss": l.ClientID, "sub": l.ClientID, "aud": audience, "jti": rand.Text(),
 		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // only strings and numbers, so it cannot fail
@@ -95,7 +95,7 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 
 	answer, err := l.post(ctx, form, l.secret() != "")
 	if err == nil && answer.Error == "invalid_client" && l.secret() != "" {
-		// The metadata does not say whether the secret goes in Basic authentication or in the form, so try the form too.
+		// The metadata does not say whether the secret belongs in Basic authentication or in the form. Retry with it in the form.
 		form.Set("client_secret", l.secret())
 		answer, err = l.post(ctx, form, false)
 	}

@@ -46,7 +46,7 @@ var standardScopes = map[grant.LinkKind][]string{
 	grant.LinkBank: {"profile"},
 }
 
-// login is a Provider together with its discovered metadata.
+// login is an IdentityProvider together with its discovered metadata.
 type login struct {
 	IdentityProvider
 	oidc   *oidc.Provider
@@ -94,8 +94,8 @@ func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
 		RedirectURL: origin + attest.PathCallback, Scopes: append([]string{oidc.ScopeOpenID}, scopes...)}
 }
 
-// address returns the identity provider's login URL. It forces a fresh login. Otherwise any program on the holder's
-// machine could silently use an existing session to get another passport attested.
+// address returns the identity provider's login URL. The URL forces the user to log in again. Otherwise any program on the
+// holder's machine could silently use an existing session to get another passport attested.
 func (l *login) address(ctx context.Context, origin string, p pending, now time.Time) (string, error) {
 	options := []oauth2.AuthCodeOption{oidc.Nonce(p.Nonce), oauth2.S256ChallengeOption(p.Verifier),
 		oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0")}

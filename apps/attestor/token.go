@@ -35,8 +35,8 @@ type issued struct {
 	taken   bool // a token request is redeeming the code
 }
 
-// codes holds the single-use values: authorization codes and used assertions. They are only in
-// memory, so a restart ends every login in progress.
+// codes holds the authorization codes and the used assertions, so that neither can be used twice. They are only in memory, so a
+// restart ends every login in progress.
 type codes struct {
 	mu         sync.Mutex
 	byCode     map[string]issued
@@ -211,8 +211,8 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 	return nil
 }
 
-// link links the account to a passport. It fails if the account is linked to another passport that is still
-// active, or whose deactivation can still be undone.
+// link links the account to a passport. It fails if the account is already linked to another passport, unless that passport is
+// deactivated and the deactivation is final.
 func (a *Attestor) link(ctx context.Context, account string, want AccountLink) error {
 	other, err := a.Accounts.link(account, want, "", a.Now())
 	if err != nil || other.Passport == "" {

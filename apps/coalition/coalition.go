@@ -59,8 +59,8 @@ type Coalition struct {
 	marker    atomic.Pointer[markerFile]
 
 	work     chan struct{} // a lock held during a poll or a count; it guards the next three fields
-	trying   string        // the period that Step last tried to publish
-	tryingAt time.Time     // when Step first tried that period
+	trying   string        // the period that PollAndPublish last tried to publish
+	tryingAt time.Time     // when PollAndPublish first tried that period
 	unread   []reading     // a sample of the members whose answers the last count could not read
 
 	mu     sync.Mutex
@@ -140,8 +140,8 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	return l
 }
 
-// prepare checks that the coalition's verified record allows its offer, and signs the offer. Without this check, a suspended
-// coalition, whose grants all gates reject, would publish an empty table that it could never replace.
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. Gates reject the grants of a
+// suspended coalition. Without this check, it would publish an empty table, and could never replace that table.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })
@@ -183,8 +183,8 @@ func (c *Coalition) Status() Status {
 	return s
 }
 
-// note updates the status. The change function must replace a map or a Count rather than modify it, because copies of
-// the status share them.
+// note updates the status. Copies of the status share its maps and its Count, so the change function must replace them rather
+// than modify them.
 func (c *Coalition) note(change func(*Status)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// The fixture's table has 2 age ranges and 3 value ranges, so answer(age, value) falls in cell 3*age + value. nextPeriod ends the
-// month, and checks how many members had each outcome.
+// The fixture's table has 2 age ranges and 3 value ranges, so answer(age, value) falls in cell 3*age + value. The nextPeriod
+// helper ends the month, and checks how many members had each outcome.
 func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -41,7 +41,7 @@ func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 
 		other := s.world.Passport()
 		terms := s.storeAnswer(other, s.vault, "answer", answer(0, 0))
-		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // accepts different questions
+		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // the hash of other questions
 		other.GiveGrant(s.vault, terms)
 
 		deactivated, _ := s.addMember(s.vault, answer(0, 0))
@@ -71,7 +71,7 @@ func TestEveryCellGetsNoise(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		noisy := make([]bool, s.Questions.NumCells())
-		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 throughout with probability 3^-60
+		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // the chance that a cell is 0 every time is 3^-60
 			s.nextPeriod(nil)
 			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.servedTable(), s.self.ID, &s.self.Record.Record)).Counts {
 				noisy[cell] = noisy[cell] || n != 0
@@ -318,7 +318,7 @@ func TestCrashCannotPublishTwoTablesForOnePeriod(t *testing.T) {
 		s.addMember(s.vault, answer(0, 0))
 		for point, crashed := 0, true; crashed; point++ {
 			s.now = s.Status().Due
-			s.addMember(s.vault, "") // so that the polls commit too
+			s.addMember(s.vault, "") // gives each poll something to commit
 			before := s.servedTable()
 			seen := map[string]bool{}
 			left := point

@@ -28,7 +28,7 @@ const (
 	Counted        GrantOutcome = "counted"
 	DuplicateGrant GrantOutcome = "doubled"     // a newer grant from the same passport is counted instead
 	BadAnswer      GrantOutcome = "bad-answer"  // the answer is missing, malformed or out of range
-	WrongTerms     GrantOutcome = "wrong-terms" // the grant does not accept the current offer, or lacks the identity link
+	WrongTerms     GrantOutcome = "wrong-terms" // the grant is not for the current offer, or lacks the required identity link
 	ReadRefused    GrantOutcome = "refused"     // the gate rejects the read (as for a paused grant), or a key or identity link is invalid
 	GrantEnded     GrantOutcome = "ended"       // revoked, expired, or replaced by a grant that is counted separately
 	Unreadable     GrantOutcome = "unread"      // a gate or a country is unreachable, or the gate has too many members
@@ -49,7 +49,7 @@ const (
 
 // reading is the result of reading one member's answer.
 type reading struct {
-	from, at member // from is the stored grant; at is its newest replacement, or from if there is none
+	from, at member // from is the stored grant; at is its last successor, or equals from
 	outcome  GrantOutcome
 	passport registry.ID
 	iat      int64
@@ -90,7 +90,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 	err := scan(ctx, c.store, member{provider: provider}.key(), func(name string, learned int64) {
 		m := member{provider, grant.Name(name)}
 		r := reading{from: m, at: m}
-		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // the grant must have expired, even if its gate is gone and cannot report that
+		if c.Now().Unix()-learned > int64(grant.MaxLife+2)*86400 { // past any grant's lifetime; this needs no reply from the gate
 			r.outcome = GrantEnded
 		}
 		all = append(all, r)
@@ -151,7 +151,8 @@ func (c *Coalition) read(ctx context.Context, r *reading) GrantOutcome {
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
 		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
-			// These errors are temporary, but treating them as Unreadable would let one member delay every table.
+			// These errors are temporary. But a table waits for Unreadable answers, so that outcome would let one member delay
+			// every table.
 			return ReadRefused
 		case isTemporary(err):
 			return Unreadable
@@ -215,8 +216,8 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 	return text, err
 }
 
-// tidy removes the members whose grants have ended or have the wrong terms. It replaces a superseded grant with its successor,
-// provided that the successor was read and its gate is below MaxMembers.
+// tidy removes the members whose grants have ended or have the wrong terms. It also replaces each superseded grant with its
+// successor, unless the successor could not be read or the successor's gate has reached MaxMembers.
 func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
 	added := map[registry.ID][]change{}

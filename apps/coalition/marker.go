@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/formatversion"
 )
 
-// markerFile records which periods may already have a published table. It is not backed up, so it survives a rollback of the
-// store. No table is served until the marker file covers its period.
+// markerFile records which periods may already have a published table. It is never restored from a backup, so it survives a
+// rollback of the store. A table is served only after its period is recorded in the file.
 type markerFile struct {
 	V      int       `json:"v"`
 	Since  time.Time `json:"since"`           // when the file was created; tables published before then are not recorded

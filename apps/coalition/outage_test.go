@@ -176,8 +176,8 @@ func TestOnlyUnreadableMemberIsReadAgain(t *testing.T) {
 	})
 }
 
-// With MaxMembers = 1, the first member displaces the second. One person could then change two of the table's counts, which the
-// noise is too small to hide.
+// With MaxMembers = 1, the second member is left out because the first has joined. One person could thus change two of the
+// table's counts, and the noise is too small to hide that.
 func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

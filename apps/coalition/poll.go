@@ -111,7 +111,7 @@ func (c *Coalition) PollNow(ctx context.Context) error {
 
 var errStore = errors.New("the coalition's store has failed")
 
-// pollGate applies the receipts of one gate after a cursor, and returns the grants that they revoke.
+// pollGate applies one gate's receipts, starting after the cursor. It returns the grants that were revoked.
 func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor string) (revoked []member, _ error) {
 	for end := time.Now().Add(pollTimeout); time.Now().Before(end); {
 		b, failure := c.readReceipts(ctx, provider, cursor)
@@ -155,8 +155,8 @@ type batch struct {
 }
 
 // readReceipts reads one batch of receipts. On error, it also returns the partial batch. A replaced grant is not removed here,
-// because its successor may be at a gate that Config.Providers does not list. The grant stays a member until a count finds the
-// successor.
+// because its successor may be at a gate that Config.Providers does not list. The old grant stays in the store until a count
+// finds the successor.
 func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()

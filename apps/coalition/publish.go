@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// recountAfter is how long Step waits to count again after a count that was not published. The delay is long because
+// recountAfter is how long PollAndPublish waits before it counts again, if a count was not published. The delay is long because
 // members see each count as an access to their data.
 const recountAfter = time.Hour
 
@@ -53,11 +53,11 @@ func (c *Coalition) Run(ctx context.Context) {
 	}
 }
 
-// PollAndPublish polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read, publishing is
-// delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count are not reused, because
-// their grants may have been revoked.
+// PollAndPublish polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read,
+// publishing is delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count are not
+// reused, because their grants may have been revoked.
 //
-// A period that began before the marker file was created may already have a table, so only Publish can publish it.
+// A period that began before the marker file was created may already have a table. Only PublishNow can publish such a period.
 func (c *Coalition) PollAndPublish(ctx context.Context) error {
 	return c.exclusively(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
@@ -130,9 +130,9 @@ func (c *Coalition) PublishNow(ctx context.Context, partial bool) (count *CountR
 	return count, err
 }
 
-// next returns the period to publish next. That period always starts after the last published one, even if the clock is
-// wrong or the length of periods has changed. If several periods have ended, next returns the latest, because only the
-// members' current answers can be read, and those do not describe the earlier periods.
+// next returns the period to publish next. That period always starts after the last published one, even if the clock is wrong or
+// the length of periods has changed. If several periods have ended, next returns the latest. The earlier ones are skipped,
+// because only the members' current answers can be read.
 func (c *Coalition) next() compare.Period {
 	q := c.Questions
 	p := q.PeriodAt(c.founded)
@@ -170,9 +170,9 @@ type omissions struct {
 	crowded bool // all answers at a gate that has more grants than MaxMembers
 }
 
-// tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, each
-// member displaces another. One member's presence could then change two of the table's counts, but the noise is only sized to
-// hide a change in one.
+// tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, counting
+// one member means leaving out another. One person's membership could then change two of the table's counts, and the noise only
+// hides a change in one count.
 func tooManyMembersError(period compare.Period) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
@@ -180,8 +180,8 @@ func tooManyMembersError(period compare.Period) error {
 }
 
 // publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll. Members see every count in
-// their access logs, so publish does not start a count that is certain to fail. It does count when a gate has too many members,
-// because counting removes ended grants and may bring that gate under the limit.
+// their access logs, so publish does not start a count that is certain to fail. A gate with too many members does not prevent the
+// count: counting removes ended grants, which may bring that gate under the limit.
 func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*CountResult, error) {
 	if !may.away {
 		if err := checkComplete(period, n, 0); err != nil {

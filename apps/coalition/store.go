@@ -85,8 +85,9 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores a table, unless the previous table's period ends after start. A table's counts are saved only in this commit,
-// and are not served before it, so a crash cannot produce two tables for one period.
+// release stores a table whose period begins at start. It refuses if the previous table's period ends later than that. This
+// commit is the only one that saves the table's counts, and they are served only after it. A crash therefore cannot produce two
+// tables for one period.
 func (s store) release(ctx context.Context, start time.Time, r release) error {
 	return s.rows.Update(ctx, func(t storage.Tx) error {
 		var last release
@@ -140,7 +141,7 @@ func (s store) rewind(ctx context.Context, provider registry.ID, limit int) (*st
 	})
 }
 
-// has reports whether a grant is a member.
+// has reports whether the store lists m.
 func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
 		found, err = storage.GetJSON(r, m.key(), new(int64))

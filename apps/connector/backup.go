@@ -14,11 +14,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A backup consists of the line backupMagic, followed by frames. The first row is keyFormat, and the rest follow in
-// key order.
+// A backup consists of the line backupMagic, followed by frames. The row with the key keyFormat comes first, and the other rows
+// follow in key order.
 const (
 	backupMagic = "dcann-connector-backup\n"
-	frameHeader = 'H' // the frame's value is a Backup as JSON
+	frameHeader = 'H' // the frame's value is a BackupInfo as JSON
 	frameRow    = 'R'
 )
 
@@ -116,7 +116,8 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 }
 
 // Restore fills an empty store from a backup. If it fails, connectors refuse to open the store, and Restore can be run again.
-// Login keys are not restored, because they may have been replaced after a leak; the connector generates new ones.
+// Login keys are not restored, because the backup may hold keys that have since leaked and been replaced. The connector generates
+// new ones.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (BackupInfo, error) {
 	var format []byte
 	waiting := map[string][]byte{}

@@ -39,8 +39,8 @@ type Settings struct {
 	Offers       []updates.Offer
 }
 
-// MaxProofAgeDuringOutage is the maximum age of a cached proof that reads accept while its registry is unreachable. A gate has the
-// same default.
+// MaxProofAgeDuringOutage is how old a cached proof may be and still be accepted for a read while the registry is unreachable. A
+// gate has the same default.
 const MaxProofAgeDuringOutage = time.Hour
 
 // Config holds a Connector's settings and dependencies. The caller closes Rows and the resolvers.
@@ -102,7 +102,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 		}
 	}
 
-	c.Login.Mount(c.Public) // not in assemble, or the OIDC library would log each route during Settings.Check
+	c.Login.Mount(c.Public) // Settings.Check also calls assemble, and mounting there would log each route
 	return c, nil
 }
 

@@ -112,7 +112,7 @@ func (s *fixture) runWithKills() {
 		return slices.ContainsFunc(s.received()[seen:], func(a attempt) bool { return a.ID == s.unanswered })
 	})
 
-	s.loseNotices.Store(true) // forces polling, which the survivor does only if it took over the lease
+	s.loseNotices.Store(true) // forces polling, which the survivor does only after it takes over the lease
 	s.revoke(all[0])
 	s.awaitWebhooks(all)
 
@@ -145,8 +145,8 @@ const verifier = "a-verifier-of-more-than-forty-three-characters"
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
-// logIn signs h in, starting at one connector and finishing at the other. Once a login has returned an authorization code, logIn
-// never repeats it, because that would hide a lost customer.
+// logIn signs h in, starting at one connector and finishing at the other. Once it has an authorization code, it never starts
+// over, because a second login would hide that the connector had lost the customer.
 func (s *fixture) logIn(h *holder) {
 	s.AdvanceClock(0) // publishes a new checkpoint
 	begin := s.connectors[0]
@@ -252,8 +252,8 @@ func (s *fixture) approve(h *holder, asked *grant.Request) {
 	h.grant = h.GiveGrant(s.vault, asked.Approve(s.vault.ID, paths, 1, 0, s.Now()))
 }
 
-// revoke revokes h's grant. It also kills a random victim at about the time when that connector receives the gate's notice,
-// stores the event, or sends the webhook.
+// revoke revokes h's grant, and kills a random connector from s.victims. The kill comes at about the time when the connector
+// receives the gate's notice, stores the event, or sends the webhook.
 func (s *fixture) revoke(h *holder) {
 	if len(s.victims) > 0 {
 		victim := s.victims[s.random.IntN(len(s.victims))]
@@ -265,8 +265,8 @@ func (s *fixture) revoke(h *holder) {
 	h.events = append(h.events, customers.EventRevoked)
 }
 
-// appendAcrossKill appends a record through the first connector. It then kills the last connector, and repeats the request there
-// with the same idempotency key.
+// appendAcrossKill appends a record through the first connector. It then kills the last connector, and sends the same request,
+// with the same idempotency key, to that connector after its restart.
 func (s *fixture) appendAcrossKill(h *holder) {
 	const record = `{"id":"1","orderDate":"2026-01-02","seller":"Marrowbone","name":"Tea","orderQuantity":1,"price":"4.50",` +
 		`"priceCurrency":"EUR"}`

@@ -58,7 +58,7 @@ type fixture struct {
 
 	loseNotices, webhookDown, killAtWebhook atomic.Bool
 
-	unanswered string // ID of the event whose delivery triggered killAtWebhook
+	unanswered string // ID of the event during whose delivery the connectors were killed
 
 	mu       sync.Mutex
 	attempts []attempt

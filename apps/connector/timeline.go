@@ -14,15 +14,16 @@ import (
 // keyTimeline is the key of the timelineRow. Backups omit it, and a restore writes a new one.
 const keyTimeline = "history"
 
-// timelineRow identifies the store's timeline, so that backup retention never deletes the backups of the company's other stores.
+// timelineRow identifies the store's timeline. Backup retention uses the ID to avoid deleting the backups of the company's other
+// stores.
 type timelineRow struct {
 	ID string `json:"id"` // random
 
 	// BackedUp is the time of the last backup. If a newer backup of this timeline exists, the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
 
-	// Credible is the last backup time that was not in the far future. It stands in for BackedUp while BackedUp is in the far
-	// future. BackedUp itself is kept, because it may be correct and the current clock wrong.
+	// Credible is the last backup time that was not in the far future. It is used whenever BackedUp is in the far future.
+	// BackedUp is not overwritten in that case, because the current clock may be the one that is wrong.
 	Credible time.Time `json:"credible,omitzero"`
 }
 
@@ -36,7 +37,7 @@ func Timeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, erro
 			if err := t.Lock(keyFormat); err != nil {
 				return err
 			}
-			if _, err := t.Get(keyFormat); err != nil { // do not write to a store that has lost its data: a restore needs it empty
+			if _, err := t.Get(keyFormat); err != nil { // the store may have lost its data; leave it empty so that it can be restored
 				return err
 			}
 			if err := row.read(t); !errors.Is(err, storage.ErrNotFound) { // another connector created it first

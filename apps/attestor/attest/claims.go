@@ -49,8 +49,8 @@ func inFuture(value any, now time.Time) bool {
 
 var ibanForm = regexp.MustCompile(`^[A-Z]{2}[0-9]{2}[A-Z0-9]{11,30}$`)
 
-// cause explains why a normalised value was rejected, or returns nil if CheckClaim's error is specific enough. The error omits
-// the value, because it is logged.
+// cause explains why a normalised value was rejected. It returns nil if CheckClaim's error is specific enough. The explanation is
+// logged, so it must not contain the value.
 func cause(name string, value any) error {
 	switch text, _ := value.(string); {
 	case name != "iban":

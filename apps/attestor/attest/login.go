@@ -30,9 +30,9 @@ type Client struct {
 	ahead     time.Duration // how far the attestor's clock is ahead of the local clock
 }
 
-// Discover fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor controls
-// that address, so transport should guard against requests to internal hosts. Redirects are never followed. The error's kind is
-// NotFound or Unavailable.
+// Discover fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor can
+// point its domain at any address, so the transport should block requests to internal hosts. Redirects are never followed. The
+// error's kind is NotFound or Unavailable.
 func Discover(ctx context.Context, id registry.ID, domain string, transport http.RoundTripper) (*Client, error) {
 	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
 		"ask that attestor to send you the link as a file", id, domain)
@@ -110,8 +110,9 @@ func (l *Login) owns(answer url.Values) bool {
 	return subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(l.state)) == 1
 }
 
-// Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. The signer
-// must be one of the passport's auth keys. The error has the reason AccountLinked, or the kind Forbidden or Unavailable.
+// Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. It must be
+// given a signer for one of the passport's auth keys. The error has the reason AccountLinked, or the kind Forbidden or
+// Unavailable.
 func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) (*grant.Attestation, error) {
 	a := l.attestor
 	switch {
@@ -147,8 +148,8 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	return attestation, nil
 }
 
-// LogIn runs a login with a browser on this machine (RFC 8252). It calls open with the authorization URL, and waits until the
-// browser is redirected back or ctx is done. It returns the errors of Finish, or the cause of ctx.
+// LogIn runs a login with a browser on this machine (RFC 8252). It passes the authorization URL to the open function, and waits
+// until the browser is redirected back or ctx is done. An error comes from Finish or from context.Cause(ctx).
 func (a *Client) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
 	open func(url string)) (*grant.Attestation, error) {
 	listener, err := httpservice.ListenTCP("127.0.0.1:0")
@@ -160,7 +161,7 @@ func (a *Client) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind
 	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		if !l.owns(r.URL.Query()) { // any web page can redirect the browser here
+		if !l.owns(r.URL.Query()) { // ignore foreign requests: any web page can redirect the browser here
 			http.Error(w, "This login does not match the one that dcann started.", http.StatusBadRequest)
 			return
 		}

@@ -48,8 +48,8 @@ func loadVectors(t testing.TB) (v vectors, _ *Table) {
 	return v, table
 }
 
-// A table counts a coalition's members by their ranges of age, income and the compared value. The distribution and ranks of
-// each group must equal those in testdata/vectors.json.
+// The table counts a coalition's members by age, income and the value that they compare. Each group's distribution and ranks must
+// equal those in testdata/vectors.json.
 func TestVectors(t *testing.T) {
 	v, table := loadVectors(t)
 	for _, g := range v.Groups {
@@ -98,7 +98,8 @@ func TestVectors(t *testing.T) {
 func TestPeriodAtUsesUTC(t *testing.T) {
 	at := time.Date(2028, 1, 1, 0, 30, 0, 0, time.FixedZone("", 3600)) // still December in UTC
 
-	// Each value is the period's name and its first day. All three periods end at midnight UTC, 30 minutes later.
+	// Each value is the period's name and its first day. All three periods end at the next midnight UTC, which is 30 minutes
+	// away.
 	for every, want := range map[string]string{
 		"month":   "2027-12 12-01",
 		"quarter": "2027-Q4 10-01",
@@ -226,8 +227,8 @@ func TestNoiseIsUnbounded(t *testing.T) {
 	}
 }
 
-// In at least 19 of 20 noisy tables, the interval from Rank.Low to Rank.High must contain the true rank of every member in a
-// range.
+// The interval from Rank.Low to Rank.High must contain the true ranks of all members who chose the range. This must hold for at
+// least 19 of 20 noisy tables.
 func TestRankIntervalContainsTrueRank(t *testing.T) {
 	_, table := loadVectors(t)
 	flips := seededBits(2)

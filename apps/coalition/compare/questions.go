@@ -51,7 +51,7 @@ func (e RangeBounds) RangeIndex(n int64) int {
 	return i - 1
 }
 
-// FormatRanges describes the ranges with indexes first to last, such as "18 to under 40".
+// FormatRanges describes the span from the range at index first to the range at index last, such as "18 to under 40".
 func (e RangeBounds) FormatRanges(first, last int) string {
 	if last == len(e)-1 {
 		return fmt.Sprintf("%d or more", e[first])
@@ -167,7 +167,7 @@ func (q *Questions) checkTexts() error {
 // Names returns the question names in the order of a table's dimensions: the keys of By alphabetically, and then ValueQuestion.
 func (q *Questions) Names() []string { return append(slices.Sorted(maps.Keys(q.By)), ValueQuestion) }
 
-// RangeBoundsOf returns the edges of the named question, or nil if there is no such question.
+// RangeBoundsOf returns the range bounds of the named question, or nil if there is no such question.
 func (q *Questions) RangeBoundsOf(name string) RangeBounds {
 	if name == ValueQuestion {
 		return q.Edges

@@ -5,8 +5,8 @@ import "math"
 // MinGroupSize is the smallest group for which a rank is computed.
 const MinGroupSize = 200
 
-// GroupFilter selects members by their answers. It maps a question in Questions.By to the first and last index of the selected ranges.
-// A question that is not in the map matches every range.
+// GroupFilter selects members by their answers. Each key is a question in Questions.By, and its value holds the indexes of the
+// first and last selected range. A question that is not in the map matches every range.
 type GroupFilter map[string][2]int
 
 // Distribution is a group's histogram over the ranges of ValueQuestion. SizeError and CountError are two standard deviations of
@@ -46,7 +46,7 @@ rows:
 	return d
 }
 
-// errorOf returns two standard deviations of the noise in a sum of cells. Each cell's noise has variance 4.
+// errorOf returns the margin of error for a sum of cells: two standard deviations of its noise. Each cell's noise has variance 4.
 func errorOf(cells int) int64 { return int64(math.Ceil(4 * math.Sqrt(float64(cells)))) }
 
 // Rank is the percentage of a group whose value is lower than a member's.
@@ -58,8 +58,8 @@ type Rank struct {
 	High int `json:"high"`
 }
 
-// Rank returns the rank of a member whose answer to ValueQuestion is the range with index value. It returns nil if the group is
-// smaller than MinGroupSize.
+// Rank returns a member's rank. The argument is the index of the range that the member chose for ValueQuestion. Rank returns nil
+// if the group is smaller than MinGroupSize.
 func (d Distribution) Rank(value int) *Rank {
 	if d.Size < MinGroupSize {
 		return nil

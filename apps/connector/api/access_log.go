@@ -56,7 +56,7 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 		return
 	}
 
-	// A call that failed, rather than being rejected, may have sent or stored data. Its log line is never rate-limited.
+	// Unlike a rejected call, a failed call may have sent or stored data, so its log line is never rate-limited.
 	if c.begun || status >= http.StatusInternalServerError {
 		line = append(line, "outcome", "failed", "reason", string(reason))
 		if status >= http.StatusInternalServerError {

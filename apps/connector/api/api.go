@@ -30,8 +30,8 @@ type Config struct {
 	Store *customers.Store
 	Rows  storage.Rows // the same rows as Store's; used for idempotency keys
 
-	// Company verifies identity links, and Resolver verifies the provider before an append. Neither accepts a stale proof,
-	// whereas the Company inside Store does.
+	// Company verifies identity links, and Resolver verifies the provider before an append. Unlike Store, neither accepts a stale
+	// proof.
 	Company  *company.Company
 	Resolver *resolver.Resolver
 

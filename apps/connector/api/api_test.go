@@ -132,8 +132,9 @@ func TestBadRequestsAreRejected(t *testing.T) {
 	s.get(h.apiPath+"/records/purchase?permission=x").expect(403, permanentError("no-permission"))
 }
 
-// An application gets only what its scopes allow, even if the grant allows more. The arguments of admit are the application and
-// its scopes: "recent" covers purchases since last month, "read" only reads purchases, and "drop" only appends files.
+// An application gets only what its scopes allow, even if the grant allows more. The admit helper takes a holder, an application
+// and its scopes. The scope "recent" covers purchases since last month, "read" only reads purchases, and "drop" only appends
+// files.
 func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)

@@ -68,7 +68,7 @@ func BenchmarkFile(b *testing.B) {
 }
 
 // BenchmarkExport compares an export with the same requests sent straight to the gates: a token, a listing and twelve files for
-// each customer. The export should take at most twice as long. The memory metric is the growth of the whole process, including
+// each customer. The export should take at most twice as long. The memory metric is how much the whole process grows, including
 // the gates.
 func BenchmarkExport(b *testing.B) {
 	s := newFixture(b)

@@ -136,10 +136,10 @@ func (c *call) body() ([]byte, error) {
 // retryBudget is the total time that one step of a request may spend waiting when a gate asks it to retry.
 const retryBudget = 10 * time.Second
 
-// withRetries calls do, and retries it after a rate limit, or a temporary error with a short Retry-After. It stops once the
-// response has started.
+// withRetries calls the do function, and retries after a rate limit or after a temporary error with a short Retry-After. It does
+// not retry once the response has started.
 func (c *call) withRetries(ctx context.Context, do func() error) error {
-	left := retryBudget // only waits use up the budget, because do itself may be slow
+	left := retryBudget // only waiting uses up the budget, because the call itself may be slow
 	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
 		if !ok || c.begun || !vault.Temporary(err) || refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// entitlement is what an application may do under one grant. The grant itself may allow more, because a wallet reuses any earlier
-// grant that covers a login, even one given for another application.
+// entitlement is what an application may do under one grant. The grant itself may allow more: at a login, the wallet reuses any
+// earlier grant that covers the request, even a grant that was given for another application.
 type entitlement struct {
 	*customers.Permission
-	scopes []grant.Ask // each limited to what the grant allows; not merged, or one scope's action would apply to another's shape
+	scopes []grant.Ask // each narrowed to the grant; merging them would mix their actions and shapes
 }
 
 func (c *call) entitlementOf(p *customers.Permission) entitlement {
@@ -67,7 +67,7 @@ func (r entitlement) since() string {
 	return slices.MinFunc(r.scopes, func(a, b grant.Ask) int { return cmp.Compare(a.Since, b.Since) }).Since
 }
 
-// need reports whether a scope allows the access that a request needs.
+// A need is a predicate on scopes. It reports whether a scope allows the access that a request requires.
 type need func(grant.Ask) bool
 
 func toRecords(action grant.Action, sh shape.Shape) need {
@@ -77,7 +77,7 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// entitlements returns the customer's grants that have a scope for which met returns true, each reduced to those scopes. It
+// entitlements returns an entitlement for each grant with a scope that satisfies the need, and keeps only such scopes in it. It
 // returns an error if there is no such grant. Active grants sort first, then those that cover the most months, then the newest.
 // Ended grants are omitted, but if all have ended, the newest is returned.
 func (c *call) entitlements(customer *customers.Customer, what string, met need) (found []entitlement, _ error) {
@@ -112,8 +112,8 @@ type usableEntitlement struct {
 	access *company.Access
 }
 
-// access opens vault sessions for the entitlements that satisfy met. It returns at least one entitlement, and at most limit. It
-// skips a grant that the vault rejects permanently. It fails on an outage, because the response would otherwise be silently
+// access opens vault sessions for the entitlements that satisfy the need. It returns at least one entitlement, and at most limit.
+// It skips a grant that the vault rejects permanently. It fails on an outage, because the response would otherwise be silently
 // incomplete.
 func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []usableEntitlement, _ error) {
 	found, err := c.entitlements(customer, what, met)
@@ -147,8 +147,8 @@ func (c *call) access(customer *customers.Customer, limit int, what string, met 
 	return usable, nil
 }
 
-// checkProvider requires a fresh proof that the provider is active before new data is sent to it, because a.access may rely on a
-// stale proof.
+// checkProvider requires a fresh proof that the provider is active. It is called before new data is sent to the provider, because
+// the vault session may have been opened with a stale proof.
 func (c *call) checkProvider(ctx context.Context, a usableEntitlement) error {
 	provider := a.access.Grant().Aud
 	p := resolver.Party(c.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))

@@ -32,8 +32,8 @@ func (s *fixture) exportTo(name string) export.Config {
 	}
 }
 
-// An export that is interrupted, and then resumed while a vault fails, must finally contain each record exactly once. Each buyer
-// has two purchases and one invalid line. Bob gets 600 more, so the CSV has 2 + 602 + 2 rows and a header.
+// An export is interrupted, and then resumed while a vault fails. In the end it must contain each record exactly once. Each buyer
+// has two purchases and one invalid line. Bob gets 600 more purchases, so the CSV has 2 + 602 + 2 rows and a header.
 func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	s := newFixture(t)
 	other := s.Vault(unlimited)
@@ -126,7 +126,8 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	}
 }
 
-// An export resumes only its own unfinished, unedited file. A failing vault keeps the first run unfinished.
+// An export resumes only a file that it wrote itself, and that is unfinished and unedited. The test makes a vault fail, so that
+// the first run stays unfinished.
 func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 	s := newFixture(t)
 	s.newBuyer(s.vault)

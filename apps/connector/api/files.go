@@ -21,18 +21,18 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// all makes call.access return every usable grant.
+// all is the limit that makes call.access return every usable grant.
 const all = -1
 
-// strand is a strand as accessed under one grant, with the scopes that cover it.
+// strand combines a strand, the grant under which it is accessed, and the scopes that cover it.
 type strand struct {
 	usableEntitlement
 	location string
 	id       string // an opaque ID that applications see instead of the vault's URL
 }
 
-// strands returns the strands covered by a scope that satisfies met. If the query names a strand, it returns only that strand. It
-// returns an error if none is found.
+// strands returns the strands covered by a scope that satisfies the need. If the query names a strand, it returns only that
+// strand. It returns an error if none is found.
 func (c *call) strands(customer *customers.Customer, what string, met need) (found []strand, _ error) {
 	usable, err := c.access(customer, all, what, met)
 	if err != nil {
@@ -41,7 +41,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 
 	only := c.query.Get("strand")
 	for _, a := range usable {
-		var whole grant.Permission // the union of the scopes without shapes, which together may cover all of a strand's classes
+		var whole grant.Permission // the scopes without shapes, combined: a strand's classes may span several of them
 		for _, scope := range a.scopes {
 			if len(scope.Shapes) == 0 {
 				whole.Class = union(whole.Class, scope.Class...)

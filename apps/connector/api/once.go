@@ -59,11 +59,11 @@ type attempt struct {
 var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full,
 	vault.Moving, grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
 
-// sent records that the gate may have stored data, unless err rules that out.
+// sent sets t.Sent, unless err shows that the gate stored nothing.
 func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
 
-// once runs an append at most once per idempotency key, and writes the response. It replays the stored response if
-// there is one, and calls do otherwise. do continues even if the application disconnects.
+// once runs an append at most once per idempotency key, and writes the response. It replays the stored response if there is one.
+// Otherwise it calls the do function, which keeps running even if the application disconnects.
 func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {

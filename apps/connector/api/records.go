@@ -34,7 +34,7 @@ func (c *call) shape() (shape.Shape, error) {
 	return sh, nil
 }
 
-// hasMonths reports whether a scope can cover dated records, so that its Since applies.
+// hasMonths reports whether a scope can cover dated records. Only then does the scope's Since apply.
 func hasMonths(s grant.Ask) bool {
 	return len(s.Class) > 0 && len(s.Shapes) == 0 || slices.ContainsFunc(s.Shapes, func(name string) bool {
 		sh, _ := shape.Find(name)
@@ -104,7 +104,7 @@ func getRecords(c *call) error {
 	switch {
 	case err == nil:
 		err = write(&company.RecordFile{}) // write the CSV header even if there are no rows
-		_, _ = c.Write(nil)                // send the HTTP header, so that the count becomes a trailer
+		_, _ = c.Write(nil)                // send the headers first, so that TrailerBadLines goes in the trailer
 		c.w.Header().Set(TrailerBadLines, strconv.Itoa(bad))
 	case c.begun:
 		fmt.Fprintf(c, "%s%s}\n", ErrorLinePrefix, c.problem(err).text())
@@ -163,8 +163,8 @@ func appendRecords(c *call) error {
 	})
 }
 
-// parseRecords parses a sequence or an array of JSON objects. It returns them grouped by month, oldest first, and the
-// first month. It fails unless every object matches the shape.
+// parseRecords parses a sequence or an array of JSON objects. It returns them grouped by month, oldest first. It also returns the
+// earliest month. It fails unless every object matches the shape.
 func parseRecords(sh shape.Shape, body []byte) (months [][][]byte, first string, _ error) {
 	body = bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\ufeff")))
 	var values []jsontext.Value

@@ -16,8 +16,7 @@ import (
 // VaultAccess returns the vault access for a permission, with a token that is not about to expire. It follows and stores
 // successor grants, and records any revocation, expiry or suspension that it finds.
 //
-// The error is ErrNotFound, or has one of the reasons of company.Resume. For an ended permission,
-// Access sends no request.
+// The error is ErrNotFound, or has one of the reasons of company.Resume. For an ended permission, VaultAccess sends no request.
 func (s *Store) VaultAccess(ctx context.Context, application string, passport registry.ID, permission string) (*company.Access, error) {
 	c, err := s.Customer(ctx, application, passport)
 	if err != nil {
@@ -43,7 +42,8 @@ func (s *Store) VaultAccess(ctx context.Context, application string, passport re
 	}
 }
 
-// connect renews the token of a, or opens a new vault session if a is nil. It updates the permission from the vault's response.
+// connect renews the token of the given vault session, or opens a new session if it is nil. It updates the permission from the
+// vault's response.
 func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
 	var refusal error
 	if a == nil {
@@ -77,8 +77,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	}
 	a, refusal := resume(ctx, g)
 
-	// Drop the cached session, because the vault may allow less than before. Keep it during an outage, because reads cannot open
-	// a new session then.
+	// Drop the cached session, because the vault may allow less than before. During an outage, keep it, because a read could not
+	// open a new one.
 	if !IsOutage(refusal) {
 		s.accesses.Invalidate(p.Grant)
 	}
@@ -88,8 +88,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	return s.applyVaultResponse(ctx, p, a, refusal)
 }
 
-// applyVaultResponse updates a permission from the vault's response. It returns refusal, or the store's error if the update
-// fails.
+// applyVaultResponse updates a permission from the vault's response. It returns the refusal argument, or the store's error if the
+// update fails.
 func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
 	var note func(*account, *Permission)
 	switch why := grant.ReasonOf(refusal); {
@@ -118,15 +118,15 @@ func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *compan
 	return refusal
 }
 
-// endIfVoided revokes a permission if the company's own verified record shows that it was sold or lost its accreditation. A
-// vault's claim alone is not trusted for that.
+// endIfVoided revokes a permission if the company's own verified record shows that the company was sold or lost its
+// accreditation. It does not take the vault's word for either.
 func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool, _ error) {
 	why := s.company.Voided(ctx, held.stored())
 	if why == "" {
 		return false, nil
 	}
 	return true, s.db.update(ctx, func(t *tx) {
-		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) }) // end caps this at now
+		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) }) // the end time is capped at now
 	})
 }
 
@@ -140,8 +140,8 @@ func IsOutage(err error) bool {
 	return why == "" || why == vault.TooLarge || vault.Temporary(err)
 }
 
-// EndPermission ends a permission for an application. It also ends the grant at the vault, unless another application uses
-// it. If the vault does not respond, a job retries. GiveUp is idempotent. The error may be ErrNotFound.
+// EndPermission ends a permission for an application. It also ends the grant at the vault, unless another application uses it. If
+// the vault does not respond, a job retries. EndPermission is idempotent. The error may be ErrNotFound.
 func (s *Store) EndPermission(ctx context.Context, application string, passport registry.ID, permission string) error {
 	return s.release(ctx, application, passport, func(_ *person, c *account) {
 		switch p := c.Permission(permission); {
@@ -154,7 +154,7 @@ func (s *Store) EndPermission(ctx context.Context, application string, passport 
 }
 
 // RemoveCustomer removes a customer from an application, with all events about that customer, delivered or not. It gives up the
-// customer's permissions as GiveUp does, but raises no event. The error may be ErrNotFound.
+// customer's permissions as EndPermission does, but raises no event. The error may be ErrNotFound.
 func (s *Store) RemoveCustomer(ctx context.Context, application string, passport registry.ID) error {
 	return s.release(ctx, application, passport, func(p *person, c *account) {
 		for _, r := range scan[bool](p.t, aboutKey(application, passport), "", all) {
@@ -165,7 +165,7 @@ func (s *Store) RemoveCustomer(ctx context.Context, application string, passport
 	})
 }
 
-// giveUpTime is how long GiveUp and Forget wait for vaults.
+// giveUpTime is how long EndPermission and RemoveCustomer wait for vaults.
 const giveUpTime = 5 * time.Second
 
 // release calls fn to change an account, and then gives up the grants that no application uses any more.
@@ -199,7 +199,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
-	for ref, g := range released { // unlike the job, this call has the passport, so it can follow a successor
+	for ref, g := range released { // the GiveUpGrant job lacks the passport ID, so only this call can follow a successor
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
 			_ = s.Jobs().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime))) // on failure, the job just ends the grant again

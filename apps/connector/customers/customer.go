@@ -111,15 +111,17 @@ type Permission struct {
 	Content grant.Content    `json:"content"`         // the grant's content, without Links
 	Links   []grant.LinkKind `json:"links,omitempty"` // the kinds of identity link in the grant; Access.Grant has their claims
 
-	// Text is the signed grant. A vault that has lost the grant needs it to report a revocation. Text is empty if the grant
-	// contains identity links, whose claims the store must not hold, and in rows from before 0.20.0.
+	// Text is the signed grant. A vault that has lost the grant can report a revocation only if it is sent this text. Text is
+	// empty if the grant contains identity links, because the store must not hold their claims. It is also empty in rows from
+	// before 0.20.0.
 	Text string `json:"text,omitzero"`
 
 	Granted time.Time `json:"granted"`
 	Ended   time.Time `json:"ended,omitzero"`
-	Closed  time.Time `json:"closed,omitzero"` // when the registry proved the passport erased or finally deactivated
+	Closed  time.Time `json:"closed,omitzero"` // when the registry proved an erasure or a final deactivation
 
-	// Inactive is when the registry proved that the passport was absent, or deactivated in a way that can still be undone.
+	// Inactive is the time at which the registry proved that the passport was absent, or had a deactivation that was not yet
+	// final.
 	Inactive time.Time `json:"inactive,omitzero"`
 
 	Warned  bool      `json:"warned,omitzero"`  // EventExpiring was raised for the current grant
@@ -131,7 +133,7 @@ type Permission struct {
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
 // DeleteBy returns the deadline for deleting the data read under a permission. The deadline is the end of the permission or of
-// the passport, whichever is earlier, plus any promised retention period. DeleteBy is zero while neither has ended.
+// the passport, whichever is earlier, plus any promised retention period. DeleteBy returns the zero time if neither has ended.
 func (p *Permission) DeleteBy() time.Time {
 	end := p.Closed
 	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {
@@ -193,9 +195,9 @@ type GrantRef struct {
 	Grant    grant.Name
 }
 
-// precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The
-// grants in between may be unknown. After a move from a dead vault, g may even replace a grant older than the
-// current one. All grants in a succession share one nonce.
+// precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The grants in between may
+// be unknown, but all grants in a succession share one nonce. After a move from a dead vault, g may even name a grant older than
+// the current one as its predecessor.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
 	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // a successor issued after the expiry cannot revive it
@@ -211,8 +213,8 @@ func (p *Permission) resembles(g *grant.Grant) bool {
 	return g.Permission.Equal(present)
 }
 
-// permissionOf returns the permission for which g is the current grant, an earlier grant or a successor. It
-// returns nil if there is none.
+// permissionOf returns the permission that g belongs to, or nil. g may be the permission's current grant, an earlier grant or a
+// successor.
 func (c *Customer) permissionOf(g *grant.Grant) *Permission {
 	for _, match := range []func(*Permission) bool{
 		func(p *Permission) bool { return p.Grant == g.Name },

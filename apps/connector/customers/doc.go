@@ -2,9 +2,9 @@
 // them. A [Permission] is a grant tracked across its successors. The store holds no data from customers' vaults, and keeps grants
 // without their identity links.
 //
-// Each change is committed in one transaction together with its events, the cursor that led to it, and any follow-up [Job].
-// Several connectors may share the rows.
+// Each change is committed in one transaction, together with its events, any follow-up [Job], and the cursor of the feed that
+// reported it. Several connectors may share the rows.
 //
-// A login calls [Store.AddCustomer], and the API reads through [Store.VaultAccess]. Package updates drives [Feeds] and [Jobs], and package
-// webhooks drains the [Outbox]. Start reading at customer.go; rows.go has the stored format.
+// A login calls [Store.AddCustomer], and the API reads through [Store.VaultAccess]. Package updates drives [Feeds] and [Jobs],
+// and package webhooks drains the [Outbox]. Start reading at customer.go; rows.go has the stored format.
 package customers

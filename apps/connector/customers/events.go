@@ -36,7 +36,8 @@ type Event struct {
 	Data      EventData `json:"data"`
 }
 
-// EventData identifies the customer that an event is about. Except for EventSignedOut, it also describes the permission.
+// EventData identifies the customer that an event is about. In every event except EventSignedOut, it also describes the
+// permission.
 type EventData struct {
 	Customer   registry.ID  `json:"customer"`
 	Permission string       `json:"permission,omitzero"`
@@ -169,7 +170,7 @@ func typeOf(value []byte) EventType {
 	return e.Type
 }
 
-// Event returns a pending event. The error is ErrNotFound if the event was delivered, or its customer was forgotten.
+// Event returns a pending event. The error is ErrNotFound if the event was delivered, or its customer was removed.
 func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		if key := o.application + "/" + id; !t.has(outbox+key) || !t.Get(events+key, &e) {

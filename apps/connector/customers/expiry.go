@@ -20,8 +20,8 @@ const (
 	expiryTimeout = 20 * time.Second
 )
 
-// checkExpiry confirms the status of a permission that has expired by the connector's or the vault's clock. It returns only the
-// store's errors.
+// checkExpiry is called when the connector's or the vault's clock says that a permission has expired. It confirms the
+// permission's status, and returns an error only if the store fails.
 func (s *Store) checkExpiry(ctx context.Context, held *Permission) error {
 	asking, cancel := context.WithTimeout(ctx, expiryTimeout)
 	defer cancel()

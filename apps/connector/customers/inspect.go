@@ -12,9 +12,9 @@ import (
 
 // OutboundServers lists the servers that a connector would call if it were started on a store.
 type OutboundServers struct {
-	Webhooks map[string]int // the number of pending events, for each application that had a webhook
+	Webhooks map[string]int // for each application that had a webhook, the number of pending events
 	Vaults   []registry.ID  // the providers whose grant feeds it would read
-	GiveUps  int            // number of grants, given up by applications, that it would end at those vaults
+	GiveUps  int            // number of given-up grants that it would end at those vaults
 }
 
 // ListOutboundServers returns the servers that a connector would call if it were started on rows.

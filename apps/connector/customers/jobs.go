@@ -27,20 +27,20 @@ const (
 	ResetVault     JobKind = "reset-vault"    // like CheckVault, after a vault's restore, which may also have changed files
 	InspectGrant   JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or an answer to an offer
 	GiveUpGrant    JobKind = "give-up-grant"  // ends a grant that no permission uses any more
-	EndGrant       JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless its own vault still accepts it
+	EndGrant       JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless the old grant still works
 )
 
-// Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can outlive Forget.
+// Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can remain after RemoveCustomer.
 type Job struct {
 	Kind     JobKind     `json:"kind"`
-	Lane     string      `json:"lane"`              // its queue, named after the provider or country that it queries; see IsRoutine
+	Lane     string      `json:"lane"`              // the queue: the provider or country that the job queries; see IsRoutine
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
 	Subject  string      `json:"subject,omitzero"`  // a grant ID, a passport's subject hash, or a scan's position
 	Provider registry.ID `json:"provider,omitzero"` // the grant's provider
 	Tries    int         `json:"tries,omitzero"`    // failed attempts so far
 	Scanned  int         `json:"scanned,omitzero"`  // rows scanned so far
-	Size     uint64      `json:"size,omitzero"`     // the size of the country's log once it includes the triggering event
+	Size     uint64      `json:"size,omitzero"`     // the smallest log size that includes the triggering event
 
 	// Version increases when an identical job is scheduled. If that happens while the job runs, the job runs again.
 	Version int64 `json:"version"`
@@ -50,7 +50,7 @@ type Job struct {
 const localLane = "local"
 
 // Bulk work on all customers runs in separate lanes, so that it never delays incoming changes. Such a lane's name is one of these
-// prefixes followed by the provider or country. Scans and rechecks have separate lanes too; otherwise each page of a scan would
+// prefixes followed by the provider or country. Scans do not share a lane with rechecks, because each page of a scan would then
 // wait for all overdue rechecks.
 const (
 	scanLanes    = "scan:"    // a scan, and the checks that it has scheduled
@@ -87,7 +87,7 @@ func passportJob(kind JobKind, passport registry.ID, due time.Time) Job {
 // GrantRef returns the grant that the job works on. It is meaningful only for jobs about a grant.
 func (j Job) GrantRef() GrantRef { return GrantRef{j.Provider, grant.Name(j.Subject)} }
 
-// firstDue returns when the job was due before any retry. For EndGrant, that is the time of the revocation.
+// firstDue returns when the job was due before any retry. For an EndGrant job, that is the time of the revocation.
 func (j Job) firstDue() time.Time { return cmp.Or(j.FirstDue, j.Due) }
 
 // Key returns the job's row key, which identifies it.
@@ -140,8 +140,8 @@ const longestWait = 48 * time.Hour
 
 func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
-		// Only ApplyDeadlines and CheckPassport jobs are scheduled that far ahead. Any other such job was dated by a clock that
-		// was ahead, so run it now.
+		// Only ApplyDeadlines and CheckPassport jobs are scheduled more than longestWait ahead. Any other job that is due so late
+		// was scheduled while a clock was fast, so run it now.
 		misdated := r.Value.Kind != ApplyDeadlines && r.Value.Kind != CheckPassport && r.Value.Due.Sub(t.now) > longestWait
 		if !r.Value.Due.After(t.now) || misdated {
 			due = append(due, r.Value)
@@ -201,7 +201,7 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 			for _, c := range p.accounts {
 				fn(c)
 			}
-			if next := p.timer(); j.Kind == ApplyDeadlines && !next.IsZero() { // Options.Retention may have changed since
+			if next := p.timer(); j.Kind == ApplyDeadlines && !next.IsZero() { // Options.Retention may have changed meanwhile
 				t.schedule(passportJob(ApplyDeadlines, passport, next))
 			}
 		})
@@ -249,18 +249,17 @@ func (q Jobs) checkGrant(ctx context.Context, j Job) error {
 }
 
 const (
-	// endGrantTimeout limits one attempt. It is longer than the timeout of a direct dial, so a dead host fails with
-	// a dial error first. It is shorter than the request timeout, so a slow gate hits this timeout instead and does
-	// not look dead.
+	// endGrantTimeout limits one attempt. It is longer than the timeout of a direct dial, so a dead host causes a dial error. It
+	// is shorter than the request timeout, so a slow gate hits endGrantTimeout first and is not taken for dead.
 	endGrantTimeout = 20 * time.Second
 
 	// endGrantRetries allows about a day of retries. Without a limit, a vault that only returns errors could hide a revocation.
 	endGrantRetries = 36
 )
 
-// endGrant handles another vault's report that the holder revoked the grant's successor. That vault must not be able to end
-// a working grant, so endGrant first queries the grant's own vault. If an outage leaves it unclear whether that vault is
-// gone, endGrant returns the error, so that the job is retried.
+// endGrant handles a report from another vault that the holder revoked the grant's successor. The reporting vault must not be
+// able to end a working grant, so endGrant first queries the grant's own vault. If that query fails, and it is unclear whether
+// the vault is gone for good, endGrant returns the error so that the job is retried.
 func (q Jobs) endGrant(ctx context.Context, j Job) error {
 	held, err := q.permissionUsing(ctx, j.GrantRef())
 	if err != nil || held == nil {
@@ -297,7 +296,7 @@ func (q Jobs) giveUp(ctx context.Context, ref GrantRef) error {
 	switch grant.ReasonOf(err) {
 	case grant.Revoked, grant.Expired, vault.NotFound:
 		return nil
-	case company.FalseSuccessor: // the holder replaced it meanwhile; a successor cannot be verified without the passport
+	case company.FalseSuccessor: // the holder has replaced the grant; the job lacks the passport ID to verify the successor
 		return nil
 	}
 	return err
@@ -386,8 +385,8 @@ type PassportStatus struct {
 }
 
 // SignOut ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the passport has ended.
-// The status in holder must come from a proof that was requested no earlier than the time "asked". A later sign-in may use a key
-// that is newer than the proof, so it is kept and checked by another job.
+// The PassportStatus must come from a proof that was requested at or after the given time. A sign-in after that time may use a
+// key that the proof does not list yet. Such a sign-in is kept, and another job checks it.
 func (q Jobs) SignOut(ctx context.Context, j Job, holder PassportStatus, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {

@@ -63,9 +63,9 @@ type lease struct {
 	Until  time.Time `json:"until"`
 }
 
-// RunAsLeader runs work while this connector holds the named lease, until ctx ends. Only one of the connectors that share the
-// store holds the lease at a time. work must return once its context is done, and is called again if this connector regains the
-// lease. The connectors' clocks must agree within a few seconds.
+// RunAsLeader runs the work function whenever this connector holds the named lease, until ctx ends. Only one of the connectors
+// that share the store holds the lease at a time. The function must return once its context is done. It is called again if this
+// connector regains the lease. The connectors' clocks must agree within a few seconds.
 func (s *Store) RunAsLeader(ctx context.Context, name string, work func(context.Context)) {
 	if !s.db.shared {
 		work(ctx)
@@ -81,7 +81,8 @@ func (s *Store) RunAsLeader(ctx context.Context, name string, work func(context.
 	}
 }
 
-// hold runs work until a lease renewal fails. It cancels work at least a third of leaseTime before the lease expires.
+// hold runs the work function until a lease renewal fails. It cancels the function at least a third of leaseTime before the lease
+// expires.
 func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var worker sync.WaitGroup

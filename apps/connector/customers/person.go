@@ -13,14 +13,15 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// expiryWarning is how long before a grant's expiry EventExpiring is raised. It is capped at half of the grant's lifetime.
+// expiryWarning is how far ahead of a grant's expiry the connector raises EventExpiring. It is capped at half of the grant's
+// lifetime.
 const expiryWarning = 7 * 24 * time.Hour
 
 // maxPermissions bounds the size of a customer's row, because a holder can issue any number of grants.
 const maxPermissions = 50
 
-// person holds one passport's rows in all applications during a transaction. Applications can share a grant, because a wallet
-// reuses an existing grant that allows the same access.
+// person holds one passport's customer rows, from all applications, during a transaction. Applications can share a grant, because
+// a wallet reuses an existing grant that allows the same access.
 type person struct {
 	t        *tx
 	passport registry.ID
@@ -67,8 +68,8 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 		if !slices.Contains(held, ref) {
 			t.Put(ref.key(), passport)
 			t.addVault(ref.Provider)
-			// The grant may have ended since the caller verified it. Its revocation receipt would have been ignored, so check
-			// again.
+			// The grant may have been revoked since the caller verified it. The connector would have ignored the receipt, because
+			// no permission used the grant yet. So check the grant again.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
@@ -170,7 +171,7 @@ func (c *account) due(p *Permission) time.Time {
 }
 
 // applyDeadlines applies time-based changes to the customer's permissions. It warns about upcoming expiries, schedules a check of
-// overdue permissions (expiry.go), and drops those that ended long ago.
+// overdue permissions (expiry.go), and drops the permissions that ended long ago.
 func (c *account) applyDeadlines() {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
@@ -188,8 +189,8 @@ func (c *account) applyDeadlines() {
 }
 
 func (c *account) signIn(key jws.Multikey) {
-	// Check a new key again shortly. An event that removes the key may already have been processed, because proofs show a change
-	// only once it is published.
+	// Check a new key again shortly. A proof shows a change only once it is published, so the login may have accepted a key whose
+	// removal the event stream has already reported.
 	if !c.IsSignedInWith(key) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
@@ -304,9 +305,9 @@ func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 	}
 }
 
-// applyPassport applies the passport's status, from a proof that was requested no earlier than the time "asked". If the passport
-// is not active, each live permission is suspended. A permission gets a deletion deadline only once the passport has ended
-// permanently. If the passport is active again, the grant is checked at the vault.
+// applyPassport applies the passport's status, from a proof that was requested at or after the given time. If the passport is not
+// active, each live permission is suspended. A permission gets a deletion deadline only once the passport has ended permanently.
+// If the passport is active again, the permission resumes, and a job checks its grant at the vault.
 func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	active := holder.Record != nil
 	for i := range c.Permissions {

@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// maxSkipped limits how many old, undelivered events one call of Prune examines per application. An application that
+	// maxSkipped limits how many old, undelivered events one call of PruneEvents examines per application. An application that
 	// has been down for months can have millions.
 	maxSkipped = 10 * page
 
 	prunePause = 5 * time.Millisecond // between batches, so that logins and webhooks can get the write lock
 )
 
-// PruneEvents removes the events older than Options.Retention, except undelivered ones whose webhook is still configured. It stops
-// early after skipping maxSkipped undelivered events. The next call resumes there, even after a restart.
+// PruneEvents removes the events older than Options.Retention. It skips undelivered events if the application still has a
+// webhook. It stops early after skipping maxSkipped events. The next call resumes at that point, even after a restart.
 func (s *Store) PruneEvents(ctx context.Context) error {
 	var applications []string
 	err := s.db.view(ctx, func(t *tx) { applications = t.keySegments(events) })

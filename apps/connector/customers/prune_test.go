@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Prune removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered events, and the
-// next run resumes there, even after the store is reopened.
+// PruneEvents removes expired events only once they are delivered. A run stops after skipping maxSkipped undelivered events, and
+// the next run resumes at that point, even after the store is reopened.
 func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		ctx := t.Context()
@@ -23,7 +23,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 			return rogue.Must(Open(ctx, rows, nil, Options{Applications: []Application{{ID: "shop", WebhookURL: "https://shop.example/"}}}))
 		}
 
-		// Raise more undelivered events than one run of Prune may skip, and let them all expire.
+		// Raise more undelivered events than one run of PruneEvents may skip, and let them all expire.
 		s := start()
 		customer := Customer{Passport: registry.ID("did:dcann:xz:" + strings.Repeat("0", 52))}
 		for range maxSkipped/page + 1 {
@@ -38,8 +38,8 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		raised := rogue.Must(s.Events(ctx, "shop", "", all))
 		time.Sleep(DefaultRetention)
 
-		// Before each run, the event at index delivered is marked as delivered. removed is the expected total of pruned events
-		// after the run.
+		// Each step marks one event as delivered, and runs PruneEvents. The field "delivered" is that event's index, and
+		// "removed" is the expected total of pruned events after the run.
 		steps := []struct{ delivered, removed int }{
 			{delivered: len(raised) - 1, removed: 0}, // the run stops before it reaches the last event
 			{delivered: 0, removed: 1},               // it resumes, so it finds the last event and not the first

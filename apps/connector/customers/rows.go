@@ -29,8 +29,8 @@ const (
 	events       = "event/"     // application/id: Event
 	eventsAbout  = "about/"     // application/passport/id: true
 	outbox       = "outbox/"    // application/id: the passport, until the webhook is delivered
-	pruned       = "pruned/"    // application: the ID of the newest event that Prune has removed
-	pruning      = "pruning/"   // application: the ID of the event after which an unfinished Prune resumes
+	pruned       = "pruned/"    // application: the ID of the newest event that PruneEvents has removed
+	pruning      = "pruning/"   // application: the event ID after which an unfinished PruneEvents resumes
 	vaults       = "vault/"     // provider: VaultState
 	eventStreams = "feed/"      // country: the cursor in its registry's event stream
 	jobs         = "job/"       // lane/time/kind/subject: Job
@@ -41,8 +41,9 @@ type formatRow struct {
 	Format  int         `json:"format"`
 	Company registry.ID `json:"company"`
 
-	// Webhooks lists every application that any connector on this store was ever configured with, and whether the application has
-	// a webhook. It lets a connector with different settings update every application's customers during a rolling restart.
+	// Webhooks lists every application that was ever configured on a connector of this store, and whether it has a webhook.
+	// During a rolling restart, the connectors' settings can differ. With this list, each can still update the customers of every
+	// application.
 	Webhooks map[string]bool `json:"webhooks"`
 }
 
@@ -79,7 +80,7 @@ type tx struct {
 	now time.Time // in whole seconds
 
 	own  formatRow // loaded on first use
-	woke bool      // the transaction added an event, job or source, so wake Watch
+	woke bool      // the transaction added an event, job or source, so wake WatchForWork
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
@@ -135,7 +136,7 @@ func (t *tx) putChanged(key string, v any) {
 	}
 }
 
-// scan returns at most limit rows with the prefix, after the key prefix+after.
+// scan returns at most limit rows that have the prefix. It starts after the key prefix+after.
 func scan[T any](t *tx, prefix, after string, limit int) []storage.KeyValue[T] {
 	return storage.Scan[T](&t.Txn, prefix, after, "", limit)
 }
@@ -153,15 +154,15 @@ func (t *tx) keySegments(prefix string) (names []string) {
 	}
 }
 
-// page is how many rows background work reads in one transaction. all means no limit.
+// page is how many rows a background task reads in one transaction. The constant "all" means no limit.
 const page, all = 500, 1 << 30
 
-// batch is how many customers or events background work changes in one transaction. Each takes about ten round
-// trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
+// batch is how many customers or events a background task changes in one transaction. Each of them takes about ten round trips to
+// PostgreSQL. Meanwhile, logins, webhooks and lease renewals wait for the write lock.
 const batch = 25
 
-// DeleteRowsBefore deletes up to 32 rows with the prefix whose keys sort before prefix+first, and returns their keys.
-// Packages login and api use it to expire their own rows.
+// DeleteRowsBefore deletes up to 32 rows whose keys have the prefix and sort before prefix+first. It returns their keys. Packages
+// login and api use it to expire their own rows.
 func DeleteRowsBefore(tx storage.Tx, prefix, first string) (old []string, _ error) {
 	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
 		if key >= prefix+first {

@@ -24,9 +24,10 @@ func (s *Store) Feeds() Feeds { return Feeds{s.db} }
 // VaultState is the connector's stored state for one provider's vault.
 type VaultState struct {
 	Cursor              string `json:"cursor,omitzero"`   // the position in the gate's grant feed
-	AccreditationDigest string `json:"standing,omitzero"` // see Sources.SetAccreditationDigest
+	AccreditationDigest string `json:"standing,omitzero"` // see Feeds.SetAccreditationDigest
 
-	// While the page after Cursor is partly applied, Applying identifies the page and Applied counts its finished steps.
+	// These two fields are set while the page after Cursor is partly applied. Applying identifies the page, and Applied counts
+	// its finished steps.
 	Applying string `json:"applying,omitzero"`
 	Applied  int    `json:"applied,omitzero"`
 }
@@ -53,7 +54,7 @@ func (s Feeds) Vaults(ctx context.Context) (providers []registry.ID, _ error) {
 	return providers, err
 }
 
-// Vault returns a provider's stored state, or ErrNotFound. used reports whether any live permission is at that provider.
+// Vault returns a provider's stored state, or ErrNotFound. It also reports whether any live permission is at that provider.
 func (s Feeds) Vault(ctx context.Context, provider registry.ID) (v VaultState, used bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.Get(vaults+string(provider), &v) {
@@ -64,8 +65,8 @@ func (s Feeds) Vault(ctx context.Context, provider registry.ID) (v VaultState, u
 	return v, used, err
 }
 
-// SetAccreditationDigest stores a digest of those parts of the provider's and the company's accreditations that grants depend on.
-// If the digest has changed, it schedules a check of all grants at the vault.
+// SetAccreditationDigest stores a digest of the provider's and the company's accreditations. The digest covers only the parts
+// that grants depend on. If it has changed, SetAccreditationDigest schedules a check of all grants at the vault.
 func (s Feeds) SetAccreditationDigest(ctx context.Context, provider registry.ID, digest string) error {
 	if v, _, err := s.Vault(ctx, provider); err != nil || v.AccreditationDigest == digest {
 		return err
@@ -97,7 +98,7 @@ var ErrPageAlreadyApplied = errors.New("another connector instance has already s
 // ApplyFeedPage applies a page of a vault's grant feed. Any work that needs a network request becomes a job.
 //
 // It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or another connector
-// resumes the same page where it stopped. A page that has grown meanwhile may raise EventChanged again.
+// resumes the same page where it stopped. If the page has gained entries meanwhile, EventChanged may be raised again.
 func (s Feeds) ApplyFeedPage(ctx context.Context, provider registry.ID, n FeedPage) error {
 	steps := n.steps(provider)
 	// The ID includes the counts, so that it changes if a receipt has become invalid since the page was last read.
@@ -175,15 +176,15 @@ func (t *tx) receipt(ref GrantRef, r *grant.Receipt) {
 	case grant.EventReplaced, grant.EventRestored:
 		if j := grantJob(CheckGrant, ref, t.now); t.has(ref.key()) {
 			if _, err := registry.ParseID(string(r.Provider)); err == nil {
-				j.Lane = string(r.Provider) // use the new vault's lane, so that it cannot delay the old vault's jobs
+				j.Lane = string(r.Provider) // use the new vault's lane, so as not to delay the old vault's jobs
 			}
 			t.schedule(j)
 		}
 	}
 }
 
-// successorRevoked schedules EndGrant for each permission whose successor was revoked before the connector fetched it. After
-// a move from a dead vault, the successor may replace the current grant's predecessor.
+// successorRevoked schedules an EndGrant job for each permission whose successor was revoked before the connector fetched it.
+// After a move from a dead vault, the successor may name an older grant than the current one as its predecessor.
 func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	if _, err := registry.ParseID(string(o.Holder)); err != nil || o.Replaces == "" {
 		return
@@ -218,8 +219,9 @@ func (s Feeds) AddEventStream(ctx context.Context, country registry.Country, aft
 	})
 }
 
-// DropEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which adds the stream
-// again. The scan runs in that country's scan lane, so it schedules checks no faster than the registry can serve them.
+// DropEventStream deletes a cursor that a restored registry rejects. It schedules a scan of all customers, which makes the
+// connector follow the stream again. The scan runs in that country's scan lane, so it schedules checks no faster than the
+// registry can serve them.
 func (s Feeds) DropEventStream(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(eventStreams + string(country))

@@ -27,8 +27,8 @@ func newRows(t *testing.T) storage.Rows {
 
 func did(n int) registry.ID { return registry.ID(fmt.Sprintf("did:dcann:xz:%052d", n)) }
 
-// newStore returns a store and its clock. The shop has the customers did(1) to did(3), with the grants "1" to "3" at the
-// vault did(0). Their admissions have raised three events: 3, 2 and 1 hours ago.
+// newStore returns a store and its clock. The shop has the customers did(1) to did(3), with the grants "1" to "3" at the vault
+// did(0). Adding them raised three events: 3, 2 and 1 hours ago.
 func newStore(t *testing.T) (*customers.Store, *time.Time) {
 	now := new(time.Now())
 	s := rogue.Must(customers.Open(t.Context(), newRows(t), nil, customers.Options{
@@ -135,7 +135,7 @@ func TestWebhooksAreQueuedForOtherConnectorsApplication(t *testing.T) {
 	g := &grant.Grant{Name: "1", Content: grant.Content{Iss: did(1), Aud: did(0), Exp: time.Now().Unix() + 1e7}}
 	rogue.Must(newer.AddCustomer(t.Context(), customers.NewCustomerRequest{Application: "club", Passport: g.Iss, Grant: g}))
 
-	// The revocation is applied by the connector that is not configured with the application club.
+	// The connector that applies the revocation does not have the application "club" in its settings.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
 	rogue.Must(0, older.Feeds().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
 	if got := rogue.Must(newer.Outbox("club").PendingAfter(t.Context(), "")); len(got) != 2 {

@@ -118,7 +118,7 @@ func (r *run) vaultOf(c api.Customer) (provider registry.ID) {
 type lane struct {
 	ids     []registry.ID
 	next    atomic.Int64
-	outages atomic.Int64 // consecutive outages; when the count reaches WorkersPerVault, this run gives up on the vault
+	outages atomic.Int64 // consecutive outages; at WorkersPerVault, this run gives up on the vault
 }
 
 var outages = []grant.Reason{vault.Unreachable, vault.Unavailable, vault.UpstreamFailed, vault.WrongGate}

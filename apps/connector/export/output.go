@@ -187,7 +187,7 @@ func (o *output) close(finished bool) error {
 }
 
 func (o *output) release() {
-	o.file.Close() // errors do not matter: both files are synced or nil
+	o.file.Close() // errors do not matter: each file is already synced, or is nil
 	o.progress.Close()
 	os.Remove(o.lock.Path())
 	_ = o.lock.Unlock()

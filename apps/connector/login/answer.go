@@ -18,7 +18,7 @@ import (
 )
 
 // Anyone can start a login and then have it invalidated (see burn), which writes a row. These rate limits (per second, and burst
-// size) allow each connector about 16,000 such rows for requests that no passport has signed.
+// size) apply to responses that no passport has signed. They cap such rows at about 16,000 per connector.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400
@@ -71,9 +71,9 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	return p.redirectToApplication(w, l, url.Values{"code": {encrypted}})
 }
 
-// burn invalidates a login whose response arrived in a browser without the login's cookie. An attacker may have
-// started the login and sent the wallet link to the holder. Without this, an attacker who obtained the holder's
-// response could sign in as the holder.
+// burn invalidates a login whose response arrived in a browser without the login's cookie. An attacker may have started the login
+// and sent the wallet link to the holder. If the login stayed valid, and the attacker obtained the holder's response, the
+// attacker could sign in as the holder.
 func (p *Provider) burn(r *http.Request, id string) error {
 	now := p.now()
 	if id < idPrefix(now.Add(-loginLife)) {
@@ -94,8 +94,8 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	if err != nil || signIn.Nonce != id {
 		return false
 	}
-	// As in the sign-in itself, the lookup must see a key that was just added. If the registry is late in publishing a change,
-	// the previous keys are used.
+	// The lookup must see a key that was just added, as it does for a normal sign-in. If the registry is late in publishing a
+	// change, the previous keys are used.
 	q := resolver.Query{RecordOnly: true, Linearizable: true, Late: func(registry.Country) {}}
 	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), q))
 	if holder.Record == nil {

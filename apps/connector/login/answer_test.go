@@ -143,8 +143,8 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		t.Errorf("the browser has %d bytes of cookies, want at most 4000", len(cookies))
 	}
 
-	// Each wallet response that arrives in the wrong browser may store a row to invalidate its login. want is the expected number
-	// of rows.
+	// Each wallet response that arrives in the wrong browser may store a row to invalidate its login. The argument "want" is the
+	// expected number of rows.
 	sendAnswersFrom := func(address func(int) string, want int) {
 		t.Helper()
 		stranger := s.browser()
@@ -170,7 +170,8 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		}
 	}
 
-	// All addresses share a budget of 400 rows. The ten logins above are charged again but add no new row, so there are 390 rows.
+	// All addresses share a budget of 400 rows. The ten logins above are sent again, which uses up budget but adds no rows. That
+	// leaves 390 rows in total.
 	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390)
 
 	// A genuine wallet response in the wrong browser still invalidates its login when the rate limits are exhausted.

@@ -70,7 +70,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 		Consent:  slices.Contains(asked.Prompt, oidc.PromptConsent),
 		Scopes:   slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
 	returning := p.jar.get(r, cookieWorked) != ""
-	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // delete cookieWorked now, before the login's cookie fills the header
+	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // delete the cookie now, while the response header still has room
 		p.jar.set(w, cookieWorked, "", -time.Second)
 	}
 
@@ -208,8 +208,8 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	return nil
 }
 
-// request builds and signs the request to the wallet. The request is too large to keep in a cookie, so it is rebuilt later to
-// check the wallet's response.
+// request builds and signs the request to the wallet. The request is too large to keep in a cookie, so it is built again when the
+// wallet's response is checked.
 func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
 	ask, err := p.config.Scopes.Merge(l.Scopes, time.Unix(l.Began, 0))
 	if err != nil {
@@ -235,8 +235,8 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 	return request, err
 }
 
-// checkEpoch returns an error if the company was sold. A wallet's signed sign-in contains no epoch, so verifying it would not
-// detect a sale.
+// checkEpoch returns an error if the company was sold. Verifying the wallet's signed sign-in would not detect a sale, because the
+// sign-in contains no epoch.
 func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 	self := resolver.Party(p.config.Resolver.Find(ctx, string(p.config.ID), resolver.Query{RecordOnly: true, Fresh: fresh}))
 	switch {
@@ -261,8 +261,8 @@ func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bo
 	return l, slices.Contains(app.RedirectURIs, l.RedirectURI)
 }
 
-// choose redirects the browser to the chosen wallet, or back to the application after Cancel. Another site cannot forge this
-// request, because it does not know the login's ID.
+// choose redirects the browser to the chosen wallet, or back to the application if the holder pressed Cancel. Another site cannot
+// forge this request, because it does not know the login's ID.
 func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	l, ok := p.loginOf(r, keys, r.PostFormValue("login"))
 	if !ok {

@@ -55,8 +55,8 @@ func outage(err error) string {
 	return "the connector has failed: see its server log"
 }
 
-// describe sanitizes text for error_description. It keeps only the characters that RFC 6749 allows, without
-// angle brackets, and at most 400 bytes.
+// describe sanitizes text for error_description. It drops angle brackets and the characters that RFC 6749 forbids, and limits the
+// text to 400 bytes.
 func describe(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' || strings.ContainsRune(`"\<>`, r) {

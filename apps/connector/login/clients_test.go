@@ -21,11 +21,13 @@ func (b *browser) finish(page reply) reply {
 }
 
 // Application.Require names the weakest protection that an application's logins may have: PKCE (the default), a nonce, or only a
-// state. In each case, refusal is the setting that the error must suggest, or empty if the login must succeed.
+// state. In each test case, the field "refusal" is the setting that the error must suggest. It is empty if the login must
+// succeed.
 func TestLoginEnforcesConfiguredCSRFProtection(t *testing.T) {
 	s := newFixture(t)
 
-	// Parameter overrides for authorize: nonce leaves out PKCE, and state leaves out both PKCE and the nonce.
+	// These are parameter overrides for the authorize helper. The list "nonce" leaves out PKCE, and the list "state" leaves out
+	// both PKCE and the nonce.
 	nonce := []string{"code_challenge", "", "code_challenge_method", ""}
 	state := append([]string{"nonce", ""}, nonce...)
 	tests := []struct {
@@ -57,8 +59,8 @@ func TestLoginEnforcesConfiguredCSRFProtection(t *testing.T) {
 			return s.callbackQuery(b.finish(b.authorize(c.sends...))).Get("code")
 		}
 
-		// A code must be redeemed with a verifier if and only if its login had a challenge. redeem sends a verifier by default,
-		// and signIn uses PKCE.
+		// A code must be redeemed with a verifier if and only if its login had a challenge. The redeem helper sends a verifier by
+		// default, and the signIn helper uses PKCE.
 		s.expectResponse(s.redeem(code(), "code_verifier", ""), 200, "id_token")
 		s.expectResponse(s.redeem(code()), 400, "had no code_challenge")
 		s.expectResponse(s.redeem(s.signIn(), "code_verifier", ""), 400, "does not match")
@@ -115,7 +117,8 @@ func TestClientSecretInURLIsRefused(t *testing.T) {
 		"code_verifier": {verifier},
 	}), 400, "invalid_request")
 
-	// The fixture's secret ends in "shop". URL escaping leaves that word alone, so this finds the secret in either form.
+	// The fixture's secret ends in "shop". URL escaping does not change that word, so a search for it finds the secret whether it
+	// is escaped or not.
 	if log := s.log.String(); !strings.Contains(log, "change the secret") || strings.Contains(log, "shop") {
 		t.Errorf("got the log %q, want a warning without \"shop\", the last word of the secret", log)
 	}

@@ -12,14 +12,14 @@ const (
 	cookieLogin  = "dcann-login-" // followed by the login's ID; holds the encrypted login
 	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
-	// cookieWorked is present if the last login succeeded. Each login deletes it at the start, so the holder can choose a wallet
-	// again after declining, or if the wallet is gone.
+	// cookieWorked is present if the last login succeeded. Each login deletes it at the start. The next login therefore lets the
+	// holder choose a wallet again if this one is declined, or if the wallet is gone.
 	cookieWorked = "dcann-worked"
 
 	walletMemory = 365 * 24 * time.Hour
 
-	// maxCookies limits the total bytes of a browser's login cookies. Browsers drop a cookie above 4 KiB. Proxies reject
-	// a header above 8 KiB, which must also hold the application's cookies.
+	// maxCookies limits the total bytes of a browser's login cookies. Browsers drop a cookie above 4 KiB. Proxies reject a Cookie
+	// header above 8 KiB, and the application's cookies share that header.
 	maxCookies = 3500
 	maxLogin   = 3200 // bytes of one encrypted login, which must fit in a response header
 
@@ -67,8 +67,8 @@ func (c cookies) get(r *http.Request, name string) string {
 	return value
 }
 
-// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, it deletes the oldest ones. The
-// response header may not have room for every deletion, so the largest of those cookies go first.
+// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, it deletes the oldest ones. Of those, it deletes
+// the largest first, because the response header may not have room for every deletion.
 func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, encrypted string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })

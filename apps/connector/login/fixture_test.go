@@ -58,7 +58,7 @@ type fixture struct {
 	provider    *login.Provider
 	mux         *http.ServeMux
 	began       time.Time
-	clockOffset atomic.Int64 // the connector's clock is began + clockOffset, and only the test moves it
+	clockOffset atomic.Int64 // the connector's clock is s.began plus this offset; only the test moves it
 	log         bytes.Buffer
 }
 
@@ -210,7 +210,7 @@ func (b *browser) clone() *browser {
 	return twin
 }
 
-// with applies changes, which alternates names and values, to values. An empty value removes the parameter.
+// with applies the changes, a list of alternating names and values, to a set of parameters. An empty value removes the parameter.
 func with(values url.Values, changes []string) url.Values {
 	for i := 0; i < len(changes); i += 2 {
 		values.Set(changes[i], changes[i+1])
@@ -260,8 +260,8 @@ func approvalURL(p gatetest.Passport, r *grant.Request, g *grant.Grant) string {
 	return rogue.Must(r.SignedIn(p.Grant, g, time.Now()))
 }
 
-// storeAndGrant creates a strand for each shape in the request, stores records[i] in the strand of the i-th shape, and grants the
-// strands.
+// storeAndGrant creates a strand for each shape in the request, and stores records[i] in the i-th strand. It returns a grant for
+// the strands.
 func (s *fixture) storeAndGrant(p gatetest.Passport, r *grant.Request, records ...string) *grant.Grant {
 	var paths []string
 	for i, name := range r.Shapes {
@@ -309,7 +309,8 @@ func (s *fixture) signIn() string {
 	return b.code(approvalURL(s.alice, b.begin("openid"), nil))
 }
 
-// expectErrorRedirect checks that r redirects to the application with the OAuth error kind, and a description that contains text.
+// expectErrorRedirect checks that r redirects to the application with an OAuth error of the given kind, whose description
+// contains the given text.
 func (s *fixture) expectErrorRedirect(r reply, kind, text string) {
 	s.Helper()
 	if q := s.callbackQuery(r); q.Has("code") || q.Get("error") != kind || !strings.Contains(q.Get("error_description"), text) {

@@ -26,8 +26,8 @@ import (
 
 const (
 	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications cache it in
-	// time, and stays published for one period afterwards. Periods are numbered from the Unix epoch, so connectors agree on the
-	// key without a leader.
+	// time. It stays published for one period after its use ends. Periods are numbered from the Unix epoch, so connectors agree
+	// on the key without a leader.
 	keyPeriod = 30 * 24 * time.Hour
 
 	rereadKeys = time.Second // how long keys are cached, since another connector may replace them
@@ -129,8 +129,8 @@ func parseKey(row string, value []byte) (key, error) {
 	return key{jwk, stored.EncryptionKey}, err
 }
 
-// create stores a key for a period, unless another connector has already done so. It deletes the keys of periods
-// before oldest.
+// create stores a key for a period, unless another connector has already done so. It deletes the keys of all periods before the
+// given oldest one.
 func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error) {
 	private, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -208,7 +208,7 @@ func (s *keySet) sign(typ jose.ContentType, claims any) (string, error) {
 	return oidccrypto.Sign(claims, signer)
 }
 
-// verify returns the payload of a JWT of this type that was created by sign, or nil.
+// verify returns the payload of a JWT that the sign method created with the same typ. It returns nil for any other token.
 func (s *keySet) verify(typ, token string) []byte {
 	signed, err := jose.ParseSignedCompact(token, []jose.SignatureAlgorithm{jose.RS256})
 	if err != nil || signed.Signatures[0].Protected.ExtraHeaders[jose.HeaderType] != typ {
@@ -218,7 +218,7 @@ func (s *keySet) verify(typ, token string) []byte {
 	return payload
 }
 
-// use is the purpose of an encrypted value. It prevents a value from being accepted for another purpose.
+// use is the purpose of an encrypted value. A value that was encrypted for one purpose is not accepted for another.
 type use string
 
 const asCookie, asState, asCode use = "cookie", "state", "code"

@@ -87,9 +87,9 @@ type choice struct {
 	Last bool
 }
 
-// inBackground reports whether a browser is loading the URL as a subresource or a prefetch. Clients other than browsers
-// send no Sec-Fetch-Dest, and are allowed. An iframe is allowed only with prompt=none, which always fails without starting
-// a login.
+// inBackground reports whether a browser is loading the URL as a subresource or a prefetch. It returns false for clients other
+// than browsers, which send no Sec-Fetch-Dest. For an iframe it returns false only with prompt=none, because such a request
+// always fails without starting a login.
 func inBackground(r *http.Request) bool {
 	mode := r.Header.Get("Sec-Fetch-Mode")
 	switch dest := r.Header.Get("Sec-Fetch-Dest"); {
@@ -109,7 +109,8 @@ func inBackground(r *http.Request) bool {
 
 // page wraps the handler of a route that browsers visit. It adds security headers and a rate limit, and shows errors as a page.
 func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet) error) http.Handler {
-	// The CSP directive form-action also applies to the redirect after a form post, which leads to a wallet or an application.
+	// The CSP directive form-action must allow wallets and applications, because it also applies to the redirect after a form
+	// post.
 	policy := "default-src 'none'; style-src " + hashSource(pageCSS) + "; script-src " + hashSource(submit) + "; img-src data:; " +
 		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; " +
 		"frame-ancestors 'none'; base-uri 'none'"
@@ -154,7 +155,7 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 	}), maxForm)
 }
 
-// showWallets shows the wallet chooser, with the last used wallet first. refused is a rejected address, or nil.
+// showWallets shows the wallet chooser, with the last used wallet first. The last argument is a rejected address, or nil.
 func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login, refused *string) error {
 	p.refreshIdentity(r.Context())
 	v := view{Language: l.Language, Action: p.issuer.Path + pathWallet, Login: l.ID, Typed: refused}

@@ -71,7 +71,7 @@ func TestErrorPageHasLinkOnlyToRegisteredDomain(t *testing.T) {
 	}
 }
 
-// A connector responds with 404 at its own root, so a link there would be a dead end.
+// A connector responds with 404 at its own root URL, so a link to that URL would be a dead end.
 func TestErrorPageDoesNotLinkToTheConnectorItself(t *testing.T) {
 	s := newFixture(t)
 	for issuer, wantLink := range map[string]bool{"https://shop.example": false, "https://id.shop.example": true} {

@@ -26,7 +26,7 @@ const (
 )
 
 const (
-	loginLife = time.Hour // a first login includes creating a passport
+	loginLife = time.Hour // long enough for a new holder to create a passport
 	codeLife  = time.Minute
 	tokenLife = time.Hour
 
@@ -44,7 +44,7 @@ type Provider struct {
 	rows   outcomes
 	jar    cookies
 
-	identity atomic.Pointer[identity] // nil while it is unknown, or the company is not accredited
+	identity atomic.Pointer[identity] // nil if it is not yet known, or if the company is not accredited
 
 	pages, burns *limit.RateLimiter
 	allBurns     *limit.Buckets[struct{}]

@@ -63,8 +63,9 @@ func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 	b.code(answer)
 }
 
-// By default nginx allows about 4 KB of response headers, and 8 KB for each line of a request. A login must fit, even with
-// the longest URLs and 1500 bytes of state and nonce. Slashes are used because escaping triples them.
+// By default nginx allows about 4 KB of response headers, and 8 KB for each line of a request. A login must fit, even with the
+// longest URLs and 1500 bytes of state and nonce. The test pads with slashes, because URL escaping makes each one three bytes
+// long.
 func TestHeadersFitNginxDefaultLimits(t *testing.T) {
 	s := newFixture(t)
 	long := func(url string) string { return url + strings.Repeat("/", grant.MaxURL-len(url)) }

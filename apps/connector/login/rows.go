@@ -32,7 +32,7 @@ func newID(began time.Time) string { return idPrefix(began) + rand.Text() }
 
 func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
 
-// outcomeLife is how long a login's row is needed after the login starts, with a margin for other connectors' clocks.
+// outcomeLife is how long a login's row is needed after the login starts. It includes a margin for clock skew between connectors.
 const outcomeLife = loginLife + codeLife + tokenLife + 10*time.Minute
 
 // outcomes stores the outcome of each login.

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// server implements the OAuth endpoints for zitadel/oidc, which parses the requests. Methods that server does not implement
+// server implements the OAuth endpoints for zitadel/oidc, which parses the requests. All other methods of the library's interface
 // return an error.
 type server struct {
 	op.UnimplementedServer
@@ -94,8 +94,8 @@ func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentia
 	return client{id: app.ID}, nil
 }
 
-// normaliseSecret rejects a client secret in the URL, and URL-encodes the secret in Basic credentials if the client has not.
-// zitadel/oidc decodes the secret, as RFC 6749 requires, but many clients do not encode it.
+// normaliseSecret rejects a request that has the client secret in its URL. It also URL-encodes the secret in Basic credentials,
+// unless the client has done so. RFC 6749 requires that encoding and zitadel/oidc expects it, but many clients omit it.
 func (p *Provider) normaliseSecret(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("client_secret") {
@@ -230,8 +230,8 @@ func (s server) userinfo(ctx context.Context, token string) (map[string]any, err
 	return s.p.claims(ctx, &access)
 }
 
-// refusal replaces an outage error with a generic error, because zitadel/oidc would send the original message to the client, and
-// log it.
+// refusal replaces an outage error with a generic error. Otherwise zitadel/oidc would log the original message and send it to the
+// client.
 func (s server) refusal(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*oidc.Error](err); ok || err == nil {
 		return err

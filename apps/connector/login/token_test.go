@@ -99,7 +99,7 @@ func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 		t.Error("the rows of logins or the log contain the passport")
 	}
 
-	// Forgetting the customer invalidates the access token.
+	// Removing the customer invalidates the access token.
 	if err := s.config.Store.RemoveCustomer(t.Context(), "shop", s.alice.ID); err != nil {
 		t.Fatal(err)
 	}
@@ -208,8 +208,8 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 	}
 }
 
-// Signing keys rotate every keyPeriod, and live in the store. /keys lists the current key, then the next one, and then the
-// previous one if there is one.
+// Signing keys are kept in the store, and rotate every keyPeriod. The /keys endpoint lists the current key, the next key, and the
+// previous key if there is one.
 func TestSigningKeysRotateAndSurviveRestart(t *testing.T) {
 	s := newFixtureWithoutKeys(t)
 	published := func() (ids []string) {

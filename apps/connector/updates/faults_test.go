@@ -39,7 +39,8 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 		suspended := s.Vault(nil)
 		suspended.Accredit(registry.OrgSuspended, 1)
 
-		// A passport, a company, a suspended provider and an unknown identifier get a 202, but nothing is stored.
+		// A notice that names a passport, a company, a suspended provider or an unknown identifier gets a 202, but nothing is
+		// stored.
 		for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, rogue.New().Alice} {
 			if got := s.notify(id); got != http.StatusAccepted || strings.Contains(s.dump(), "vault/") {
 				t.Errorf("notice for %s: got status %d, want 202 and no stored vault; the store has:\n%s", id, got, s.dump())
@@ -90,8 +91,8 @@ func TestNoticeFloodIsRateLimited(t *testing.T) {
 		asked := int(requests.Load())
 		lookups := s.LookupCount(stranger)
 
-		// Empty fetches are limited to a burst of 10 and then 2 a second; the test allows 2 extra requests. One sender can cause
-		// a burst of 10 registry lookups, and then 1 a second.
+		// Fetches that find nothing are limited to a burst of 10 and then 2 a second; the test allows 2 extra requests. One
+		// sender can cause a burst of 10 registry lookups, and then 1 a second.
 		if asked > 12+2*seconds || lookups > 10+seconds {
 			t.Errorf("in %d s the vault got %d requests, and the registry %d, want at most %d and %d", seconds, asked, lookups, 12+2*seconds, 10+seconds)
 		}
@@ -165,8 +166,8 @@ func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	})
 }
 
-// A restored gate pauses the grants in its backup, and has lost the grants made after the backup. The connector suspends both
-// kinds. A grant that was revoked after the backup stays revoked.
+// A restored gate pauses the grants that are in its backup, and does not know the grants made after the backup. The connector
+// suspends both kinds. A grant that was revoked after the backup stays revoked.
 func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -178,7 +179,7 @@ func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 		s.revoke(revoked)
 		s.drain(s.vault)
 
-		// Restore the backup into empty stores. Sibling starts a new gate on them.
+		// Restore the backup into empty stores. The Sibling method starts a new gate on them.
 		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
 		s.CreateMissingStores(&s.vault.Config)
 		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs, gate.RestoreOptions{}))

@@ -50,7 +50,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 	for pause := time.Duration(0); timeutil.Sleep(ctx, pause); {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
-		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions
+		if errors.Is(err, registry.Conflict) { // the registry was restored, and its events at these positions have changed
 			err = f.config.Store.Feeds().DropEventStream(ctx, country)
 		}
 
@@ -89,7 +89,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	defer nodes.Close()
 
 	var stored time.Time
-	// Even an idle registry sends a seal each minute, so requesting seals shows that the stream is alive.
+	// Request seals too. Even an idle registry sends one each minute, which shows that the stream is alive.
 	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
 	return nodes.Events(ctx, follow, func(e wire.Event) error {
 		f.failing.set(string(country), nil)
@@ -141,7 +141,8 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		if _, ok := followed[home]; ok {
 			return nil
 		}
-		// Another job may add the event stream first, at a position later than this proof, so loop and fetch the record again.
+		// Another job may add the event stream first, with a cursor that is later than this proof. Loop and fetch the record
+		// again, so that no change in between is missed.
 		if err := c.Store.Feeds().AddEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}

@@ -31,7 +31,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// fixture consists of a real gate, a shop with its connector's database, and the shop's application, which collects webhooks.
+// fixture consists of a real gate, a shop, the database of the shop's connector, and an application that collects the webhooks.
 type fixture struct {
 	testing.TB
 	*gatetest.World
@@ -265,8 +265,8 @@ func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 	return next
 }
 
-// passAtGates advances the clock like Pass, for tests in which the connector then requests a token. It first sleeps until the
-// connector has forgotten the gates' clock offsets.
+// passAtGates advances the clock like AdvanceClock, for tests in which the connector then requests a token. It first sleeps until
+// the connector has forgotten the gates' clock offsets.
 func (s *fixture) passAtGates(d time.Duration) {
 	time.Sleep(11 * time.Minute)
 	s.AdvanceClock(d)

@@ -19,8 +19,8 @@ import (
 
 const day = 24 * time.Hour
 
-// The fixture's grants last 90 days, and let the company keep data for 30 days after they end. expectEvents lists all of a
-// customer's events so far, and returns the data of the last one.
+// The fixture's grants last 90 days, and let the company keep data for 30 days after they end. The expectEvents helper takes all
+// of a customer's events so far, and returns the data of the last one.
 func TestRevocationEndsAccessAndSetsDeletionDeadline(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -59,8 +59,8 @@ func TestNoticeFromGateRaisesChangeAndRevocationEvents(t *testing.T) {
 	})
 }
 
-// The connector learns of a grant twice: at the login (admit), and from the vault's receipt (read during drain). Either order
-// must raise exactly one "granted" event. A receipt alone creates no customer.
+// The connector learns of a grant twice: from the login (s.admit), and from the vault's receipt (s.drain). Either order must
+// raise exactly one "granted" event. A receipt alone creates no customer.
 func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -85,7 +85,7 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	})
 }
 
-// When a holder moves a grant to another vault (replace), the application's permission keeps its ID.
+// When a holder moves a grant to another vault (s.replace), the application's permission keeps its ID.
 func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
@@ -117,7 +117,7 @@ func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 		revoked := s.newCustomer(dead)
 		widened := s.newCustomer(dead)
 		copied := s.newCustomer(s.vault)
-		s.replace(copied, dead) // the later move starts from the already replaced grant
+		s.replace(copied, dead) // the later move will start from a grant that is already replaced
 		s.revoke(revoked)
 		s.drain(s.vault)
 		s.drain(dead)
@@ -151,7 +151,7 @@ func TestRevokingUnseenSuccessorRevokesOriginalGrant(t *testing.T) {
 		copied := s.newCustomer(s.vault)
 		stays := s.newCustomer(s.vault)
 		other := s.newCustomer(dead)
-		s.replace(copied, dead) // the later move starts from the already replaced grant
+		s.replace(copied, dead) // the later move will start from a grant that is already replaced
 		s.drain(s.vault)
 
 		// While the connector is stopped, holders move their grants and revoke the successors.
@@ -221,8 +221,8 @@ func TestGrantForOfferIsStoredOnlyIfTermsMatch(t *testing.T) {
 	})
 }
 
-// The "expiring" event is raised some days before a grant ends, but not before half of its lifetime. The grant of h lasts 90
-// days, and the grant of short lasts 2 days. The clock advances to about day 1, 84, 91 and 151.
+// The "expiring" event is raised some days before a grant ends, but only in the second half of its lifetime. The holder "h" has a
+// grant for 90 days, and the holder "short" has one for 2 days. The clock advances to about day 1, 84, 91 and 151.
 func TestExpiringGrantRaisesEventsAndIsPruned(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

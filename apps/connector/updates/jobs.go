@@ -22,7 +22,7 @@ const (
 	// of the default per-address limit of a registry or a gate.
 	routinePerSecond = 100
 
-	// busyPause is how long routine jobs pause after a busy hardware security module has rejected a job. The
+	// busyPause is how long routine jobs pause after the hardware security module has rejected a job because it was busy. The
 	// pause leaves the module free for sign-ins and reads.
 	busyPause = 10 * time.Second
 
@@ -162,8 +162,8 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	return r.config.Store.Jobs().Do(ctx, j)
 }
 
-// inspect fetches a grant, and stores it if it replaces a known grant or accepts an offer. It ignores other grants, because a
-// grant that was requested during a login is stored only by that login.
+// inspect fetches a grant, and stores it if it replaces a known grant or accepts an offer. It ignores other grants: a grant that
+// comes from a login is stored by the login itself.
 func (r *runner) inspect(ctx context.Context, ref customers.GrantRef) error {
 	queue := r.config.Store.Jobs()
 	if held, err := queue.GrantInUse(ctx, ref); held || err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// revokeUnseenSuccessor stops the connector, deposits a successor grant at a new vault, and revokes it there. It returns the new
-// vault. The old vault still honours the original grant, as after an abandoned move.
+// revokeUnseenSuccessor stops the connector, deposits a successor grant at a new vault, and revokes the successor. It returns the
+// new vault. The old vault still honours the original grant, as after an abandoned move.
 func (s *fixture) revokeUnseenSuccessor(h *holder) *gatetest.Vault {
 	s.expectEvents(h, "granted")
 	s.stop()
@@ -114,7 +114,7 @@ func TestLongOutageDoesNotPostponeDeletionDeadline(t *testing.T) {
 		revoked := s.Now()
 
 		h.vault.Serve(http.HandlerFunc(limitRate))
-		s.AdvanceClock(2 * day) // time while the connector is stopped does not count towards the wait
+		s.AdvanceClock(2 * day) // the connector's downtime does not count towards the wait
 		s.learnFrom(next)
 
 		var waited time.Duration

@@ -99,8 +99,8 @@ func newCountedFixture(t *testing.T) (*fixture, *writeCounter) {
 	return s, counter
 }
 
-// restartAfter stops the connector, advances the clock by d, and restarts the connector on rows. A connector that kept running
-// would still use the gates' old clock offsets.
+// restartAfter stops the connector, advances the clock by d, and restarts the connector on the given rows. Without a restart, the
+// connector would keep using the gates' old clock offsets.
 func (s *fixture) restartAfter(d time.Duration, rows storage.Rows) {
 	s.stop()
 	s.AdvanceClock(d)

@@ -27,7 +27,7 @@ type vaults struct {
 	sources customers.Feeds
 	counts  *counts
 	readers sync.Map                    // by provider: a channel that signals a pending fetch
-	empty   *limit.Buckets[registry.ID] // rate-limits empty fetches, so that forged notices cannot flood a vault
+	empty   *limit.Buckets[registry.ID] // limits fetches that find nothing, so that forged notices cannot flood a vault
 	failing failures
 }
 
