@@ -65,7 +65,7 @@ func (m moveFixture) remove(from folder, name string) {
 	rogue.Must(0, from.Delete(m.t.Context(), from.path, name))
 }
 
-// damage deletes a file's content from the gate's storage, and runs the gate's integrity check to detect that.
+// damage deletes a file's content from the gate's file storage, and runs the integrity check so that the gate notices the loss.
 func (m moveFixture) damage(in folder, name string) {
 	response := rogue.Must(in.Get(m.t.Context(), in.path, name))
 	response.Body.Close()
@@ -110,8 +110,8 @@ func TestMoveDeletesOnlyTargetFilesThatItCopied(t *testing.T) {
 	})
 }
 
-// The source reports damage, so it may have lost "f". The last version of "f" is unreadable, so the older copy at the target must
-// not be presented as current.
+// The last version of "f" is unreadable at the source, which reports damage. The target's older copy must not be presented as the
+// current version.
 func TestMoveRenamesOutdatedCopyIfLastVersionIsDamaged(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		m.put(m.source, "other", "damaged too")

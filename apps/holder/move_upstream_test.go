@@ -27,8 +27,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// faultyUpstream is an in-memory storage server that follows docs/apps/upstream.md, apart from random faults. It injects none in
-// the gate's scratch folder, since the gate's contract test would otherwise block every move.
+// faultyUpstream is an in-memory storage server that follows docs/apps/upstream.md, but injects random faults. The gate's scratch
+// folder is exempt, since a fault there would fail the gate's contract test and so block every move.
 type faultyUpstream struct {
 	mu        sync.Mutex
 	random    *rand.Rand
@@ -36,7 +36,7 @@ type faultyUpstream struct {
 	recursive bool              // DELETE removes a folder with its contents, instead of returning 409
 	lasting   map[string]bool   // by fault + path: whether that fault is permanent
 	always    float64           // the fraction of paths with a permanent fault
-	sometimes float64           // the probability of each fault in any other response
+	sometimes float64           // the probability of each transient fault, per response
 }
 
 func (u *faultyUpstream) errs(mistake, path string) bool {
@@ -178,7 +178,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 		t.Errorf("at a correct upstream, the move ends with %v and leaves %q", err, left)
 	}
 
-	// A month later, the folder's row is purged.
+	// A month later, the gate purges the folder's database row.
 	w.AdvanceClock(30 * 24 * time.Hour)
 	rogue.Must(0, old.Gate.RunMaintenance(ctx))
 	bob := w.Passport().ID

@@ -22,8 +22,8 @@ type GrantRevoker struct {
 	store  *grantStore
 	grants *Grants
 
-	// awaitsVault makes a revocation fail while the gate has lost all of the holder's data (see checkVaultKnowsHolder). It is not
-	// set when the strand is being removed from the passport, because that ends the grant's access anyway.
+	// awaitsVault makes a revocation fail if the gate seems to have lost the holder's data (see checkVaultKnowsHolder). It is
+	// false when the strand is being removed from the passport, because the removal ends the grant's access anyway.
 	awaitsVault bool
 }
 
@@ -52,7 +52,7 @@ func (rv *GrantRevoker) Revoke(ctx context.Context, g *Grant) (ended []*Grant, f
 	return ended, failed
 }
 
-// revokeStrays revokes the successors of old in list that old's ending receipt does not name.
+// revokeStrays revokes the grants in list that replace old, except the successor named in old's ending receipt.
 func (rv *GrantRevoker) revokeStrays(ctx context.Context, old *Grant, list []*Grant) (failed error) {
 	byName, successors := old.successorsIn(list)
 	for _, name := range lifecycle.SuccessorsToRevoke(old.ending(), successors) {
@@ -65,7 +65,7 @@ func (rv *GrantRevoker) revokeStrays(ctx context.Context, old *Grant, list []*Gr
 // revokeChain ends a grant and its whole chain of successors.
 func (rv *GrantRevoker) revokeChain(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
-		err := rv.end(ctx, line[0]) // rv.successors, below, handles its in-flight renewals
+		err := rv.end(ctx, line[0]) // in-flight renewals are queued below, via rv.successors
 		if err == nil {
 			ended = append(ended, line[0])
 		}
@@ -116,8 +116,8 @@ func (rv *GrantRevoker) revokeOne(ctx context.Context, g *Grant) error {
 	})
 }
 
-// endEach calls end for each grant, and stops at the first error. The exception is an error for which IsRevokedWithoutReceipt is true:
-// endEach then continues, since the other grants must end too. Such errors are returned only if there is no other error.
+// endEach calls end for each grant, and stops at the first error. A missing receipt (see IsRevokedWithoutReceipt) does not stop
+// it, since the other grants must end too. Missing receipts are reported only if there is no other error.
 func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	for _, g := range grants {
 		err := end(g)
@@ -219,8 +219,8 @@ func (rv *GrantRevoker) endAtGate(ctx context.Context, g *Grant, end func(*vault
 	return rv.grants.recordReceipt(ctx, g, string(r.Event), r)
 }
 
-// checkVaultKnowsHolder returns an error if the gate has none of the holder's folders, although the grant could still work there.
-// Such a gate may have started before its disk was mounted, and would honour the grant again afterwards.
+// checkVaultKnowsHolder returns an error if the grant is still usable but its gate has none of the holder's folders. Such a gate
+// may have started before its disk was mounted, and would honour the grant again once the disk is back.
 func (rv *GrantRevoker) checkVaultKnowsHolder(ctx context.Context, g *Grant) error {
 	listsStrand := slices.ContainsFunc(rv.record.strands(), func(d registry.Disclosure) bool { return g.names(d.Strand) })
 	if !rv.awaitsVault || !listsStrand || g.Status == string(grant.KeyGone) || g.expired(rv.device.now()) {
@@ -270,8 +270,8 @@ func (rv *GrantRevoker) revokeOn(ctx context.Context, s registry.Strand, pick fu
 	})
 }
 
-// QueueUnfinished records the revocations that RevokeStrandGrants could not finish, so that they are completed when the vault's grants
-// are next listed. It returns the affected grants that this wallet knows of.
+// QueueUnfinished records the revocations that RevokeStrandGrants could not finish. The wallet completes them when it next lists
+// the vault's grants. QueueUnfinished returns the affected grants that this wallet knows of.
 func (rv *GrantRevoker) QueueUnfinished(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
 	strands := rv.record.strands()
 	at := slices.IndexFunc(strands, pick)

@@ -29,7 +29,7 @@ type tally struct {
 	appended     map[[sha256.Size]byte]bool // hashes of appended records, to skip duplicates from a company's retried append
 }
 
-// wouldGive describes the records that a grant with permission p would currently expose in the strands at these paths.
+// wouldGive describes the records at paths that a company could read today if it were granted permission p.
 func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Permission) ([]string, error) {
 	if len(p.Shapes) == 0 || !p.Allows(grant.Read) {
 		return nil, nil

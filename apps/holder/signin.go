@@ -101,7 +101,7 @@ func (cs *Consent) confirmSignIn(r *grant.Request, company string, g *Grant) (Co
 	return cs.signIn(r, g)
 }
 
-// signIn returns the Answer that signs the holder in. g is as for confirmSignIn.
+// signIn returns the response that signs the holder in. g is the grant that covers the request, or nil.
 func (cs *Consent) signIn(r *grant.Request, g *Grant) (ConsentResponse, error) {
 	by, err := cs.record.signer(cs.record.keys.grant, registry.UseGrant)
 	if err != nil {

@@ -16,19 +16,19 @@ func (cs *Consent) originalGrant(g *Grant) *Grant {
 	return g
 }
 
-// decided reports whether the holder's approval of g already settled everything in ask: there are no new strands and no
-// earlier months to decide on (FORMAT.md, "Sign-in").
+// decided reports whether the holder, by approving g, has already decided on everything in ask. That is so if ask adds no strands
+// and no earlier months (FORMAT.md, "Sign-in").
 func (cs *Consent) decided(g *Grant, ask grant.Ask) bool {
 	return cs.added(g, ask) == nil && !cs.asksEarlier(g, ask)
 }
 
-// asksEarlier reports whether ask includes months earlier than in the approved request.
+// asksEarlier reports whether ask starts at an earlier month than the request for which the holder approved g.
 func (cs *Consent) asksEarlier(g *Grant, ask grant.Ask) bool {
 	asked := cs.originalGrant(g).asked
 	return len(ask.Shapes) > 0 && asked != nil && ask.Since < *asked
 }
 
-// added returns the requested strands, at any vault, that have a data class which is new since the holder approved g.
+// added returns the requested strands, at any vault, with a data class that the holder did not have when approving g.
 func (cs *Consent) added(g *Grant, ask grant.Ask) []registry.Strand {
 	var decided []string
 	for _, d := range cs.record.strandsAt(cs.originalGrant(g).grant.Iat) {

@@ -41,7 +41,7 @@ func (su *GrantReplacer) Renew(ctx context.Context, old *Grant, life registry.Da
 		return nil, err
 	}
 	c := old.grant.Successor(s.Gate.Now())
-	if c.Iat >= old.grant.Exp { // after a grant has expired, only a renewal that began earlier can be finished
+	if c.Iat >= old.grant.Exp { // an expired grant cannot be renewed, except to finish an interrupted renewal
 		there, err := su.grants.successorsAt(ctx, old.Provider, old)
 		if err != nil || len(there) == 0 {
 			return nil, cmp.Or(err, expiredError(old))
@@ -82,7 +82,7 @@ func (su *GrantReplacer) firstLife(g *Grant) registry.Days {
 	return registry.Days(max(1, (g.grant.Exp-g.grant.Iat)/day))
 }
 
-// errOvertaken means that a grant was not replaced, because the holder has ended it or its successor on another device.
+// errOvertaken means that a grant was not replaced, because another device has already ended the grant or its successor.
 var errOvertaken = registry.Errorf(registry.Conflict, "the grant was revoked or renewed elsewhere in the meantime, "+
 	"so this wallet has not replaced it")
 
@@ -130,8 +130,8 @@ func (su *GrantReplacer) moved(ctx context.Context, old *Grant, provider registr
 	return c, err
 }
 
-// replace replaces old with want, following the steps of lifecycle.NextReplacementStep. If a step fails after the successor is live, replace
-// returns both the successor and the error. If it returns errOvertaken, any successor that it uploaded has been revoked.
+// replace replaces old with a grant whose content is want (see lifecycle.NextReplacementStep). If a step fails after the
+// successor is live, replace returns the successor and the error. On errOvertaken, any uploaded successor has been revoked.
 func (su *GrantReplacer) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
 	there, err := su.grants.successorsAt(ctx, want.Aud, old)
 	if err != nil {

@@ -101,8 +101,8 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	return nil
 }
 
-// UndeleteSelection chooses what Undelete restores. The zero value restores the folder and its strand if they were deleted, and
-// the last version of each missing file.
+// UndeleteSelection chooses what Undelete restores. The zero value restores the last version of each missing file. It also
+// restores the strand and its folder, if they were deleted.
 type UndeleteSelection struct {
 	File    string    // restore only this file, in its last deleted version
 	Version string    // restore the version with this ID
@@ -211,8 +211,8 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 	return chosen, nil
 }
 
-// reopenFolders makes the folders of the current strands usable again after a recovery has undone changes. Removing or moving a
-// strand, or closing the passport, also deletes its folder or makes it read-only.
+// reopenFolders makes the current strands' folders usable again after a recovery. The recovery may have undone a strand's removal
+// or move, or the passport's closure. Each of those leaves a folder deleted or read-only.
 func (tr *Trash) reopenFolders(ctx context.Context) {
 	for _, d := range tr.record.strands() {
 		if err := tr.reopenFolder(ctx, d); err != nil && !tr.vaults.grants.runsNoGate(d.Strand.Provider, err) {
@@ -288,8 +288,8 @@ func (tr *Trash) undeleteFolder(ctx context.Context, name string) (back []TrashI
 	return back, err
 }
 
-// strandOfFolder returns the most recent disclosure for the folder with this name, at any vault with an open session. It uses the
-// vault's own copy of the disclosure only if a signed record lists it. Otherwise a vault could make the strand public.
+// strandOfFolder searches the vaults with an open session for the named folder, and returns its latest disclosure. It trusts a
+// vault's copy of a disclosure only if a signed record lists it. Otherwise a vault could make the strand public.
 func (tr *Trash) strandOfFolder(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
 	for provider, s := range tr.gates.sessions {
 		held, _ := s.Holder(ctx) // List has already reported an unreachable vault

@@ -77,7 +77,8 @@ func TestPointInTimeRestoreChoosesRightVersion(t *testing.T) {
 			say := func(format string, args ...any) { warning += fmt.Sprintf(format, args...) }
 			trash := &Trash{device: &Device{Wallet: &wallet.Wallet{Say: say}}}
 
-			// A file stored before 12:00 shows that the folder has not moved here since then.
+			// Add a file that was stored before 12:00. Without one, the strand would seem to have moved to this vault after
+			// 12:00.
 			files := append(tt.present, vault.Item{Name: "old", Stored: hour(1)})
 			chosen := trash.chooseAt(t.Context(), registry.Strand{}, UndeleteSelection{At: hour(12)}, tt.deleted, files)
 

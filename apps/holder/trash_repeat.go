@@ -21,8 +21,8 @@ type undeleteNote struct {
 	Replaces string    `json:"replaces,omitzero"` // the digest of the file being overwritten; set only if Version has no digest
 }
 
-// restoreOnce restores a single version, and is safe to retry. An undelete turns the current file into the last deleted
-// version. So after a lost response, a retry must recognise the earlier result instead of selecting a version again.
+// restoreOnce restores a single version, and is safe to retry. An undelete moves the current file to the trash, as its newest
+// version. A retry after a lost response would select that version, so restoreOnce first checks for an earlier success.
 func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel UndeleteSelection,
 	chosen []TrashItem) ([]TrashItem, error) {
 	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")

@@ -22,8 +22,8 @@ import (
 const DefaultRefresh = 10 * time.Minute
 
 const (
-	// pace is the delay between starting two fetches in one country. Fetches run concurrently, so a hanging domain delays no
-	// other domain. FetchTimeout bounds the number in flight.
+	// pace is the delay between the starts of two fetches in one country. Fetches run concurrently, so a domain that hangs does
+	// not delay the others. Together with FetchTimeout, pace bounds the number of fetches in flight.
 	pace = 20 * time.Millisecond
 
 	outage     = time.Hour        // how long the last valid offers stay listed once their refresh is overdue

@@ -145,7 +145,8 @@ func (w *fakeCountry) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: status, Body: io.NopCloser(body)}, r.Context().Err()
 }
 
-// startCollector runs a collector. expect lets time pass, and then compares the sorted IDs of the listed offers.
+// startCollector runs a collector. The returned function waits for the given duration, and then checks the sorted IDs of the
+// listed offers.
 func startCollector(t *testing.T, w *fakeCountry) (expect func(after time.Duration, ids string)) {
 	c := NewCollector(w, time.Minute, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
 	go c.Run(t.Context(), func(l List) { w.locked(func() { w.list = l }) })
@@ -170,8 +171,8 @@ func startCollector(t *testing.T, w *fakeCountry) (expect func(after time.Durati
 	}
 }
 
-// The collector fetches offers from each company's domain. Domains that hang, drip bytes or send rubbish must neither get
-// offers into the list nor delay the good ones.
+// The collector fetches offers from each company's domain. A domain that hangs, trickles bytes or sends rubbish must not get any
+// offer listed, and must not delay the other domains.
 func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &fakeCountry{sites: map[string]site{}}
@@ -232,7 +233,7 @@ func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 		w.set("b.example", b)
 		expect := startCollector(t, w)
 		expect(time.Second, "a b short")
-		expect(30*time.Second, "a b") // the short offer expires without waiting for the next fetch
+		expect(30*time.Second, "a b") // the short-lived offer is dropped at its expiry, before the next fetch
 
 		// After a server error, a company's offers stay listed for the outage period. After a 404, they are dropped at once.
 		w.set("a.example", serving(503, ""))
@@ -274,7 +275,7 @@ func TestFullListDropsOffersOfLargestCompanyFirst(t *testing.T) {
 		{ID: "one", Record: []byte("{}"), Offers: []string{offer}},
 	}
 
-	// Both limits, 3 offers and 4,000 bytes, leave room for 3 of the 21 offers. The small company must keep its only one.
+	// Each limit (3 offers, or 4,000 bytes) leaves room for 3 of the 21 offers. The company with only one offer must keep it.
 	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListedOffers, 4000)} {
 		if size := len(must(json.Marshal(list))); len(list.Companies) != 2 || list.Omitted != 18 || size > 4000 {
 			t.Errorf("got %d companies in %d bytes with %d offers omitted, want 2 in at most 4000 with 18 omitted", len(list.Companies), size, list.Omitted)

@@ -13,8 +13,8 @@ import (
 // FetchTimeout limits the time to fetch one company's offers, including the response body.
 const FetchTimeout = 10 * time.Second
 
-// Fetch downloads the offers file from a company's accredited domain, to be passed to grant.CheckOffers. The company chooses the
-// address, so transport must guard against SSRF: see package fetch. It returns the same errors as Get.
+// Fetch downloads the offers file from a company's accredited domain. Pass the result to grant.CheckOffers. The company chooses
+// the address, so transport must guard against SSRF (see package fetch). Fetch returns the same errors as Get.
 func Fetch(ctx context.Context, transport http.RoundTripper, domain string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()

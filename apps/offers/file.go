@@ -60,8 +60,8 @@ func ReadFile(path string) (*File, error) {
 	return f, nil
 }
 
-// EditFile reads the file at path, calls edit, and writes the file unless edit fails. It creates a missing file. A lock file next
-// to it excludes other processes during the edit.
+// EditFile reads the file at path, calls edit, and writes the file back unless edit fails. It creates the file if it is missing.
+// A lock file in the same directory keeps other processes from editing at the same time.
 func EditFile(path string, edit func(*File) error) (*File, error) {
 	unlock, err := lockedfile.MutexAt(path + ".lock").Lock()
 	if err != nil {
@@ -125,7 +125,7 @@ func (f *File) OffersByID(ids []string) (named []*grant.Offer, _ error) {
 	return named, nil
 }
 
-// Put adds an offer, or replaces the offer with the same id. The error is a FileError, and may be ErrFull.
+// Put adds an offer, or replaces the offer with the same id. Any error is a FileError, which may wrap ErrFull.
 func (f *File) Put(o *grant.Offer, now time.Time) error {
 	all := f.Offers()
 	if i := slices.IndexFunc(all, func(old *grant.Offer) bool { return old.Company != o.Company }); i >= 0 {

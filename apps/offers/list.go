@@ -47,8 +47,8 @@ type ListedOffer struct {
 // Check verifies the offer against the company record that came with the List.
 func (l ListedOffer) Check(now time.Time) error { return l.Offer.Check(*l.Party, now) }
 
-// ParseList returns the well-formed, unexpired offers in a List. It skips other offers without an error, since they may use a
-// later release's format. The error's kind is Invalid.
+// ParseList returns the well-formed, unexpired offers in a List. It silently skips malformed offers, since they may use a later
+// release's format. The error's kind is Invalid.
 func ParseList(body []byte, now time.Time) (all []ListedOffer, _ error) {
 	var list List
 	if err := json.Unmarshal(body, &list); err != nil || list.V < 1 {

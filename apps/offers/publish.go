@@ -27,7 +27,7 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 		}
 		c.listed.Set(float64(count))
 
-		if !wait(ctx, time.After(4*time.Since(began))) { // limits publishing to a fifth of the time, since a long list takes a second
+		if !wait(ctx, time.After(4*time.Since(began))) { // use at most 20% of the time: a long list takes a second to publish
 			return
 		}
 		select {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Keywords splits a text into search words, and Rank matches offers against a holder's wishes and tags, and sorts them. The
+// Keywords splits a text into search words. Rank matches offers against a holder's wishes and tags, and sorts the offers. The
 // vectors list the offers in the expected order. apps/webwallet/test/offers.mjs runs the same vectors against the JavaScript
 // client.
 func TestMatchingVectors(t *testing.T) {
@@ -24,7 +24,7 @@ func TestMatchingVectors(t *testing.T) {
 			Wishes []Wish
 			Offers []struct {
 				ID, Title          string
-				Tags, Wishes, Hers []string // Tags are the offer's; Wishes and Hers are the holder's wishes and tags that should match
+				Tags, Wishes, Hers []string // the offer's tags; the holder's wishes that should match; the holder's tags that should match
 				Life               registry.Days
 				Gives              *grant.Consideration
 			}

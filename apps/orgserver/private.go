@@ -51,7 +51,7 @@ func (s *Server) openWithProbes(ctx context.Context, open Opener) (*AppHooks, er
 // slowOpening is how long openWithProbes waits before it starts the temporary probe listener.
 const slowOpening = 250 * time.Millisecond
 
-// listenPrivately binds the admin socket and the monitoring address. It adds the jobs that serve them to the given Parts, and
+// listenPrivately binds the admin socket and the monitoring address, and adds the jobs that serve them to the given AppHooks. It
 // returns the bound addresses in the format of the ready file.
 func (s *Server) listenPrivately(own *AppHooks) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})

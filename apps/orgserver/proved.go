@@ -24,11 +24,11 @@ import (
 	"github.com/dcann/dcann/resolver/telemetry"
 )
 
-// OpenWhenKeyVerified returns an Opener that delays open until the organisation's verified record lists the server's signing key.
-// Until then, requests get status 503.
+// OpenWhenKeyVerified wraps an Opener so that it runs only once the organisation's verified record lists the server's signing
+// key. Until then, requests get status 503.
 //
-// It also sets Server.Resolver, counts public requests, and limits each client address to rate requests per second if rate is
-// positive. Only Public, Admin, Run, Close, Checks and Describe are used from the Parts that open returns.
+// The wrapper also sets Server.Resolver and counts public requests. If rate is positive, it limits each client address to rate
+// requests per second. From the wrapped Opener's AppHooks, it uses only Public, Admin, Run, Close, Checks and Describe.
 func OpenWhenKeyVerified(open Opener, rate float64) Opener {
 	return (&proved{openRole: open, rate: rate}).open
 }
@@ -37,7 +37,7 @@ type proved struct {
 	openRole Opener
 	rate     float64
 	parts    atomic.Pointer[AppHooks] // nil until openRole has succeeded
-	waiting  atomic.Pointer[error]    // the reason why parts is still nil
+	waiting  atomic.Pointer[error]    // the reason why the application is not open yet
 }
 
 func (p *proved) open(_ context.Context, s *Server) (*AppHooks, error) {

@@ -57,8 +57,8 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 	return nil
 }
 
-// checks returns the readiness checks for the cache, the trust file and the root zone. fault is the severity of a damaged cache,
-// from Parts.FaultLevel.
+// checks returns the readiness checks for the cache, the trust file and the root zone. fault is the readiness level to report for
+// a damaged cache (see server.Parts.FaultLevel).
 func (r *TrustedRegistries) checks(fault readiness.Level) readiness.List {
 	list := readiness.List{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
@@ -80,7 +80,7 @@ func (r *TrustedRegistries) close() {
 	}
 }
 
-// Countries returns the countries of the root zone, or else those of the trust file.
+// Countries returns the countries in the root zone or, if there is no root zone, in the trust file.
 func (r *TrustedRegistries) Countries() (all []registry.Country) {
 	if r.zone == nil {
 		for _, log := range r.File.Signers().Logs() {

@@ -31,14 +31,14 @@ type Server struct {
 	Registries *TrustedRegistries
 	Clients    *limit.ClientIdentifier
 
-	RoleName       string // the key for the organisation's ID in the server log, such as "provider"
+	RoleName       string // the log attribute that holds the organisation's ID, such as "provider"
 	Contact        string // the e-mail address to publish at pathDomain, or ""
 	AdminSocket    string // the path of the admin socket, or ""
 	MonitorAddress string // the monitoring address as host:port, or ""
 
 	Resolver  *resolver.Resolver          // set by OpenWhenKeyVerified; caches passports only in memory
 	resolving resolver.Options            // the options that Resolver was created with
-	traffic   *telemetry.TransportMetrics // covers Resolver and the resolvers from NewOutageTolerantResolver
+	traffic   *telemetry.TransportMetrics // measures the traffic of Resolver and of each outage-tolerant resolver
 }
 
 // AppHooks holds the handlers and hooks that an application adds to a Server. Public, Admin, Run, Checks and Close are required.
@@ -51,8 +51,8 @@ type AppHooks struct {
 // Opener opens an application's data, and returns its handlers. The context is cancelled when the server stops.
 type Opener func(context.Context, *Server) (*AppHooks, error)
 
-// Open opens the application, and returns its parts combined with those that all organisations' servers share. The public address
-// serves no metrics, because they would reveal when customers are active.
+// Open opens the application. It returns the application's handlers and hooks, combined with those common to all organisations'
+// servers. The public address serves no metrics, because they would reveal when customers are active.
 func (s *Server) Open(ctx context.Context, open Opener) (*server.Parts, error) {
 	if err := s.Registries.open(s.Listener.DataDir(), s.Metrics, s.Log); err != nil {
 		return nil, err

@@ -26,8 +26,8 @@ const (
 	maxBytes = 64 << 10
 )
 
-// File holds the first maxBytes bytes of a vault file that is not a record file. The shop understands a JSON object with amounts
-// in euros: {"shoes":38}.
+// File holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it is a JSON
+// object of amounts in euros, such as {"shoes":38}.
 type File struct {
 	Name string
 	Text []byte

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// To request a customer's mobile number, the shop's record needs the accredited use NumberPurpose:NumberClass.
+// The purpose and data class of a request for a customer's mobile number. The shop must be accredited for this use.
 const (
 	NumberPurpose = "DeliveryOfGoods"
 	NumberClass   = "TelephoneNumber"
@@ -33,8 +33,8 @@ func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// showNumber handles the wallet's response. Accept verifies the grant. It also verifies the identity link's attestor,
-// key, validity period and holder.
+// showNumber handles the wallet's response. The call to Accept verifies the grant, and the identity link's attestor, key,
+// validity period and holder.
 func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 	_, v := s.visitBy(numberCookie, r)
 	if v.request == nil || v.request.Links == nil {

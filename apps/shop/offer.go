@@ -24,7 +24,7 @@ type survey struct {
 	members map[registry.ID]bool // passports that have accepted; a real shop would store each one's signed grant
 }
 
-// offer publishes the shop's offer, and registers its routes on mux.
+// offer publishes the shop's offer, and registers the offer's routes on mux.
 func (s *Shop) offer(mux *http.ServeMux) {
 	offers, err := s.Company.Publish(grant.Listing{
 		ID: OfferID, Title: "Pick our coffee", Tags: []string{"coffee", "kaffee", "groceries"},

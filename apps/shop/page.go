@@ -24,7 +24,7 @@ type Page struct {
 	Err  error // why Step failed, or nil
 	Step Step
 	Row  string // the URL of the shop's entry in the customer's wallet
-	Hint string // import advice, shown if there are no purchases yet and the grant would cover imported ones
+	Hint string // how to import purchases; shown if there are none yet and the grant would cover them
 
 	Purchases  []Purchase
 	Since      string // the first month granted; empty if the grant covers all months
@@ -37,7 +37,7 @@ type Page struct {
 	Accepted *grant.Offer // the offer that was just accepted, if any
 }
 
-// Step is what the customer was doing when an error occurred. The zero Step is connecting, or reading the vault.
+// Step is what the customer was doing when an error occurred. The zero value stands for connecting or reading the vault.
 type Step int
 
 // The steps that have their own error messages.

@@ -1,8 +1,8 @@
-// Package shop is an example of a company's web site, built on package company. A customer shares a year of
-// purchases. The shop displays them from the customer's vault, and appends new purchases there as signed
-// records. It stores none of them.
+// Package shop is an example of a company's web site, built on package company. A customer shares a year of purchases. The shop
+// displays them from the customer's vault, and appends new purchases to the vault as signed records. The shop itself stores no
+// purchases.
 //
-// cmd/example-shop and dcann demo run it. Copy it as a starting point for your own site.
+// cmd/example-shop and "dcann demo" run the shop. Copy this package as a starting point for your own site.
 package shop
 
 import (
@@ -23,8 +23,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// The shop's name, and the purpose, data class and shape that it requests. Its record in the registry needs the accredited use
-// Purpose:Class.
+// The shop's name, and the purpose, data class and shape that the shop requests. The shop must be accredited for this purpose and
+// class.
 const (
 	Name    = "Corner Shop"
 	Purpose = "ServicePersonalisation"
@@ -89,8 +89,8 @@ func (s *Shop) Handler() http.Handler {
 	return httpservice.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
-// fail shows an error page. It also ends the session if the passport no longer lists the device that signed in, or the device
-// that signed the grant.
+// fail shows an error page. It also ends the session if a device has been removed from the passport: either the one that signed
+// in, or the one that signed the grant.
 func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	if errors.Is(p.Err, grant.KeyGone) {
 		s.endSession(w, r)
@@ -141,8 +141,8 @@ func (s *Shop) askRecords(w http.ResponseWriter, r *http.Request) error {
 	return s.ask(w, r, ask)
 }
 
-// askStrand requests all files of the customer's strand. The manual uses it to show a grant of plain files,
-// and the shop's pages do not link to it.
+// askStrand requests all files of the customer's strand. The shop's pages do not link to this route: it exists so that the manual
+// can show a grant of plain files.
 func (s *Shop) askStrand(w http.ResponseWriter, r *http.Request) error {
 	return s.ask(w, r, s.purchasesAsk())
 }
@@ -261,8 +261,8 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// visitOf finds a visit only by its cookie. If it used a value from the URL, an attacker could attach a grant to someone
-// else's visit.
+// visitOf finds a visit by the request's cookie, never by a value in the URL. Otherwise an attacker could attach a grant to
+// someone else's visit.
 func (s *Shop) visitOf(r *http.Request) (id string, _ visit) { return s.visitBy(cookieName, r) }
 
 func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {

@@ -31,7 +31,8 @@ func TestShopRejectsWalletResponseFromAnotherBrowser(t *testing.T) {
 		"bob":   {request: &grant.Request{Ask: grant.Ask{State: "his"}}},
 	}
 
-	// The response is a denial with Alice's state parameter, so only her cookie yields Denied.
+	// The wallet's response is a denial that carries Alice's state parameter. Only a request with her cookie gets the reason
+	// Denied.
 	for cookie, want := range map[string]grant.Reason{
 		"":        company.WrongAnswer,
 		"unknown": company.WrongAnswer,

@@ -21,13 +21,13 @@ var (
 	ErrFull = errors.New("the store is full")
 	// ErrUnavailable is returned if the store's server is unreachable or not serving. A retry may succeed.
 	ErrUnavailable = errors.New("the store is unavailable")
-	// ErrReadOnly is wrapped together with ErrUnavailable if the server is reachable, but configured to reject writes. Its
-	// operator must intervene.
+	// ErrReadOnly means that the server is reachable, but is configured to reject writes, so its operator must intervene. An
+	// error that wraps it also wraps ErrUnavailable.
 	ErrReadOnly = errors.New("the database is read-only")
 )
 
-// WrapIfDiskFull wraps a local file's out-of-space error with ErrFull, and returns other errors unchanged. It also matches the
-// error text, because bbolt does not always wrap the underlying error.
+// WrapIfDiskFull wraps a local file's out-of-space error with ErrFull, and returns other errors unchanged. It recognises the
+// error by its text as well as its type, because bbolt does not always wrap the underlying error.
 func WrapIfDiskFull(err error) error {
 	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
 		if errors.Is(err, full) || err != nil && strings.HasSuffix(err.Error(), full.Error()) {
@@ -37,7 +37,8 @@ func WrapIfDiskFull(err error) error {
 	return err
 }
 
-// NewerFormatError returns the error for a store that a newer release has written. known is this release's format.
+// NewerFormatError returns the error for a store that a newer release has written. The arguments are the store's format version
+// and the version that this release supports.
 func NewerFormatError(found, known int) error {
 	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, known)
 }
@@ -45,16 +46,16 @@ func NewerFormatError(found, known int) error {
 // MaxKeyLength is the maximum length of a row key, in bytes.
 const MaxKeyLength = 2048
 
-// Rows is an ordered, transactional key-value store for small values. A function that is passed to one of its methods must
-// not call the store's methods itself.
+// Rows is an ordered, transactional key-value store for small values. Its methods are not reentrant: a callback must not call
+// them.
 type Rows interface {
 	// View runs fn with read-only access. fn sees every Update that returned before View was called, on any gate, and sees only
 	// durable writes. The reads of one View need not come from one snapshot.
 	View(ctx context.Context, fn func(Reader) error) error
-	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is written and fn's
-	// error is returned unchanged. Other Updates may have to wait for fn, so keep it short.
+	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is written and fn's error
+	// is returned unchanged. Other Updates may have to wait for fn, so keep it short.
 	//
-	// After an error that is neither fn's nor ErrFull, it is unknown whether the writes were made.
+	// ErrFull also means that nothing was written. After any other error, the writes may or may not have been made.
 	Update(ctx context.Context, fn func(Tx) error) error
 	// Snapshot is like View, but reads one consistent state. It is for backups, and may run for a long time.
 	Snapshot(ctx context.Context, fn func(Reader) error) error
@@ -65,9 +66,9 @@ type Rows interface {
 // writes.
 type Reconnector interface {
 	// Generation returns a counter that increases whenever the database server may have changed, so that the gate can check for
-	// lost writes. The counter increases with each new connection, and when a different server responds behind a connection
-	// pooler. The increase happens before a read from the new server returns, and before an Update or Snapshot on that server
-	// calls its function. Calling Generation costs one atomic load.
+	// lost writes. It increases with each new connection, and when a different server responds behind a connection pooler. It
+	// does so before any read from the new server returns, and before an Update or Snapshot on that server runs its callback.
+	// Calling Generation costs one atomic load.
 	Generation() uint64
 }
 
@@ -86,12 +87,12 @@ type Checker interface {
 }
 
 // Reader reads rows. It is not safe for concurrent use. The Reader and the values that it returns are valid only until the
-// function that received it returns. The values must not be modified.
+// transaction's callback returns. The values must not be modified.
 type Reader interface {
 	// Get returns ErrNotFound if the row is absent.
 	Get(key string) ([]byte, error)
-	// Scan calls fn for each key that has the prefix and is greater than after, in ascending byte order, until fn returns false.
-	// An empty after starts at the first key. fn may call Get, but must not write.
+	// Scan calls fn for each key with the prefix, in ascending byte order, until fn returns false. Unless the after argument is
+	// empty, Scan skips keys up to and including it. fn may call Get, but must not write.
 	Scan(prefix, after string, fn func(key string, value []byte) bool) error
 }
 
@@ -118,15 +119,16 @@ type Blobs interface {
 	// Delete removes a blob. Deleting a missing blob is not an error.
 	Delete(ctx context.Context, name string) error
 	// ListFrom calls fn for each blob in any order, and returns fn's first error unchanged. It may miss a blob that is added or
-	// deleted meanwhile. It skips anything that is not a blob.
+	// deleted during the listing. It skips anything that is not a blob.
 	//
-	// With each name, fn receives a position from which the listing can be resumed. Resuming from that position, or from a prefix
-	// of it, yields at least all the names that would have followed. The empty position is the beginning.
+	// With each name, fn receives a position from which to resume. Resuming never skips a later name, but may repeat earlier
+	// ones. The same holds for any prefix of a position. The empty position is the beginning.
 	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
 }
 
-// HeartbeatStore is implemented by a Blobs on a remote server, which a restored copy of a gate can reach too. Running gates keep
-// rewriting a heartbeat there: a short text that is not listed as a blob. owner must consist of letters and digits.
+// HeartbeatStore is implemented by a Blobs on a remote server, which both a gate and a restored copy of it can reach. A running
+// gate keeps rewriting its heartbeat, a short text that is not listed as a blob. The owner argument must consist of letters and
+// digits.
 type HeartbeatStore interface {
 	// ReadHeartbeat returns the text last written, or ErrNotFound.
 	ReadHeartbeat(ctx context.Context, owner string) (string, error)

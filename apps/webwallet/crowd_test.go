@@ -24,8 +24,8 @@ func (b *slowBrowser) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// checkCrowd checks that the host serves 200 browsers that share one IP address, and load a company's request concurrently over a
-// slow link.
+// checkCrowd checks that the host can serve 200 browsers at once. They share one IP address and a slow link, and each loads the
+// page for a company's request.
 func checkCrowd(t *testing.T, h *Host) {
 	paths := []string{"/", pathFacts, pathVocabulary}
 	for _, match := range regexp.MustCompile(`href="(/[^"]+)"`).FindAllSubmatch(h.files["/"].text, -1) {

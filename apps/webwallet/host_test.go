@@ -68,8 +68,8 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 	return answer
 }
 
-// A host responds with 421 (Misdirected Request) to any host name but its own, except on the health and metrics paths. Plain
-// localhost works only if all its countries are test countries. xz is a test country, and fr is not.
+// A host responds with 421 (Misdirected Request) to any host name but its own, except on the health and metrics paths. It accepts
+// plain localhost only if it trusts only test countries. xz is a test country, and fr is not.
 func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	testOnly := newHost(t, LocalHostname, "xz")
 	mixed := newHost(t, LocalHostname, "xz", "fr")
@@ -162,7 +162,7 @@ func checkContentTypes(t *testing.T, h *Host) {
 	}
 }
 
-// staticImports follows imports and re-exports, also through a cycle. It skips dynamic imports, comments and strings.
+// staticImports follows imports and re-exports, even if they form a cycle. It skips dynamic imports, comments and strings.
 func TestStaticImports(t *testing.T) {
 	got := staticImports(map[string][]byte{
 		"/page/main.js": []byte("import { a,\n  b } from './ui/a.js';\nimport '../../../c/c.js';\n// import './no.js'\n" +

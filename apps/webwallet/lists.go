@@ -15,16 +15,16 @@ import (
 )
 
 // To list its vaults, a registry must examine all its organisations, which can take minutes. All browsers therefore share one
-// scan per country, which continues after their requests have ended. Until it finishes, browsers get the previous list.
+// scan per country, and the scan outlives the requests that triggered it. Until it finishes, browsers get the previous list.
 const (
 	listKept     = 5 * time.Second  // the minimum time that a list is cached, regardless of the request rate
-	keptPerScan  = 10               // a complete list is cached for this multiple of its scan's duration
+	keptPerScan  = 10               // a complete list is cached for this many times as long as its scan took
 	listWait     = 4 * time.Second  // how long requests wait for a scan, measured from the first request
 	scanTimeout  = 10 * time.Minute // enough to scan millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // a list older than this is not served
 
-	// Without visitors, a country is rescanned every idleKept, well before listOutdated. If a scan fails and finds nothing, for
-	// example because the registry is down, it is retried after idleRetry, with exponential backoff up to idleKept.
+	// Without visitors, a country is rescanned every idleKept, well before listOutdated. A scan that fails without finding
+	// anything (the registry may be down) is retried after idleRetry. The delay then grows exponentially, up to idleKept.
 	idleKept  = time.Hour
 	idleRetry = time.Minute
 
@@ -34,7 +34,7 @@ const (
 
 // providerLists caches the list of vault providers, or of attestors, for each country. It is safe for concurrent use.
 type providerLists struct {
-	// list returns a country's list. On error, it may also return a partial list.
+	// list fetches a country's providers. It may return a partial list together with an error.
 	list func(context.Context, resolverserver.Country) ([]provider, error)
 	// prove looks up one organisation, and returns its current list entry. It returns false if the verified record does not
 	// qualify for the list.
@@ -67,7 +67,7 @@ type countryList struct {
 
 func (l *countryList) age() time.Duration { return timeutil.Since(l.began) }
 
-// of returns a country's list, and whether it is complete. It waits at most listWait.
+// of returns a country's list, and whether the list is complete. It waits for a scan for at most listWait.
 func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -181,8 +181,8 @@ func (l *countryList) finish(providers []provider, ok bool, began time.Time) {
 	*l = next
 }
 
-// fillGaps adds the previously known entries that a failed scan did not find. It verifies each again, because the scan may
-// have omitted an organisation that is now suspended.
+// fillGaps adds the previously known entries that a failed scan did not find. It verifies each entry again, because the scan may
+// have omitted it on purpose: the organisation may have been suspended.
 func (p *providerLists) fillGaps(ctx context.Context, c resolverserver.Country, found, known []provider) []provider {
 	ctx, cancel := context.WithTimeout(ctx, gapsTimeout)
 	defer cancel()

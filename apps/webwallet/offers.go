@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// CollectOffers keeps the list at offers.Path up to date, until ctx is done. It must be called only once, and the list is empty
-// before that. guarded is the SSRF-guarded transport for requests to companies' domains: see package fetch.
+// CollectOffers keeps the list at offers.Path up to date until ctx is done. The list is empty until CollectOffers is called. Call
+// it only once. guarded is the transport for requests to companies' domains, and must guard against SSRF (see package fetch).
 func (h *Host) CollectOffers(ctx context.Context, guarded http.RoundTripper, refresh time.Duration, log *slog.Logger) {
 	source := companies{h, guarded, fetch.WithLocalhost(guarded)}
 	offers.NewCollector(source, refresh, h.resolver.Metrics(), log).Run(ctx, h.publishOffers)

@@ -37,8 +37,8 @@ func TestOfferListIsCacheableAndRejectsQueries(t *testing.T) {
 	}
 }
 
-// Offers are never fetched from a private address. The exception is the name localhost, at a host that trusts only test
-// countries, such as xz. The private address is that of the test's own server, which counts connections.
+// Offers are never fetched from a private address, except that a host which trusts only test countries (such as xz) may fetch
+// from localhost. The test runs its own server on a private address, and counts the connections to it.
 func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 	var dialled atomic.Int32
 	private := httptest.NewUnstartedServer(http.NotFoundHandler())

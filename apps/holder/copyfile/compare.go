@@ -13,7 +13,7 @@ type MissingData struct {
 	Lost bool // there is evidence of data loss; if false, the holder may have deleted the item without a trace
 }
 
-// worse returns the more serious of two differences, preferring l in a tie. Data loss is the most serious.
+// worse returns the more serious of l and other, preferring l in a tie. Data loss is the most serious.
 func (l MissingData) worse(other MissingData) MissingData {
 	if other.Lost && !l.Lost {
 		return other
@@ -79,7 +79,7 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Miss
 	return lack
 }
 
-// succeeds reports whether the gate stored f later than the argument, which is another version of the same file. It ignores an
+// succeeds reports whether f is a later version than the given version of the same file, by the gate's timestamps. It ignores an
 // upstream server's timestamps, because a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
@@ -90,9 +90,8 @@ func (f File) succeeds(was File) bool {
 	return a.SHA256 == f.SHA256 && b.SHA256 == was.SHA256 && a.Series == b.Series && a.Number > b.Number
 }
 
-// compareAge is positive if a was stored after b, negative if before, and 0 if the order is unknown. It uses Modified
-// only for vaults that do not report Stored, because those set Modified themselves. At other vaults the holder can
-// choose Modified, so it proves nothing.
+// compareAge is positive if a was stored after b, negative if before, and 0 if the order is unknown. It falls back to Modified
+// only if the vault does not report Stored. Such a vault sets Modified itself, whereas other vaults let the holder choose it.
 func compareAge(a, b File) int {
 	switch {
 	case a.Stored.IsZero() != b.Stored.IsZero():

@@ -21,8 +21,8 @@ func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ erro
 			r.digest(ctx, e)
 		}
 
-		// If the archive was repacked, the tool may have renamed the entry or re-encoded its name. Search the entries
-		// of the same size.
+		// A tool that repacked the archive may have renamed the entry or re-encoded its name. Search the entries of the same
+		// size.
 		for others := r.bySize[f.Size]; r.found[f.SHA256] == nil && r.Passport != "" && len(others) > 0; others = others[1:] {
 			r.digest(ctx, others[0])
 			r.bySize[f.Size] = others[1:]

@@ -34,7 +34,7 @@ func must[T any](v T, err error) T {
 
 var files = map[string]string{"café.txt": "coffee", "a/b": "bbbbbb", "empty": "", "old/dcann.copy/index.json": "{}"}
 
-// writeCopy writes a copy whose strand "s" has the files above, and returns its path.
+// writeCopy writes a copy with the test files in strand "s", and returns its path.
 func writeCopy(t *testing.T) string {
 	path := filepath.Join(t.TempDir(), "copy.zip")
 	w := must(Create(path, passport, time.Now()))
@@ -115,8 +115,8 @@ func read(t *testing.T, path string) (map[string]string, error) {
 	return got, nil
 }
 
-// A copy is a holder's export, as a ZIP file. It must still open after macOS or Windows has unpacked and repacked it, which
-// changes its names. An unsafe or damaged archive must be refused with the cause.
+// A copy is a holder's export, as a ZIP file. Unpacking and repacking it on macOS or Windows changes its entry names, and it must
+// still open afterwards. An unsafe or damaged archive must be rejected with an error that states the cause.
 func TestOpenAcceptsRepackedCopyAndRejectsUnsafeOne(t *testing.T) {
 	clean := unpack(writeCopy(t))
 
@@ -192,7 +192,7 @@ func TestCorruptCopyNeverYieldsWrongContent(t *testing.T) {
 			t.Errorf("copy truncated to %d bytes was read, want an error", at)
 		}
 
-		// A flipped bit either causes an error or changes no file.
+		// Flipping a bit must either cause an error or leave all files unchanged.
 		flipped := slices.Clone(whole)
 		flipped[at] ^= 0x10
 		must(0, os.WriteFile(path, flipped, 0o600))

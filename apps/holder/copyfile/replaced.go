@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// ReplacedFiles returns the files of an older copy that r lacks, grouped by strand. Ordinary edits and deletions on an upstream
-// server cause such differences, and saving only these files avoids keeping a full copy each time. It returns nil if r lacks
+// ReplacedFiles returns the files of an older copy that r lacks, grouped by strand. Ordinary edits on an upstream server cause
+// such differences, and the caller can then keep just these files instead of the whole older copy. The result is nil if r lacks
 // anything other than files, or if an affected strand has moved or reports data loss.
 func (r *Reader) ReplacedFiles(older *Reader, deleted func(*Strand, File) bool) (some []*Strand) {
 	rest := r.MissingFrom(older, func(old *Strand, f File) bool {

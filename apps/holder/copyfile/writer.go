@@ -111,8 +111,8 @@ func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 	return w.addJSON(grantsFolder+string(name)+".json", g)
 }
 
-// Commit finishes the copy, and verifies it by reading it back. It then calls decide, which chooses what happens to an
-// existing file with the same name. The result is that of outfile.Draft.Commit.
+// Commit finishes the copy, and verifies it by reading it back. It then calls decide, which chooses what happens to an existing
+// file with the same name. Commit returns the results of outfile.Draft.Commit.
 func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.CheckResult, error)) (dated string, _ error) {
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
 		return "", err

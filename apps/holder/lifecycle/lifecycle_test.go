@@ -45,7 +45,7 @@ type vectors struct {
 	}
 }
 
-// decode parses JSON strictly. err is the error of the call that produced text.
+// decode parses text strictly as JSON. It fails the test if err, the error from producing text, is not nil.
 func decode[T any](t *testing.T, text []byte, err error) *T {
 	t.Helper()
 	v := new(T)
@@ -63,7 +63,7 @@ func readVectors(t *testing.T) *vectors {
 	return decode[vectors](t, text, err)
 }
 
-// decodePatched decodes base, after overriding its members with those in changes.
+// decodePatched decodes base, with the members of changes overriding those of base.
 func decodePatched[T any](t *testing.T, base, changes object) *T {
 	all := maps.Clone(base)
 	maps.Copy(all, changes)
@@ -85,7 +85,7 @@ func (o *organisation) party(role registry.Role) *grant.Party {
 	return &grant.Party{Record: &registry.Record{Roles: []registry.Role{role}}, OrgStatus: o.Status, Epoch: o.Epoch, Uses: o.Uses}
 }
 
-// facts is an abbreviated Facts, as written in the test vectors.
+// facts is an abbreviated GrantFacts, as written in the test vectors.
 type facts struct {
 	Now               int64
 	Held              string
@@ -137,8 +137,8 @@ func TestSuccessorExpiry(t *testing.T) {
 	}
 }
 
-// While a grant is being replaced, NextReplacementStep chooses the next action from the grant's ending receipt, if any, and its existing
-// successors.
+// NextReplacementStep chooses the next step in replacing a grant. Its inputs are the grant's ending receipt, if any, and the
+// successors that already exist.
 func TestNextStepOfGrantReplacement(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Successions {

@@ -50,7 +50,7 @@ func IsFinal(status string) bool {
 	return slices.Contains([]string{string(grant.Revoked), string(grant.Replaced), string(grant.Expired), Dropped}, status)
 }
 
-// Evaluate returns a grant's status. It reports an unexpired grant as ended by its vault only if there is a signed receipt.
+// Evaluate returns a grant's status. A vault's claim that the grant has ended is accepted only with a signed receipt.
 func Evaluate(g *grant.Content, f GrantFacts) GrantStatus {
 	s := GrantStatus{Status: status(g, f)}
 	listed := f.Held == vault.Live || f.Held == string(grant.Paused)
@@ -78,7 +78,7 @@ func status(g *grant.Content, f GrantFacts) string {
 		return Unknown
 	case vaultClaimsEnd: // without a receipt, the vault could still be honouring the grant
 		return Unconfirmed
-	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // checked before paused and missing: no vault would accept this signature again
+	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // outranks paused and missing: no vault would accept this signature again
 		return string(grant.KeyGone)
 	case f.Held != vault.Live: // paused or missing: the vault denies access, whatever the registry says
 		return f.Held
@@ -88,8 +88,8 @@ func status(g *grant.Content, f GrantFacts) string {
 	return atGate(*g, f)
 }
 
-// atGate applies the gate's own rule, grant.Check. A grant is live if it allows access to at least one of its strands.
-// A provider or company without a proof is assumed to be accredited, because the gate may have a proof.
+// atGate applies the gate's own rule, grant.Check: a grant is live if it allows access to at least one of its strands. If the
+// wallet has no proof for the provider or company, it assumes that they are accredited, because the gate may have one.
 func atGate(g grant.Content, f GrantFacts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},

@@ -32,7 +32,7 @@ const (
 	Deposit ReplacementStep = "deposit" // sign the successor, and deposit it
 	Replace ReplacementStep = "replace" // mark the old grant as replaced by the successor that NextReplacementStep returns
 	Done    ReplacementStep = "done"    // the successor that NextReplacementStep returns is in force
-	Stop    ReplacementStep = "stop"    // the holder made a conflicting change on another device: revoke the old grant, unless it has ended
+	Stop    ReplacementStep = "stop"    // another device made a conflicting change: revoke the old grant, unless it has ended
 )
 
 // NextReplacementStep returns the next step in replacing a grant with a successor whose content is want. end is the receipt that ended the
@@ -66,8 +66,8 @@ func (s Successor) is(want *grant.Content) bool {
 	return sameAccess && sameLife
 }
 
-// SuccessorsToRevoke returns the successors that the old grant's ending receipt does not name. The caller must revoke them and their
-// own successors, or access would continue after the revocation. The result is nil if the old grant has not ended.
+// SuccessorsToRevoke returns all successors except the one named in the old grant's ending receipt. The caller must revoke them
+// and their own successors, or they would still allow access. The result is nil if the old grant has not ended.
 func SuccessorsToRevoke(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
 		mayLiveOn := !IsFinal(s.Status) || s.Status == string(grant.Replaced)

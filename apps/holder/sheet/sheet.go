@@ -37,7 +37,7 @@ type Sheet struct {
 	Words    []string
 }
 
-// New returns a sheet with a new key, and without a passport.
+// New returns a sheet with a new key. The sheet does not name a passport yet.
 func New() (Sheet, jws.PrivateKey, error) {
 	seed := make([]byte, ed25519.SeedSize)
 	rand.Read(seed)
@@ -118,8 +118,8 @@ var (
 	spacedID = regexp.MustCompile(`did:[\s\pZ]*dcann:[\s\pZ]*[a-z]{2}:(?:[\s\pZ]*[a-z2-7]){56}\b`)
 )
 
-// Parse parses a saved, typed or scanned sheet. It does not verify the words' checksum, which Key does. The error's
-// kind is Invalid.
+// Parse parses a saved, typed or scanned sheet. It leaves verifying the words' checksum to Sheet.Key. The error's kind is
+// Invalid.
 func Parse(text []byte) (Sheet, error) {
 	plain, err := input.DecodeText(text, "the sheet")
 	if err != nil {
@@ -210,7 +210,7 @@ func completeWord(typed string) string {
 	return ""
 }
 
-// Key returns the sheet's private key, provided that among contains its public key. Otherwise Key tries every BIP-39 word in each
+// Key returns the sheet's private key if its public key is one of the given keys. Otherwise Key tries every BIP-39 word in each
 // position, so that the error can name the wrong word. The error's kind is Invalid.
 func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 	fits := func(words []string) bool {

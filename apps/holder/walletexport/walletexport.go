@@ -122,7 +122,7 @@ func CheckHeader(start []byte) error {
 	return errNoExport
 }
 
-// Import creates a wallet directory from an export. dir must be missing or empty, and stays so if Import fails.
+// Import creates a wallet directory from an export. dir must be missing or empty. A failed Import leaves dir unchanged.
 func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 	if err := CheckEmpty(dir); err != nil {
 		return 0, err

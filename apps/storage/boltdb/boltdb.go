@@ -51,8 +51,9 @@ type Store struct {
 	failedAt time.Time
 }
 
-// Open opens the file at path, and creates it if it does not exist. It reads no rows, unless a crash has left the file
-// without its freelist (see freelist.go). If such a file does not fit in memory, Open warns through the default logger.
+// Open opens the file at path, and creates it if it does not exist. It normally reads no rows. If a crash has left the file
+// without its freelist, Open must read the whole file (see freelist.go), and warns through the default logger if the file does
+// not fit in memory.
 func Open(path string) (*Store, error) {
 	lacksFreelist, err := preloadWithoutFreelist(path, memory.PageCacheLimit(), slog.Default())
 	if err != nil {
@@ -174,7 +175,7 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 	s.snapshotCount.Add(1)
 	defer func() {
 		s.snapshotCount.Add(-1)
-		if s.lacksFreelist.Load() { // checked first, so that a Snapshot normally never waits for a writer
+		if s.lacksFreelist.Load() { // checked before locking, so that a Snapshot rarely waits for a writer
 			s.writeMissingFreelist()
 		}
 	}()

@@ -35,8 +35,8 @@ func TestStoreSatisfiesRowsContract(t *testing.T) {
 	})
 }
 
-// updateInOneGroup starts one Update that runs the function first. It blocks that Update until n more are queued behind it, each
-// of which runs the function later. It returns the errors of all Updates.
+// updateInOneGroup starts an Update that calls first(), and blocks it until n Updates that call later() are queued behind it. It
+// returns the errors of all Updates.
 func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
 	results := make(chan error, n)
 	errs = append(errs, s.Update(t.Context(), func(tx storage.Tx) error {
@@ -63,7 +63,7 @@ func TestUpdatesShareOneCommit(t *testing.T) {
 	before := s.committing.Load().id
 	turn := 0
 
-	// Every other queued Update writes and then fails. Only that Update's own writes must be undone.
+	// Every second queued Update writes and then fails. Only the failed Updates' writes must be undone.
 	errs := updateInOneGroup(t, s, 20, func(tx storage.Tx) error { return tx.Put("kept", []byte("1")) }, func(tx storage.Tx) error {
 		turn++
 		if err := tx.Put(fmt.Sprint("n", turn), nil); err != nil || turn%2 == 0 {
@@ -151,8 +151,8 @@ func pagesWritten(t *testing.T, s *Store, n int) int64 {
 	return (after.TxStats.GetPageAlloc() - before.TxStats.GetPageAlloc()) / int64(s.db.Info().PageSize)
 }
 
-// inflatedFile returns a directory with a store that has 8,500 free pages. The file includes the full freelist, as earlier
-// releases wrote it.
+// inflatedFile returns a directory with a store that has 8,500 free pages. The file includes the full freelist, like the files
+// that earlier releases wrote.
 func inflatedFile(t *testing.T) string {
 	dir := t.TempDir()
 	must(t, open(t, dir).Close())
@@ -211,7 +211,8 @@ func TestLongFreelistSurvivesCrashAndClose(t *testing.T) {
 	lastCommit = s.committing.Load().id
 	must(t, s.Close())
 
-	// With the default options, which earlier releases use, bbolt makes an extra commit if the freelist is missing.
+	// Reopen with bbolt's default options, like earlier releases. With these, bbolt makes an extra commit if the freelist is
+	// missing.
 	closed := s.committing.Load().id
 	db, err := bolt.Open(filepath.Join(dir, "gate.db"), 0o600, nil)
 	must(t, err)

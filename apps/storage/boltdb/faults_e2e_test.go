@@ -71,7 +71,7 @@ func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
 		return nil
 	}))
 
-	// Rewrite every other leaf page during a Snapshot, and fill the disk before the Snapshot ends.
+	// Rewrite every second leaf page during a Snapshot, and fill the disk before the Snapshot ends.
 	filler := filepath.Join(dir, "filler")
 	must(t, s.Snapshot(t.Context(), func(storage.Reader) error {
 		must(t, s.Update(t.Context(), func(tx storage.Tx) error {

@@ -24,13 +24,13 @@ import (
 // bbolt rebuilds it by walking all pages in use.
 
 const (
-	// maxFreelist is the most free pages that the freelist may list for a commit to write it. At this length, a small commit
-	// writes about four times as many bytes as usual. Only Close writes a longer freelist.
+	// maxFreelist is the longest freelist, in pages, that a commit writes. At this length, a small commit writes about four times
+	// as many bytes as usual. Only Close writes a longer freelist.
 	maxFreelist = 8192
 
-	// shortFreelist replaces maxFreelist during a Snapshot and on a full disk. A Snapshot pins every copy of the freelist, so a
-	// long freelist would make the file grow exponentially. On a full disk, the file may lack enough contiguous free pages to
-	// store a long freelist.
+	// shortFreelist replaces maxFreelist during a Snapshot and on a full disk. During a Snapshot, bbolt cannot reuse the pages of
+	// earlier freelists, so a long freelist would make the file grow exponentially. On a full disk, the file may lack enough
+	// contiguous free pages to store a long freelist.
 	shortFreelist = 1024
 
 	// minFreeBytes is the free space below which the disk is treated as full. It leaves a margin for other writers.
@@ -85,7 +85,7 @@ func (s *Store) writeMissingFreelist() {
 // preloadWithoutFreelist reports whether a file lacks its freelist. If so, it reads the file sequentially into the page cache,
 // since bbolt turns readahead off and would wait for the disk at each page. An error means that the file is damaged.
 //
-// A file of more than cacheBytes is neither read nor checked, because each pass would go to the disk again. 0 means no limit.
+// A file larger than cacheBytes is neither preloaded nor checked, because it would not stay in the cache. 0 means no limit.
 func preloadWithoutFreelist(path string, cacheBytes int64, log *slog.Logger) (lacksFreelist bool, _ error) {
 	// Errors from opening the file are ignored: it may be new or in use, and Open will report any real failure.
 	file, err := os.Open(path)
@@ -131,8 +131,8 @@ func isFreelistMissing(file *os.File, tx *bolt.Tx) bool {
 	return err == nil && binary.NativeEndian.Uint64(number[:]) == math.MaxUint64
 }
 
-// checkPages visits all keys, and returns an error if a page is damaged. bbolt's freelist rebuild would panic on such a page, in
-// a goroutine of its own where the panic cannot be recovered.
+// checkPages visits all keys, and returns an error if a page is damaged. Without this check, bbolt would panic on that page while
+// rebuilding the freelist, in its own goroutine where the panic cannot be recovered.
 func checkPages(tx *bolt.Tx) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {

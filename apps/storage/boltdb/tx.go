@@ -27,7 +27,7 @@ func (r *reader) Scan(prefix, after string, fn func(string, []byte) bool) error 
 	c := r.rows.Cursor()
 	wanted := []byte(prefix)
 
-	// Appending a zero byte gives the smallest key that is greater than after.
+	// Appending a zero byte to a key gives the next possible key.
 	key, value := c.Seek([]byte(max(prefix, after+"\x00")))
 	for ; key != nil && bytes.HasPrefix(key, wanted); key, value = c.Next() {
 		if err := r.ctxErr(); err != nil {

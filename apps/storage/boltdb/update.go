@@ -47,8 +47,8 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return err
 }
 
-// run runs fn in the open group's transaction, and opens a group if there is none. It returns fn's error. It also returns
-// the group if any Update in it has written so far, since the caller must then wait for the commit.
+// run runs fn in the current group's transaction, starting a new group if needed, and returns fn's error. If any Update in the
+// group has written so far, run also returns the group, and the caller must wait for its commit.
 func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, error) {
 	s.waiting.Add(1)
 	s.mu.Lock()

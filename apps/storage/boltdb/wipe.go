@@ -43,10 +43,10 @@ func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 	s.snapshots.Lock()
 	defer s.snapshots.Unlock()
 
-	// The Update writes no row. It only keeps other writers from reusing a free page while that page is overwritten.
+	// This Update writes nothing. It only keeps other writers from reusing a free page while that page is overwritten.
 	return s.Update(ctx, func(storage.Tx) error {
-		// Taking the lock waits for the running Views. A View that began before the last commit may still read a page that
-		// is free by now. Views that begin later cannot, so the lock is released at once.
+		// Lock only to wait for the running Views: one that began before the last commit may still read a page that has since
+		// been freed. Later Views cannot read such a page, so the lock is released at once.
 		s.views.Lock()
 		size := s.db.Info().PageSize
 		s.views.Unlock()

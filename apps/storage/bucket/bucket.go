@@ -1,8 +1,8 @@
-// Package bucket keeps a gate's blobs in an S3 bucket, where several gates of one provider can share them. Each blob
-// is one object, named prefix/name.
+// Package bucket keeps a gate's blobs in an S3 bucket, where several gates of one provider can share them. Each blob is one
+// object, named prefix/name.
 //
-// A gate that is killed during a large upload leaves its parts behind. They belong to no object, and a lifecycle
-// rule of the bucket (AbortIncompleteMultipartUpload) removes them.
+// If a gate is killed during a multipart upload, the uploaded parts stay in the bucket. Give the bucket a lifecycle rule
+// (AbortIncompleteMultipartUpload) that removes them.
 package bucket
 
 import (
@@ -65,8 +65,8 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 		return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
 	}
 
-	// Without the GetBucketLocation permission, the client assumes us-east-1. The error response then names the correct region,
-	// so reconnect with it.
+	// Without the GetBucketLocation permission, the client assumes us-east-1. If that is wrong, the error response names the
+	// correct region, so reconnect using that region.
 	err = s.exists(ctx)
 	if region := s.client.RegionFromError(err); region != "" && s.client.Region == "" {
 		s.client.CloseIdle()
@@ -153,7 +153,7 @@ func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, pos
 			}
 		}
 	}
-	return ctx.Err() // a cancelled listing ends without an error of its own
+	return ctx.Err() // the client ends a cancelled listing without reporting an error
 }
 
 // Close closes the idle connections.

@@ -94,7 +94,8 @@ func TestStoreOnRealS3Server(t *testing.T) {
 	})
 }
 
-// checkMemoryUse limits the total bytes that an upload and a download allocate, which is an upper bound on their peak memory use.
+// checkMemoryUse checks the total bytes that an upload and a download allocate. That total is an upper bound on their peak memory
+// use.
 func checkMemoryUse(t *testing.T, s *Store) {
 	size := int64(96 << 20)
 	name := storagetest.NewBlobName()

@@ -56,7 +56,8 @@ func (s *Store) versioningWarning(ctx context.Context) string {
 
 // expiresVersions reports whether a rule removes the deleted versions of all blobs.
 func (s *Store) expiresVersions(r lifecycle.Rule) bool {
-	// Take the prefix out of the filter. The rule covers all blobs only if the filter has no other condition, such as a tag.
+	// The rule covers all blobs only if its filter has no condition, such as a tag, other than the prefix. So remove the prefix,
+	// and check what is left.
 	filter := r.RuleFilter
 	expiry := r.NoncurrentVersionExpiration
 	prefix := cmp.Or(filter.Prefix, r.Prefix)

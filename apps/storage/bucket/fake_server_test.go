@@ -65,7 +65,7 @@ func acceptUploads(got *atomic.Int64) http.HandlerFunc {
 
 func random(size int64) io.Reader { return io.LimitReader(rand.NewChaCha8([32]byte{}), size) }
 
-// Uploads to Google's S3 API must have a length and no streaming signature. The largest size needs a multipart upload.
+// Uploads to Google's S3 API must have a length and no streaming signature. The largest test case needs a multipart upload.
 func TestUploadsAreCompatibleWithGoogleCloudStorage(t *testing.T) {
 	var got atomic.Int64
 	s := newFakeGoogleStore(t, acceptUploads(&got))

@@ -45,8 +45,8 @@ func (s *Store) PruneHeartbeat(ctx context.Context, owner string) (removed int, 
 			return removed, wrapError("list the versions of", name, version.Err)
 		}
 
-		// While versioning is off or suspended, each new heartbeat takes over the version ID "null", so that version must not be
-		// deleted.
+		// While versioning is off or suspended, the current heartbeat always has the version ID "null", so that version must not
+		// be deleted.
 		hasOwnID := version.VersionID != "" && version.VersionID != "null"
 		if version.Key != key || version.IsLatest || !hasOwnID {
 			continue

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// A blob smaller than smallBlob gets a buffer of its own, and does not count towards partsInMemory. Such uploads need no
-	// concurrency limit, because the connection already uses about as much memory as the blob.
+	// A blob smaller than smallBlob gets its own buffer, and does not count towards partsInMemory. Such uploads need no
+	// concurrency limit, because each one's connection already uses about as much memory as its buffer.
 	smallBlob = 32 << 10
 	// partSize limits a blob to 78 GiB, since S3 allows 10,000 parts.
 	partSize = 8 << 20
@@ -25,8 +25,8 @@ const (
 	partsInMemory = 8
 )
 
-// Put uploads the blob with checksums, as a multipart upload if it is large. It splits the parts itself, because the S3
-// client allocates a large buffer for each upload, and rejects an unknown size at Google Cloud Storage.
+// Put uploads the blob with checksums, as a multipart upload if it is large. Put splits the blob into parts itself, because the
+// S3 client would allocate a large buffer for each upload, and cannot send a blob of unknown size to Google Cloud Storage.
 func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	if err := storage.CheckBlobName(name); err != nil {
 		return err
@@ -65,7 +65,7 @@ func (s *Store) put(ctx context.Context, name string, r io.Reader) (err error) {
 	return wrapError("write", name, s.client.Put(ctx, s.bucket, path.Join(s.prefix, name), first))
 }
 
-// putParts performs a multipart upload. It sends p, and then the parts that next returns, until a part is empty.
+// putParts performs a multipart upload. It sends p first, and then calls next() for further parts until it gets an empty one.
 func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func() (s3.Part, error)) (err error) {
 	upload, err := s.client.BeginUpload(ctx, s.bucket, path.Join(s.prefix, name))
 	if err != nil {
@@ -88,7 +88,7 @@ func (s *Store) putParts(ctx context.Context, name string, p s3.Part, next func(
 	return wrapError("write", name, upload.Complete(ctx))
 }
 
-// buffer holds one part at a time: in file if that is set, and otherwise in memory.
+// buffer holds one part at a time, in a temporary file if it has one and otherwise in memory.
 type buffer struct {
 	memory []byte
 	file   *os.File
@@ -120,7 +120,7 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 		_ = b.file.Close()
 	case sent:
 		s.memory <- b.memory
-	default: // the transport may still read the memory of a failed request, so the next upload must allocate anew
+	default: // after a failed request the transport may still be reading the buffer, so do not reuse it
 		s.memory <- nil
 	}
 }

@@ -31,8 +31,8 @@ const (
 	uploads  = "uploads"
 	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
-	// The buffer sizes that fill uses. The start of a file is written with the small buffer, so that small files need little
-	// memory. The rest is written in large chunks, which Linux caches in large pages and later sends faster.
+	// The buffer sizes for writing a blob. The start of a file is written with the small buffer, so that small files need little
+	// memory. The rest is written in large chunks, because Linux then caches the file in large pages, which are faster to send.
 	smallWrite, largeWrite = 64 << 10, 256 << 10
 
 	// reserve is the disk space, in bytes, that uploads must leave free. On a disk under 2 GiB, an eighth of the disk is reserved
@@ -211,7 +211,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 		}
 	}()
 
-	tryLock(f) // another process's Open removes unlocked files from uploads/, as leftovers of a crash
+	tryLock(f) // without the lock, another process's Open would remove the file as a crash leftover
 	if err := fill(ctx, f, r); err != nil {
 		return err
 	}
@@ -263,7 +263,7 @@ func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) 
 	return f, nil
 }
 
-// Delete removes the blob permanently. Readers that have it open can continue.
+// Delete removes the blob permanently. Readers that already have the blob open can keep reading.
 func (s *Store) Delete(_ context.Context, name string) error {
 	if err := storage.CheckBlobName(name); err != nil {
 		return err

@@ -37,7 +37,7 @@ func TestOpenReturnsOSFileForSendfile(t *testing.T) {
 	}
 }
 
-// The store neither reads nor writes through a symbolic link, whether that points outside the store or to another blob.
+// The store never reads or writes through a symbolic link, whether the link points outside the store or to another blob.
 func TestSymlinksAreNotFollowed(t *testing.T) {
 	dir := t.TempDir()
 	outside := filepath.Join(t.TempDir(), "secret")
@@ -79,7 +79,7 @@ func TestOpenRemovesOnlyAbandonedUploads(t *testing.T) {
 	_, err := w.Write([]byte("the upload has begun"))
 	must(t, errors.Join(err, os.WriteFile(filepath.Join(dir, uploads, "crashed"), []byte("half"), 0o600)))
 
-	// A second Open removes the crashed upload, and lets the running one finish.
+	// Opening the store a second time removes the crashed upload's file, but not the running upload's.
 	open(t, dir)
 	must(t, errors.Join(w.Close(), <-done))
 	wantNoUploads(t, dir)

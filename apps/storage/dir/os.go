@@ -21,8 +21,8 @@ func syncDir(d *os.File, err error) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// openRegular opens a regular file in the folder, with a single path lookup. It calls openat directly, because os.Root would
-// follow a symbolic link to another blob, and every link must be rejected.
+// openRegular opens a regular file in the folder, with a single path lookup. It calls openat directly in order to reject all
+// symbolic links. os.Root would follow a link that points to another blob.
 func (d folder) openRegular(name string) (*os.File, error) {
 	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // without O_NONBLOCK, a named pipe would hang
 	fd := -1

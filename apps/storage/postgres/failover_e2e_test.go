@@ -110,8 +110,8 @@ func checkSilentConnections(t *testing.T, url string) {
 	}
 }
 
-// When a standby replaces the primary, the store finds it and increases its generation, both directly and through PgBouncer.
-// While no writable server exists, the store returns ErrUnavailable.
+// When a standby replaces the primary, the store finds the new primary, and Store.Generation increases. This holds with and
+// without PgBouncer. While no writable server exists, the store returns ErrUnavailable.
 func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	pair := storagetest.StartPrimaryAndStandby(t)
 	address := newRelay(t, pair.Primary.URL())

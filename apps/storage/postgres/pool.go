@@ -27,8 +27,8 @@ const (
 )
 
 // serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It yields
-// "standby" or "read-only" on a server that may lack the latest revocation. Every read selects it, because a connection pooler
-// can switch servers behind an open connection.
+// "standby" or "read-only" on a server that may lack the latest revocation. Every read query includes this expression, because a
+// connection pooler can switch servers behind an open connection.
 const serverIdentity = `case when pg_is_in_recovery() then 'standby'
 	when current_setting('default_transaction_read_only')::bool then 'read-only'
 	else extract(epoch from pg_postmaster_start_time())::text end`
@@ -55,7 +55,7 @@ func newPool(ctx context.Context, url string, config *pgxpool.Config) (p *pool, 
 	p = &pool{responseTimeout: responseTimeout, credentials: &credentials{url: url, last: config.ConnConfig.Copy()}}
 	config.BeforeConnect = p.credentials.apply
 	config.ConnConfig.ValidateConnect = p.validate
-	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // acquire retries instead
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // pool.acquire retries instead
 	p.conns, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
 	return p, err
 }
@@ -107,8 +107,8 @@ func (p *pool) observeServer(server string) error {
 	return nil
 }
 
-// arguments returns a statement's arguments for pgx. Behind a pooler it adds an option that turns off named prepared
-// statements: the next transaction may get another server connection, which lacks the name or already uses it.
+// arguments returns a statement's arguments for pgx. Behind a pooler, it adds an option that turns off named prepared statements.
+// A pooler may give each transaction a different server connection, on which the statement's name is unknown or already taken.
 func (p *pool) arguments(args ...any) []any {
 	if p.behindPooler.Load() {
 		return append([]any{pgx.QueryExecModeExec}, args...)
@@ -126,7 +126,7 @@ type connection struct {
 	lost error // why the connection was dropped; nil while it works
 }
 
-// acquire takes a connection from the pool, runs the caller's first statement on it, and returns the connection if that
+// acquire takes a connection from the pool, and runs firstStatement on it. It returns the connection only if the statement
 // succeeds. An idle connection may have died unnoticed, so acquire retries once with a new connection.
 func (p *pool) acquire(ctx context.Context, firstStatement statement) (*connection, error) {
 	for attempt := 1; ; attempt++ {

@@ -34,10 +34,10 @@ const (
 // Store implements storage.Rows on PostgreSQL. Its errors wrap storage.ErrUnavailable while no primary is reachable.
 type Store struct{ pool *pool }
 
-// Open connects to a libpq URL, such as postgres://gate@db.example/gate, and reads PGPASSWORD and PGPASSFILE. The URL may
-// name several hosts, of which the store uses the primary, or a connection pooler in transaction mode. The parameter
-// pool_max_conns is 16 by default. No error contains the password. The password file and the certificates are read for each
-// new connection.
+// Open connects to a libpq URL, such as postgres://gate@db.example/gate. The URL may name a connection pooler in transaction
+// mode, or several hosts, in which case the store uses the primary. The parameter pool_max_conns defaults to 16. Open honours
+// PGPASSWORD and PGPASSFILE, and each new connection rereads the password file and the certificates. Errors never contain the
+// password.
 func Open(ctx context.Context, url string) (*Store, error) {
 	config, err := parse(url)
 	if err != nil {
@@ -90,8 +90,7 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	return fn(&session{ctx: ctx, pool: s.pool})
 }
 
-// Update runs fn in a transaction. If the connection breaks during the commit, the writes may have been made
-// although Update fails.
+// Update runs fn in a transaction. If the connection breaks during the commit, Update fails but the writes may have been made.
 func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return s.transact(ctx, beginUpdate, func(s *session) error { return fn(s) })
 }
@@ -101,7 +100,7 @@ func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) err
 	return s.transact(ctx, beginSnapshot, func(s *session) error { return fn(s) })
 }
 
-// transact starts a transaction with the SQL script in begin, runs fn, and commits if fn succeeds.
+// transact starts a transaction with the given SQL script, runs fn, and commits if fn succeeds.
 func (s *Store) transact(ctx context.Context, begin string, fn func(*session) error) error {
 	c, err := s.pool.acquire(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 		row, err := lastRow(ctx, conn.PgConn(), begin)
@@ -113,7 +112,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 	if err != nil {
 		return wrapError("begin a transaction", err)
 	}
-	defer c.release() // if the transaction is still open, this closes the connection, which rolls it back
+	defer c.release() // closes the connection if the transaction is still open, causing a rollback
 
 	tx := &session{ctx, s.pool, c}
 	// Commit and rollback ignore the cancellation of ctx: a client that disconnects must not leave the outcome unknown.
@@ -139,8 +138,8 @@ func (s *Store) Generation() uint64 { return s.pool.generation.Load() }
 // Check implements storage.Checker. It warns if all standbys are asynchronous, or if a synchronous standby is required but none
 // is connected.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
-	// Any database user may read these columns. The condition on datid excludes logical replication subscribers, which are
-	// connected to a database.
+	// Any database user may read these columns. The condition on datid excludes logical replication subscribers: unlike standbys,
+	// they are connected to a particular database.
 	const query = `select case
 		when current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') <> 'local' then
 			case when exists (select from pg_stat_replication) then '' else 'waiting' end

@@ -63,8 +63,8 @@ type row struct{ key, value []byte }
 
 // page returns at most size rows, in order, with from <= key < end.
 func (s *session) page(from, end []byte, size int) (page []row, _ error) {
-	// The query also selects serverIdentity, so that the pool notices a failover. An empty page would have no row to carry
-	// that value, so the left join then returns one row with a NULL key.
+	// The query also selects serverIdentity, so that the pool notices a failover. The left join ensures that even an empty page
+	// has one row, with a NULL key, to carry that value.
 	const query = `select key, value, server from (select ` + serverIdentity + ` as server offset 0) one
 		left join (select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3) page on true
 		order by key`
@@ -72,7 +72,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 	err := s.read(func(ctx context.Context, conn *pgx.Conn) error {
 		var r row
 		var server string
-		page = nil                                                              // read may run this function twice
+		page = nil                                                              // s.read may run this function twice
 		rows, _ := conn.Query(ctx, query, s.pool.arguments(from, end, size)...) // ForEachRow reports the error
 		_, err := pgx.ForEachRow(rows, []any{&r.key, &r.value, &server}, func() error {
 			if r.key != nil {
@@ -90,7 +90,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 
 // Scan reads each page completely before it calls fn, so that fn can use the connection.
 func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	from := []byte(max(prefix, after+"\x00")) // appending a zero byte yields the smallest key greater than after
+	from := []byte(max(prefix, after+"\x00")) // the zero byte makes the smallest key beyond the given one
 	end := endOf(prefix)
 	for size := firstPage; ; size = min(4*size, largestPage) {
 		page, err := s.page(from, end, size)

@@ -110,7 +110,7 @@ func applyHostaddr(c *pgconn.Config) error {
 }
 
 func applyTLSVersions(c *pgconn.Config) error {
-	// Versions before 1.2 are never used.
+	// TLS versions below 1.2 are never used, even if the URL allows them.
 	versions := map[string]uint16{"": 0, "tlsv1": tls.VersionTLS12, "tlsv1.1": tls.VersionTLS12, "tlsv1.2": tls.VersionTLS12,
 		"tlsv1.3": tls.VersionTLS13}
 	minVersion, minKnown := versions[strings.ToLower(takeParam(c, "ssl_min_protocol_version"))]

@@ -18,8 +18,8 @@ import (
 
 var must = storagetest.Must
 
-// Unescaped special characters can make a part of the password parse as the host or the database. That part, here
-// "hunter2", must not reach an error message.
+// If a password has unescaped special characters, the URL parser may take part of it for the host or the database name. That
+// part, here "hunter2", must not appear in an error message.
 func TestUnescapedPasswordDoesNotLeakIntoErrors(t *testing.T) {
 	for _, password := range []string{"1/hunter2", "x/hunter2", "x@hunter2", "%zzhunter2", "x hunter2#", "1?hunter2"} {
 		config, err := parse("postgres://gate:" + password + "@127.0.0.1/gate")

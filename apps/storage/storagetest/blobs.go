@@ -16,7 +16,7 @@ import (
 // NewBlobName returns a random, valid blob name.
 func NewBlobName() string { return strings.ToLower(rand.Text())[:26] }
 
-// RunBlobsConformanceTests runs the conformance tests for storage.Blobs. part is the number of bytes that the store writes at once.
+// RunBlobsConformanceTests runs the conformance tests for storage.Blobs. The part argument is the store's chunk size in bytes.
 func RunBlobsConformanceTests(t *testing.T, blobs storage.Blobs, part int) {
 	content := make([]byte, 2*part+3)
 	rand.Read(content)

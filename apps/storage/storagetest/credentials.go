@@ -8,8 +8,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// UseRestrictedS3Credentials gets temporary credentials from the test's MinIO server, and sets them in the environment. statements is a
-// comma-separated list of IAM policy statements that restricts them.
+// UseRestrictedS3Credentials gets temporary credentials from the test's MinIO server, and sets them in the environment. The
+// credentials are restricted by the given comma-separated IAM policy statements.
 func UseRestrictedS3Credentials(t testing.TB, endpoint, statements string) {
 	t.Helper()
 	role, err := credentials.NewSTSAssumeRole(endpoint, credentials.STSAssumeRoleOptions{

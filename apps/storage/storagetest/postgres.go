@@ -202,7 +202,7 @@ func SetParameter(t testing.TB, url, name, value string) {
 	AwaitSQLCondition(t, url, "current_setting('"+name+"') = '"+value+"'")
 }
 
-// AwaitSQLCondition polls a PostgreSQL server until the SQL expression condition is true.
+// AwaitSQLCondition polls a PostgreSQL server until the given SQL expression is true.
 func AwaitSQLCondition(t testing.TB, url, condition string) {
 	t.Helper()
 	Must(t, testkit.Poll(t.Context(), testkit.WaitTimeout, func() error {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// start runs a server until the test ends, and returns once ready succeeds. At cleanup it sends the given stop signal, so that
-// the server can stop its workers and free their shared resources.
+// start runs a server until the test ends, and returns once the readiness check passes. At cleanup it sends the given stop
+// signal, so that the server can stop its workers and free their shared resources.
 func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) *proc.Process {
 	t.Helper()
 	p := proc.Start(t, cmd)
@@ -42,7 +42,8 @@ func answers(method, url string) func(context.Context) error {
 	}
 }
 
-// sharedDir returns a temporary directory for a server that runs as another user, who cannot enter t.TempDir.
+// sharedDir returns a temporary directory that a server can use even if it runs as another user. t.TempDir is closed to other
+// users.
 func sharedDir(t testing.TB) string {
 	dir, err := os.MkdirTemp("", "dcann-server")
 	Must(t, err)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// NginxProxy runs nginx for the rest of the test, with the given directives in its http block. The directives must make nginx
-// listen on address. It returns the path of the error log.
+// NginxProxy runs nginx for the rest of the test, and returns the path of its error log. The directives go in the http block, and
+// must make nginx listen on the given address.
 func NginxProxy(t testing.TB, address, directives string) (log string) {
 	t.Helper()
 	program := testkit.ToolPath(t, "nginx")

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// RunRowsConformanceTests runs the conformance tests for storage.Rows. open returns two handles to one empty store, as two gates would
-// have. If the store cannot be shared, open returns the same handle twice.
+// RunRowsConformanceTests runs the conformance tests for storage.Rows. The open function must return two handles to one empty
+// store, to simulate two gates. For a store that cannot be shared, it returns the same handle twice.
 func RunRowsConformanceTests(t *testing.T, open func(*testing.T) (a, b storage.Rows)) {
 	for name, test := range map[string]func(*testing.T, storage.Rows, storage.Rows){
 		"agrees with a map": agreesWithMap, "limits": limits, "long scan": longScan, "lock": lock,

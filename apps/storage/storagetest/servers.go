@@ -53,7 +53,7 @@ func StartS3(t testing.TB) (endpoint string) {
 	return startS3(t, cmd, "127.0.0.1:"+ports[0])
 }
 
-// MinIO is like S3, but starts a MinIO server.
+// MinIO is like StartS3, but starts a MinIO server.
 func MinIO(t testing.TB) (endpoint string) {
 	t.Helper()
 	host := "127.0.0.1:" + testkit.FreePort(t)
@@ -96,8 +96,8 @@ func StartSolidServer(t testing.TB) (base string) {
 		t.Fatalf("this test needs a Solid server (%v): run `npm ci --ignore-scripts` in apps/storage/storagetest/solid", err)
 	}
 
-	// The server cannot be told to bind only to loopback. So it listens on a Unix socket, and forward proxies a loopback port to
-	// that socket.
+	// The server cannot be told to bind only to loopback. So it listens on a Unix socket instead, and the test proxies a loopback
+	// port to that socket.
 	socket := filepath.Join(sharedDir(t), "s")
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	Must(t, err)

@@ -29,10 +29,10 @@ import (
 )
 
 // These tests cover packages under cmd/dcann/internal. They are here because linking a test binary for each package would take
-// longer than running them. expect takes an exit code and substrings of the output; a leading "!" means that the substring must
-// be absent.
+// longer than running them. commandResult.expect checks an exit code and substrings of the output. A substring that begins with
+// "!" must be absent.
 
-// parseAskFlags returns the grant.Ask that these flags, given as name=value, describe.
+// parseAskFlags parses flags, each given as name=value, into a grant.Ask.
 func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	ask := companycmd.AddRequestFlags(f)
@@ -91,7 +91,8 @@ func TestAttestFailsUntilAttestorIsAccredited(t *testing.T) {
 	attest().expect(program.ExitOK)
 }
 
-// checkSettings runs "dcann config check" on the common settings of an organisation's server, plus the role's own YAML settings.
+// checkSettings runs "dcann config check" on a file that combines the common settings of an organisation's server with the given
+// role-specific YAML.
 func checkSettings(t *testing.T, role, own string) commandResult {
 	text := fmt.Sprintf("%s: %s\nsign-key: %s\ntrust: %s\ndata: %s\n%s", role, unregisteredID, keyFileOf(t, testkit.Key()),
 		privateFile(t, "log "+rogue.New().VerifierKey()+" https://registry.example\nquorum none\n"), t.TempDir(), own)
@@ -134,8 +135,8 @@ func TestAttestorRejectsWeakOrExposedClientKey(t *testing.T) {
 	}
 }
 
-// An unknown JSON member in a coalition's questions file is reported as a typo if the file has format version 1. If it has a
-// later version, the error suggests an upgrade.
+// A coalition's questions file has an unknown JSON member. With format version 1, the error reports a typo. With a later version,
+// the error suggests an upgrade.
 func TestQuestionsFileWithUnknownFieldIsRejected(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

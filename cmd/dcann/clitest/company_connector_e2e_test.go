@@ -55,7 +55,8 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	expectOutput(t, nil, restore+f.file("a"), program.ExitOK, "restored the backup")
 	expectOutput(t, nil, restore+f.file("a"), program.ExitRefused, "this store has been used")
 
-	// The backup's keys may have leaked, so the connectors on the shared database must agree on new ones.
+	// A restored connector must replace the backup's keys, which may have leaked. Both connectors on the shared database must end
+	// up with the same new keys.
 	first, _ := start("a", "--store "+database)
 	if first == keys {
 		t.Errorf("the restored connector publishes the keys of the backup, %s: expected new ones", keys)

@@ -23,7 +23,7 @@ func TestExportIdentifiesUnreachableCustomerAndResumes(t *testing.T) {
 	f.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	f.expectExport(out, program.ExitUnavailable, string(f.alice)+"  unreachable")
 
-	// With the vault back, the second run finishes the export. A third run must not overwrite it.
+	// With the vault back, the second run finishes the export. A third run must not overwrite the finished export.
 	f.vault.Serve(f.vault.Gate)
 	f.expectExport(out, program.ExitOK, "not read: 0; records added: 1")
 	f.expectExport(out, program.ExitUsage, "exists")

@@ -55,7 +55,7 @@ func TestConnectorInit(t *testing.T) {
 		expectOutput(t, nil, "config check "+file, program.ExitOK, "good for a connector$")
 		expectOutput(t, nil, "config check --show "+file, program.ExitOK, `^  applications +file +\w+: \(hidden\)$`)
 
-		// A new scope adds a data use to the company's record. That needs the rotation key, which is moved away here.
+		// A new scope adds a data use to the company's record, which requires the rotation key. The test first hides that key.
 		writeText(t, file, strings.Replace(good, "\nscopes:\n", "\nscopes:\n  phone: {link: 'mobile:phone_number'}\n", 1))
 		if err := os.Rename(f.file("c/rotation.pem"), f.file("safe.pem")); err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestConnectorInit(t *testing.T) {
 		expectOutput(t, env, again+" --key "+f.file("safe.pem"), program.ExitOK, id+" is active$",
 			`use ServiceProvision:.*TelephoneNumber`)
 
-		// A second connector of the same company must be on its domain.
+		// A company's second connector must be on the company's domain.
 		other := "connector init --company " + id + " --sign-key " + f.file("c/sign.pem") +
 			" --redirect-uri https://shop.example/back --dir "
 		expectOutput(t, env, other+f.file("d")+" --url https://id.shop.example", program.ExitOK, "has accredited")

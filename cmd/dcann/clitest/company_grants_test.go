@@ -31,7 +31,7 @@ func TestGrantLifecycleFromCompanySide(t *testing.T) {
 		order := shop.file("order.json")
 		writeText(t, order, "hat")
 
-		// "dcann fetch grant" succeeds only if the wallet's response approves this very request.
+		// "dcann fetch grant" succeeds only if the wallet's response approves the request that is passed with it.
 		link := shop.mustRun(d.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
 		shop.expectExit(program.ExitRefused, "access-denied", d.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
@@ -151,7 +151,8 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 	})
 }
 
-// Each command must refuse to connect to a vault on loopback. The map's value is true if the error must suggest --allow-private.
+// Each command must refuse to connect to a vault on loopback. The map's value says whether the error must suggest
+// --allow-private.
 func TestErrorForPrivateAddressSuggestsAllowPrivate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))

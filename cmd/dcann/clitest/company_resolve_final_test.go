@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// Extending the recovery window also affects earlier changes, so a change that was final can be undone again.
+// Extending the recovery window also affects earlier changes, so a change that was already final can become reversible again.
 func TestLongerRecoveryWindowAppliesToEarlierChanges(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")

@@ -17,15 +17,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// outageList holds input lists for dcann resolve. Country xz has 60 passports, and country xa never responds.
+// outageList holds input lists for "dcann resolve". Country xz has 60 passports, and country xa never responds.
 type outageList struct {
 	flags      []string
-	own, mixed string // one ID per line: the passports of xz, alone or mixed with 60 of xa
-	abroad     string // the passports in own, mixed with 60 passports of xz whose provider is in xa
+	own, mixed string // one ID per line; own has xz's passports, and mixed adds 60 from xa
+	abroad     string // xz's passports, mixed with 60 more whose provider is in xa
 }
 
-// newOutageList starts the nodes of both countries. fault sees each request to xz first, with its sequence number, and returns
-// true if it has handled the request.
+// newOutageList starts the nodes of both countries. The fault function intercepts each request to xz, along with the request's
+// sequence number. It returns true if it has handled the request.
 func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *http.Request) bool) (l outageList) {
 	home := rogue.New()
 	foreign := rogue.NewForCountry("xa")

@@ -61,7 +61,8 @@ func TestUnaccreditedOrganisationIsNeverShownAsActive(t *testing.T) {
 	})
 }
 
-// Even with --unverified, "dcann resolve" must pass on a resolver's warnings: for one identifier, for several, and in CSV.
+// Even with --unverified, "dcann resolve" must show a resolver's warnings. The test covers one identifier, several, and CSV
+// output.
 func TestUnverifiedLookupShowsResolverWarnings(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

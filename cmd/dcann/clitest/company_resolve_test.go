@@ -51,7 +51,7 @@ func TestBulkResolveContinuesAfterInvalidLines(t *testing.T) {
 	t.Parallel()
 	const lines = wire.MaxResolve + 2500
 
-	// The invalid lines, by line number. Two are on either side of a batch boundary; a batch has wire.MaxResolve identifiers.
+	// The invalid lines, by line number. Two of them straddle the boundary between batches of wire.MaxResolve identifiers.
 	bad := map[int]string{
 		1: "x", 2: "caf\xe9 in Latin-1", 3: strings.Repeat("€", 2000), 4000: "did:dcann:xz:short",
 		wire.MaxResolve: strings.Repeat("y", 100_000), wire.MaxResolve + 1: "\x1b[2J", lines: "z",

@@ -102,8 +102,8 @@ func TestTrustCommandFailsWhileRestoreIsPending(t *testing.T) {
 	})
 }
 
-// "dcann trust --from FILE" queries the URL in FILE, unless --registry or DCANN_REGISTRY names another. In that case it still
-// checks the file's URL, and warns if that URL does not serve the log.
+// "dcann trust --from FILE" queries the URL in FILE, unless --registry or DCANN_REGISTRY overrides it. Even then, the command
+// checks the URL in FILE, and warns if that URL does not serve the log.
 func TestTrustCommandDefaultsToURLInTrustFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// watchedCountry is a fake registry in whose node a test can inject failures.
+// watchedCountry is a fake registry whose node can be made to fail.
 type watchedCountry struct {
 	*rogue.Registry
 	url     string
@@ -60,8 +60,8 @@ type watchScene struct {
 	watch        backgroundCommand
 }
 
-// enoughToFollow is a number of customers that is large enough for "dcann watch" to follow a registry's log instead of polling,
-// even after a few customers are removed.
+// enoughToFollow is a number of customers at which "dcann watch" follows a registry's log instead of polling. It has a margin, so
+// that a test can remove a few customers.
 const enoughToFollow = 105
 
 func newWatchScene(t *testing.T, customers int) *watchScene {
@@ -274,7 +274,7 @@ func TestWatchTableHandlesOutagesRestoresAndListEdits(t *testing.T) {
 		"a restore starts a new log": func(s *watchScene) {
 			s.home.Registry = s.home.Restore(s.home.Registry)
 			s.removeKey(s.customers[0])
-			s.home.AppendFillerLeaves(300) // so that following the new log starts after that change, and misses it
+			s.home.AppendFillerLeaves(300) // pushes the key removal back, so that following the log misses it
 			s.publish()
 			s.writeTrust()
 			s.pass(14 * time.Second)

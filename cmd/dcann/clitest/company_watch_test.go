@@ -32,7 +32,7 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 			p.mustRun("passport", "update", "--yes", "--key", p.file("a.pem"), flag, value, alice)
 		}
 
-		// watch runs "dcann watch" once. typed holds the command's arguments, and piped holds the lines of its stdin.
+		// watch runs "dcann watch" once, with the given arguments and the given lines on stdin.
 		watch := func(typed string, piped ...string) commandResult {
 			var stdout, stderr strings.Builder
 			args := []string{"watch", "--unverified", "--until-now", "--registry", address, "--wallet", p.file("company")}
@@ -49,11 +49,12 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 		watch("-", alice, bob).expect(program.ExitOK, "key one is gone", "first answers: 1 active", "--state")
 		watch("-", alice, bob).expect(program.ExitOK, "!"+alice)
 
-		// The original list may belong to another job, which has not seen the change yet, so it is reported again.
+		// A run with the original list reports the change again, because that list may belong to another job that has not seen
+		// it.
 		watch("-", alice).expect(program.ExitOK, "key one is gone")
 
-		// Switch back to an earlier version of the list, whose state has never included key two. Its removal must still be
-		// reported.
+		// Switch back to an earlier version of the list, whose state file has never recorded the key "two". The key's removal
+		// must still be reported.
 		update("--grant-key", "two="+p.file("grant.pem"))
 		watch("-", bob, alice).expect(program.ExitOK, "key two is new", "!key one")
 		update("--remove", "two")
@@ -78,8 +79,8 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 }
 
 // "dcann watch DID" prints the same entries as a read of the whole log, but fetches only the record's entries and their
-// neighbours. That reveals the identifiers to the registry, so the command takes this shortcut only for a few identifiers and a
-// long log.
+// neighbours. This shortcut reveals the identifiers to the registry, so the command uses it only if there are few identifiers and
+// the log is long.
 func TestWatchingFewRecordsDoesNotReadWholeLog(t *testing.T) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "a.pem", "org.pem", "grant.pem")
@@ -96,7 +97,7 @@ func TestWatchingFewRecordsDoesNotReadWholeLog(t *testing.T) {
 	cursor, _, _ := strings.Cut(lastLine(p.mustRun("watch", "--until-now")), " ")
 	_, last, _ := strings.Cut(cursor, ".")
 
-	// While long is set, the proxy pretends that the log has a million entries, mostly for other records.
+	// While the long flag is set, the proxy pretends that the log has a million entries, mostly for other records.
 	const longSize = "1000000"
 	var long, fromStart, named atomic.Bool
 	forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(address)))

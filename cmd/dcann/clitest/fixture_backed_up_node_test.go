@@ -17,7 +17,7 @@ import (
 type backedUpNode struct {
 	*person
 	data, backups string
-	flags         []string // passed to every dcann backup command
+	flags         []string // passed to every "dcann backup" command
 }
 
 func newBackedUpNode(t *testing.T) *backedUpNode {
@@ -42,7 +42,7 @@ func (n *backedUpNode) backupArgs(flags ...string) []string {
 	return slices.Concat([]string{"backup", "--dir", n.backups}, n.flags, flags)
 }
 
-// backup runs dcann backup, and returns the path that it prints.
+// backup runs "dcann backup", and returns the path that the command prints.
 func (n *backedUpNode) backup(flags ...string) string {
 	n.t.Helper()
 	return n.mustRun(n.backupArgs(flags...)...)
@@ -69,7 +69,7 @@ func (n *backedUpNode) stateHash(args ...string) string {
 	return shown.StateHash
 }
 
-// restoreArgs returns the arguments of a dcann restore command that restores into a new directory.
+// restoreArgs returns the arguments for running "dcann restore" into a new directory.
 func (n *backedUpNode) restoreArgs(args ...string) []string {
 	config := filepath.Join(n.t.TempDir(), "node.yaml")
 	writeText(n.t, config, "data: data\nadmin: off\nlog-host: localhost\ncheckpoint-key: "+filepath.Join(n.data, node.CheckpointKeyFile)+"\n")

@@ -55,7 +55,7 @@ func readOnlyAction(args ...string) func(*proxyFixture) action {
 	return func(f *proxyFixture) action { return f.anyCustomer().action(args...) }
 }
 
-// thenPrints sets the action's check: the command line in args must print text.
+// thenPrints adds a check that the action took effect: running args must print the given text.
 func (a action) thenPrints(text string, args ...string) action {
 	return a.verifiedBy(func() bool { return strings.Contains(a.user.mustRun(args...), text) })
 }
@@ -67,8 +67,8 @@ func withKeyFiles(t *testing.T, registryURL string) (p *person, id string) {
 	return p, p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
 }
 
-// prepareChange writes an unsigned update of a passport, and returns the command line that signs it into the file
-// "signed".
+// prepareChange writes an unsigned passport update to a file. It returns the command line that signs the update and saves the
+// result in the file "signed".
 func (p *person) prepareChange(id string) []string {
 	p.mustRun("passport", "update", "--unsigned", p.file("change"), "--grant-key", p.file("next"), id)
 	return []string{"sign", "--yes", "--key", p.file("safe"), "--out", p.file("signed"), p.file("change")}
@@ -183,7 +183,7 @@ var wrongClocks = []struct {
 	{-2 * time.Hour, "clock is 2 hours behind"},
 }
 
-// signInAction returns an action that approves a sign-in. It has succeeded if the shop, whose clock is correct, accepts the
+// signInAction returns an action that approves a sign-in. The action succeeds if the shop, whose clock is correct, accepts the
 // wallet's response.
 func (d *deployment) signInAction(p *person) action {
 	link := d.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })

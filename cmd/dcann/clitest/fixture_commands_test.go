@@ -26,8 +26,8 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	return root.Run(ctx, time.Now, args, stdin, stdout, stderr, env)
 }
 
-// runAt runs a command with a new wallet against the registry at address. If address is empty, it uses a server that responds 404
-// to every request.
+// runAt runs a command with a new wallet, against the registry at the given address. If the address is empty, runAt starts a
+// server that responds 404 to every request.
 func runAt(t *testing.T, address string, args ...string) commandResult {
 	if address == "" {
 		refusing := httptest.NewServer(http.NotFoundHandler())
@@ -68,7 +68,8 @@ func (p *person) resultOf(format string, args ...any) commandResult {
 	return commandResult{p.t, code, stdout, stderr}
 }
 
-// nodeFlagsFor returns the flags for "dcann cluster init" that declare one node for each digit in numbers.
+// nodeFlagsFor returns the "dcann cluster init" flags that declare a set of nodes. Each digit of the second argument is one
+// node's number.
 func nodeFlagsFor(flag, numbers string) (flags string) {
 	for _, n := range numbers {
 		flags += " " + flag + strings.ReplaceAll(" n#=127.0.0.1:750#,127.0.0.1:740#", "#", string(n))
@@ -91,7 +92,7 @@ func (p *person) runLine(format string, args ...any) string {
 	return p.mustRun(p.words(format, args...)...)
 }
 
-// tryLine runs a command line. If the command fails, it returns its stderr as an error.
+// tryLine runs a command line. If the command fails, tryLine returns the command's stderr as an error.
 func (p *person) tryLine(format string, args ...any) error {
 	if code, _, stderr := p.run(p.t.Context(), p.words(format, args...)...); code != program.ExitOK {
 		return errors.New(stderr)

@@ -46,8 +46,8 @@ func newDeployment(t *testing.T) *deployment {
 	return newDeploymentAt(t, address, accreditation)
 }
 
-// newDeploymentAt is like newDeployment, but uses a registry that is already running. accreditation is the path of its
-// accreditation key.
+// newDeploymentAt is like newDeployment, but uses a registry that is already running. The last argument is the path of that
+// registry's accreditation key.
 func newDeploymentAt(t *testing.T, address, accreditation string) *deployment {
 	d := &deployment{t: t, address: address, accreditation: accreditation, vaults: map[registry.ID]*testVault{}}
 	d.orgAdmin = newPerson(t, d.address)
@@ -104,7 +104,8 @@ func (d *deployment) addVault(name string) *testVault {
 	return d.addVaultAt(name, "http://localhost:%d/", newServer)
 }
 
-// addVaultAt is like addVault, but starts the server with serve. address is the endpoint URL, with %d in place of the port.
+// addVaultAt is like addVault, but starts the server with the given function. The address is the endpoint URL, with %d in place
+// of the port.
 func (d *deployment) addVaultAt(name, address string, serve func(http.Handler) *httptest.Server) *testVault {
 	v := new(testVault)
 	server := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -157,7 +158,8 @@ func (d *deployment) start(v *testVault) {
 	v.gate.Store(g)
 }
 
-// addHolder creates a holder who stores "shoes" in purchases/2026.json at v. The recovery sheet is in the file "sheet".
+// addHolder creates a holder whose vault v has the file purchases/2026.json, with the content "shoes". The recovery sheet is in
+// the file "sheet".
 func (d *deployment) addHolder(v *testVault) (p *person, id string) {
 	p = newPerson(d.t, d.address)
 	id = p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
@@ -277,7 +279,7 @@ func (d *deployment) requestArgs(flags ...string) []string {
 	return slices.Concat([]string{"request"}, args, flags)
 }
 
-// fetchArgs returns the shop's command line for a subcommand of dcann fetch.
+// fetchArgs returns the shop's command line for a subcommand of "dcann fetch".
 func (d *deployment) fetchArgs(what string, args ...string) []string {
 	return append([]string{"fetch", what}, d.shopArgs(args...)...)
 }
