@@ -120,8 +120,8 @@ func TestJSONEventPagesMatchNDJSONStream(t *testing.T) {
 	})
 }
 
-// For the log of a restored registry, a generated client sends the country and the timeline number as one path segment, with an
-// encoded slash.
+// A restored registry's log has the prefix COUNTRY/TIMELINE. A generated client sends that prefix as one path segment, so it
+// encodes the slash.
 func TestLogPrefixWithAnEncodedSlash(t *testing.T) {
 	t.Parallel()
 	router := echo.New()

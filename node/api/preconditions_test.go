@@ -52,12 +52,12 @@ func TestConditionalRequests(t *testing.T) {
 			{"GET", record, `If-None-Match: "a,b",,W/"c" , TAG`, 304},
 			{"GET", record, `If-None-Match: "a,*,b"`, 200}, // a comma may be part of a tag
 			{"GET", record, `If-None-Match: "a\", TAG`, 304},
-			{"GET", record, `If-None-Match: x, TAG`, 200}, // not a list of tags
+			{"GET", record, `If-None-Match: x, TAG`, 200}, // malformed header, so no tag matches
 			{"GET", record, `If-Match: TAG| If-None-Match: TAG`, 304},
 			{"GET", record, `If-Match: "x"| If-None-Match: TAG`, 412}, // If-Match comes first
 			{"GET", record, `If-Modified-Since: Fri, 01 Jan 2100 00:00:00 GMT`, 200},
 			{"GET", record, `If-Unmodified-Since: Thu, 01 Jan 1970 00:00:01 GMT`, 200},
-			{"GET", wire.PathRecords + "x", `If-Match: "x"`, 400}, // other errors come first
+			{"GET", wire.PathRecords + "x", `If-Match: "x"`, 400}, // the malformed identifier is reported first
 			{"GET", wire.PathIdentifiers + string(deactivated.id), `If-None-Match: *`, 410},
 			{"GET", did, `If-Match: "x"`, 412},
 			{"GET", did, `If-None-Match: TAG`, 304},
@@ -83,7 +83,7 @@ func TestConditionalRequests(t *testing.T) {
 			// Routes without a current representation: nothing matches, not even *.
 			{"POST", wire.PathResolve, `If-Match: *`, 412},
 			{"POST", wire.PathResolve, `If-None-Match: *`, 200},
-			{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // other errors take precedence
+			{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // the unknown parameter is reported first
 			{"OPTIONS", record, `If-Match: "x"`, 204},
 		} {
 			header := []string{"Content-Type", wire.TypeJSON}
@@ -95,7 +95,7 @@ func TestConditionalRequests(t *testing.T) {
 				}
 			}
 
-			// The same request without conditions gives the ETag, and the headers to compare with.
+			// Repeat the request without conditions, to get the ETag and the expected headers.
 			unconditional := f.doUnchecked(c.method, c.path, body, header...)
 			tag := unconditional.Header.Get("Etag")
 			for condition := range strings.SplitSeq(c.header, "| ") {
@@ -186,8 +186,8 @@ func TestStatus415IncludesSupportedMediaType(t *testing.T) {
 	testkit.InVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 
-		// Each row has the request's media type and content coding, then the response header that must name the supported
-		// alternative, and that header's value.
+		// Each row has the request's media type and content coding, followed by the name and value of the response header that
+		// says what is supported.
 		for _, c := range []struct{ typ, coding, header, want string }{
 			{"text/plain", "", "Accept", wire.TypeJSON},
 			{wire.TypeJSON, "gzip", "Accept-Encoding", "identity"},

@@ -109,8 +109,8 @@ func TestEachKindOfBundleVerifies(t *testing.T) {
 	})
 }
 
-// A node renders only a few pages at a time, limited by the semaphore PageTokens. A bundle of more than EntriesPerPageStep entries needs a
-// token. A shorter bundle is served even while all tokens are taken.
+// The PageTokens semaphore limits how many pages a node renders at a time. Only a bundle with more than EntriesPerPageStep
+// entries needs a token, so a shorter bundle is served even while all tokens are taken.
 func TestOnlyLongBundlesQueueForRendering(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -179,7 +179,7 @@ func TestLogTileSizesAndCacheHeaders(t *testing.T) {
 			}
 		}
 
-		// Tiles beyond the log, malformed paths, and other timelines or countries are not found.
+		// The node responds with 404 to a tile beyond the log, a malformed path, and another timeline or country.
 		for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
 			f.get(wire.PathTiles+path).problem(t, registry.NotFound)
 		}

@@ -173,7 +173,7 @@ func (g *generator) validPayload(rng *rand.Rand, p *party, typ string, schema *j
 	case registry.TypAsk:
 		payload = map[string]any{"v": 1, "iss": p.id, "aud": country, "iat": now}
 		return payload, p.rotation[0], string(p.rotation[0].Public().Multikey())
-	case registry.TypOperation: // see below
+	case registry.TypOperation: // handled after the switch
 	default: // a provider's statement
 		members := map[string]any{"v": 1, "iss": g.provider.id, "sub": g.holder.id, "strand": g.strand, "accepted": true, "iat": now}
 		for schema.Ref != nil {

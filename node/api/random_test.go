@@ -193,7 +193,7 @@ func (r *request) bodyViolation(options map[string]any) error {
 		return fmt.Errorf("content-type %q", mediaType)
 	}
 	if mediaType == wire.TypeNDJSON {
-		return nil // an invalid line fails alone, not the whole request
+		return nil // an invalid line does not fail the whole request
 	}
 
 	list, err := instances(mediaType, r.body)

@@ -15,7 +15,7 @@ import (
 
 // This file generates random parameters and bodies from JSON schemas, for TestRandomRequests.
 
-// wrongTexts are mostly invalid values to try for any parameter. A few are valid for some types.
+// wrongTexts are values to try for any parameter. Most are invalid, but a few are valid for some types.
 var wrongTexts = []string{
 	"", "null", "x", "0", "-1", "+1", "01", "1.0", "1e3", " 1", "9223372036854775808", strings.Repeat("9", 3000),
 	"true", "TRUE", "start", "[]", "{}", "é", "\x00", "%", "..", "a&b=c", "did:web:example.com", "did:dcann:de:x",
@@ -91,7 +91,7 @@ func (g *generator) mutate(rng *rand.Rand, v any) any {
 	return pick(rng, []any{nil, true, 0, -1, 1.5, "", "x", "\u202e", []any{}, map[string]any{}})
 }
 
-// value returns a random value that matches the schema s. It usually picks one of g.known, if there is one.
+// value returns a random value that matches the schema s. If g.known has values for s, it usually picks one of them.
 func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
 	// Follow the references, and prefer a known value for any schema name on the way.
 	for {
@@ -163,7 +163,7 @@ func valueOr(n *int, other int) int {
 	return *n
 }
 
-// bound returns a schema's minimum or maximum n, or other if the schema has none.
+// bound returns n, which is a schema's minimum or maximum. If n is nil, it returns the default, "other".
 func bound(n *big.Rat, other int64) int64 {
 	if n == nil {
 		return other

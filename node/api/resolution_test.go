@@ -22,7 +22,7 @@ func decodeResolution(t testing.TB, a answer) wire.Resolution {
 	return r
 }
 
-// expectResolutionError checks an error of DID Resolution: the status, the code, and null for the missing objects.
+// expectResolutionError checks the status and the code of a DID Resolution error, and that the missing objects are null.
 func expectResolutionError(t testing.TB, a answer, code wire.ResolutionCode) {
 	t.Helper()
 	a.want(t, code.Status())
@@ -99,7 +99,7 @@ func TestAcceptHeaderSelectsDIDRepresentation(t *testing.T) {
 		path := wire.PathIdentifiers + string(holder.id)
 		encoded := wire.PathIdentifiers + url.QueryEscape(string(holder.id))
 
-		// context is a text that the body must contain. If it is "", the body must have no @context.
+		// The context field is a substring that the body must contain. If the field is "", the body must have no @context.
 		for accept, want := range map[string]struct{ contentType, context string }{
 			"":                    {wire.TypeResolution, "did/v1.1"},
 			"*/*":                 {wire.TypeResolution, "did/v1.1"},
@@ -149,7 +149,7 @@ func TestAcceptHeaderSelectsDIDRepresentation(t *testing.T) {
 	})
 }
 
-// TestResolutionErrors checks the specification's table of errors, in the order of its checks.
+// TestResolutionErrors provokes each error in the specification's table, in the order in which the specification checks them.
 func TestResolutionErrors(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -381,7 +381,7 @@ func TestResolutionOptionsInQueryURLAndBody(t *testing.T) {
 			f.get(path+q).want(t, http.StatusOK)
 		}
 
-		// A whole DID URL in the path, encoded.
+		// The path may hold a whole percent-encoded DID URL.
 		f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId="+string(holder.head))).want(t, 200)
 		expectResolutionError(t, f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId=x")), wire.InvalidOptions)
 

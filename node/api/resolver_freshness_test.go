@@ -47,7 +47,7 @@ func expectText(t *testing.T, a answer, text string, want bool) {
 	}
 }
 
-// Each write directly follows a checkpoint, so the lookup must wait a second for the next checkpoint.
+// Each write happens right after a checkpoint, so the lookup must wait one second for the next checkpoint.
 func TestResolverLinearizableLookupSeesAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestLateCheckpointFailsOnlyLookupsThatNeedIt(t *testing.T) {
 		const backoff = true
 		b := startTwoCountries(t, noMissLimit, backoff)
 		var changed []*party
-		for range 150 { // more than the fetches that may run at once
+		for range 150 { // exceeds the limit on concurrent fetches
 			holder, _ := b.home.passport()
 			changed = append(changed, holder)
 		}
@@ -123,8 +123,8 @@ func TestLateCheckpointFailsOnlyLookupsThatNeedIt(t *testing.T) {
 			})
 		}
 
-		// These lookups must not queue behind the waiting fetches, and must not hit an open circuit breaker after those fetches
-		// fail.
+		// These lookups must not queue behind the waiting fetches. When those fetches fail, they must not open the circuit
+		// breaker for these lookups.
 		for _, holder := range changed[:15] {
 			time.Sleep(time.Second)
 			began := time.Now()
@@ -215,7 +215,8 @@ func TestResolverRejectsTooStaleJWKSAndDIDDocuments(t *testing.T) {
 		expectText(t, b.lookUp(wire.RecordPath(alice.id)), `"stale":true`, true)
 		b.lookUp(did+"?service="+d.Strand.ID+"&relativeRef=x").want(t, http.StatusSeeOther)
 
-		// While the provider's country is down, a passport that moved abroad still serves its keys. Only the endpoint is omitted.
+		// While the provider's country is down, the resolver still serves the keys of a passport that moved abroad. It omits only
+		// the endpoint.
 		set := b.lookUp(wire.RecordPath(emigrant.id) + "/jwks")
 		expectText(t, set, "grant-1", true)
 		if marks := set.Header.Get(wire.HeaderStale) + set.Header.Get(wire.HeaderIncomplete); marks != "" {
@@ -223,7 +224,7 @@ func TestResolverRejectsTooStaleJWKSAndDIDDocuments(t *testing.T) {
 		}
 		expectText(t, b.lookUp(wire.PathIdentifiers+string(emigrant.id), "Accept", wire.TypeDID), "https://a.example/", false)
 
-		// A resolution result keeps the stale endpoint, as the record does, because the passport's keys are fresh.
+		// Like a record lookup, a resolution result keeps the stale endpoint, because the passport's keys are fresh.
 		result := b.lookUp(wire.PathIdentifiers+string(emigrant.id), "Accept", wire.TypeResolution)
 		expectText(t, result, "https://a.example/", true)
 		expectText(t, result, `"stale":true`, true)

@@ -32,7 +32,7 @@ type twoCountries struct {
 	home, abroad, resolver *fixture
 	resolverAPI            *resolverserver.API
 	trust                  atomic.Pointer[proof.Trust]
-	failure                atomic.Value                     // resolver.Kind: how lookups of the home country fail
+	failure                atomic.Value                     // a resolver.Kind: the error injected into lookups in the home country
 	ahead                  atomic.Int64                     // how far the resolver's clock is ahead
 	homeSuspended          atomic.Bool                      // if set, the resolver searches the other countries
 	firstSearched          atomic.Pointer[registry.Country] // the first country searched while homeSuspended is set
@@ -135,7 +135,7 @@ func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID
 
 	a := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": lookup.ValueJSON}))
 	c := mustLoadContract(t)
-	// A resolver does not send the headers that only nodes have. Fill them in for the check.
+	// A resolver omits the headers that only nodes send. Add them, so that the response matches openapi.yaml.
 	for _, name := range nodeOnlyHeaders {
 		_, listed := c.find(method, a.Request.URL.EscapedPath()).responses[a.StatusCode].headers[name]
 		if listed && a.Header.Get(name) == "" {
@@ -167,7 +167,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 		for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
 			paths := []string{wire.RecordPath(id)}
 
-			// The plain request is repeated so that a cached response is compared too.
+			// The request without options is sent three times, so that a cached response is compared too.
 			for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()),
 				"?versionId=" + string(bob.head),
 				"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z",
@@ -188,7 +188,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 	})
 }
 
-// The resolver stops serving a cached response once it learns of a newer record or of a failure in that country.
+// The resolver stops serving a cached response once it learns that the record has changed or that its country has failed.
 func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -243,7 +243,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		b.failure.Store(resolver.Unreachable)
 		b.askResolver(t, path).problem(t, registry.Unavailable)
 
-		// A resolver refuses min_index, unknown countries, and the routes of nodes.
+		// A resolver refuses min_index, unknown countries, and the routes that only nodes serve.
 		b.askResolver(t, path+"?min_index=3").problem(t, registry.Invalid)
 		b.askResolver(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
 		a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil))
@@ -262,8 +262,8 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	})
 }
 
-// The passport moves abroad while its provider stays at home, and then the home country fails. A request for that
-// service must report the failure. The document still resolves, and is marked as incomplete.
+// The passport moves abroad while its provider stays at home, and then the home country fails. Dereferencing the strand's service
+// must report the failure. The DID document still resolves, and is marked as incomplete.
 func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -419,7 +419,7 @@ func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 	b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
 }
 
-// In a batch, each identifier gets its own status, and the limit on cache misses refuses only the lookups beyond it.
+// In a batch, each identifier gets its own status. Only the lookups that exceed the limit on cache misses are refused.
 func TestCacheMissLimitAppliesToBatchAcrossCountries(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -427,8 +427,8 @@ func TestCacheMissLimitAppliesToBatchAcrossCountries(t *testing.T) {
 		alice, _, _ := b.home.passportWithProvider("https://a.example/")
 		b.askResolver(t, wire.RecordPath(alice.id))
 
-		// Each group has a cached passport (200), an unknown one (404), one of an unknown country (421) and a malformed
-		// one (400). There are twice as many unknown passports as the burst allows, so some get 429.
+		// Each group has four identifiers: a cached passport (200), an unknown passport (404), a passport of an unknown country
+		// (421) and a malformed identifier (400). There are twice as many unknown passports as the burst allows, so some get 429.
 		var ids []registry.ID
 		for i := range 2 * missBurstSeconds {
 			unknown := registry.OpIDOf([32]byte{1, byte(i)})
@@ -501,7 +501,7 @@ func TestCacheMissesAreLimitedPerIdentifier(t *testing.T) {
 		b.askResolver(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
 		b.askResolver(t, wire.RecordPath(vault.id)+"?consistency=linearizable").want(t, http.StatusOK)
 
-		// The same limit applies to API.Find, which serves the routes that a program adds.
+		// The same limit applies to API.Find, which a program calls to serve its own additional routes.
 		const fresh = true
 		request := httptest.NewRequest(http.MethodGet, "/keyring", nil)
 		var err error
@@ -570,8 +570,8 @@ func TestMoveOverHTTP(t *testing.T) {
 	})
 }
 
-// A company needs a closed provider's last endpoints, so that it can ask that provider's gate for the grants that replace its old
-// ones.
+// A company needs a closed provider's last endpoints to reach the provider's gate, where it fetches the grants that replace its
+// old grants.
 func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {
@@ -589,7 +589,7 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 }
 
 // A deactivation without finalAt tells a company to delete data. The resolver may therefore remove finalAt only when it has a
-// newer proof, and never just because its own clock has passed that time.
+// newer proof, and never just because finalAt has passed on its own clock.
 func TestResolverDoesNotTreatStaleRecordAsFinal(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

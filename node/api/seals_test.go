@@ -130,7 +130,7 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 		d.create(t)
 		w.event()
 
-		// The page cache shows the cursor from which the stream continued.
+		// The key of the cached page reveals the cursor from which the stream continued.
 		if f.Server.events.cachedPage(&eventQuery{after: last, limit: math.MaxInt}) == nil {
 			t.Error("the stream has not asked for what comes after the last seal")
 		}

@@ -29,8 +29,8 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-// A wallet on a second device does not know the passport's private strands. It needs private reads from the old country (the
-// source) and the new one (the destination), and must warn if strands may be lost. The steps build on each other.
+// A wallet on a second device does not know the passport's private strands. It must fetch them with private reads from the old
+// country (the source) and the new one (the destination), and must warn if strands may be lost. The steps build on each other.
 func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -126,7 +126,7 @@ func TestBatchHasBoundedNumberOfLinesInFlight(t *testing.T) {
 		leaderless := &faultyCluster{fault: registry.Errorf(registry.Unavailable, "no leader")}
 		s := newWriteHandlers(newLocalState(Config{}, leaderless, nil, slog.New(slog.DiscardHandler)))
 
-		// Without a token for parsing, every line that has begun stays in flight.
+		// While no parse token is free, every line that the server has started to process stays in flight.
 		free := takeAllTokens(s.parseTokens)
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)

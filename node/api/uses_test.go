@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// An organisation's declared use is accredited only if it was in the record at the last accreditation, and only while the
-// organisation keeps the name that it had then.
+// An organisation's use is accredited only if the record listed it at the last accreditation, and only while the organisation's
+// name is the accredited one.
 func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

@@ -60,8 +60,8 @@ func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 		p, _ := f.passport()
 		stranger := testkit.Key()
 
-		// withWrongSignature returns op with the signature of a different operation. That operation has a seq that op never has,
-		// so the signature cannot match by chance.
+		// withWrongSignature returns op with the signature of a different operation. The two operations always differ in seq, so
+		// the signature cannot match by chance.
 		withWrongSignature := func(op *registry.Operation) []byte {
 			raw := op.Bytes()
 			dot := bytes.LastIndexByte(raw, '.')
@@ -90,7 +90,7 @@ func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 		f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "Content-Encoding", "gzip").want(t, http.StatusUnsupportedMediaType)
 		f.post(wire.PathOperations+"?dry=1", wire.TypeOperation, p.sign(nil).Bytes()).problem(t, registry.Invalid)
 
-		// The record is foreign, unknown or deactivated, or the operation names the wrong head.
+		// The record is foreign, unknown or deactivated, or the operation refers to the wrong head.
 		foreign := "did:dcann:de:" + string(p.id[13:])
 		if pr := send(p.sign(func(c *registry.Content) { c.ID = registry.ID(foreign) }).Bytes()).problem(t, registry.Misdirected); pr.Country != "de" {
 			t.Errorf("foreign identifier: got %+v, want the country de", pr)
@@ -112,7 +112,7 @@ func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 		send(withWrongSignature(p.sign(nil))).problem(t, registry.BadSignature)
 		send(p.sign(func(c *registry.Content) { c.Iat -= 3600 }).Bytes()).problem(t, registry.Invalid)
 
-		// The create and these two updates use up the quota of three.
+		// The create operation and these two updates use up the quota of three operations.
 		p.update(nil)
 		p.update(nil)
 		a := send(p.sign(nil).Bytes())
@@ -126,8 +126,8 @@ func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 	})
 }
 
-// A status must be signed with the accreditation key and name the organisation's current head. An acceptance must be
-// signed by the provider.
+// A status statement must be signed with the accreditation key, and must refer to the organisation's current head. An acceptance
+// must be signed by the provider.
 func TestSubmitStatusAndAcceptanceStatements(t *testing.T) {
 	t.Parallel()
 	testkit.InVirtualTime(t, func(t *testing.T) {

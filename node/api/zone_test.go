@@ -27,8 +27,7 @@ func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 			t.Errorf("got %d bytes, want the file's %d", len(a.body), len(content))
 		}
 
-		// These are a missing file, an existing file that is not part of the zone, and a path through the parent
-		// directory.
+		// The names are a missing file, an existing file that is not part of the zone, and a path through the parent directory.
 		for _, name := range []string{"2.root.json", "key.pem", "..%2F" + filepath.Base(string(dir)) + "%2F1.root.json"} {
 			f.get(wire.PathZone+name).problem(t, registry.NotFound)
 		}

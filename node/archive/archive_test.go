@@ -236,7 +236,7 @@ func TestNewRejectsInvalidDirectoryOrHeader(t *testing.T) {
 		files  map[string]string
 		sub    bool          // the directory has a subdirectory
 		header func(*Header) // changes the valid header
-		want   string        // a part of the error
+		want   string        // a substring of the error
 	}{
 		"subdirectory": {sub: true, want: "not a regular file"},
 		"odd name":     {files: map[string]string{"a b": ""}, want: "file name"},

@@ -45,7 +45,7 @@ type ChangeFileHeader struct {
 	StateHash string    `json:"stateHash"` // hexadecimal, at Index
 	Created   time.Time `json:"created"`
 
-	// Stale is set unless the node has confirmed that it had applied every acknowledged write.
+	// Stale is false only if the node confirmed that it had applied every acknowledged write.
 	Stale bool `json:"stale,omitzero"`
 }
 

@@ -17,14 +17,14 @@
 //   - 4 bytes: the length of the header, at most 8 MiB.
 //   - The header: a Header as canonical JSON. All members are present in the order of the struct, except that asOf and
 //     published may be omitted. There is no whitespace, configuration is in base64, and times are in UTC.
-//     A stale archive of unknown age has the asOf 1970-01-01T00:00:00Z.
+//     In a stale archive of unknown age, asOf is 1970-01-01T00:00:00Z.
 //   - 32 bytes: SHA-256 of the header.
 //   - For each file that the header lists: its content, of the size given in the header, then the content's 32-byte
 //     SHA-256. The files are in the order of their names, compared as bytes, and no name occurs twice.
 //   - 32 bytes: SHA-256 of all bytes before.
 //
-// So head -c -32 and sha256sum verify a backup without this program. The example is a directory with one
-// file, a, of the three bytes "hi\n". The JSON is broken into lines here.
+// A backup can therefore be verified without this program: "head -c -32 FILE | sha256sum" must match its last 32 bytes.
+// The example archives one file, named "a", that holds the three bytes "hi\n". The JSON is broken into lines here.
 //
 //	0x0000  64 63 61 6e 6e 20 61 72 63 68 69 76 65 20 31 0a  magic and version
 //	0x0010  00 00 00 ea  length of the header: 234

@@ -66,8 +66,8 @@ type Header struct {
 	Files []File `json:"files"` // sorted by name; set by New
 }
 
-// unknownAge represents a zero Header.AsOf in the JSON. The zero time cannot be used there: it would be omitted, which would make
-// the archive look current, and earlier releases reject a header that contains it.
+// unknownAge represents a zero Header.AsOf in the JSON. The zero time itself is unsuitable: the encoder would omit it, so the
+// archive would look current. Earlier releases also reject a header that contains the zero time.
 var unknownAge = time.Unix(0, 0).UTC()
 
 type File struct {

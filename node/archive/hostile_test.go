@@ -18,8 +18,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// mustRefuse fails the test unless Receive refuses b as damaged and leaves no files. The damage must be at
-// offset, unless offset is negative.
+// mustRefuse fails the test unless Receive refuses b as damaged and leaves no files. If offset is not negative, the error must
+// report the damage at that offset.
 func mustRefuse(t testing.TB, b []byte, offset int64, want string) {
 	t.Helper()
 	fs := vfs.NewMem()
@@ -94,8 +94,7 @@ func headerJSON(files string) string {
 		`"configuration":"","configurationIndex":0,"created":"2026-01-01T00:00:00Z","files":[` + files + `]}`
 }
 
-// Even with correct checksums, a header is refused if it has an unsafe file name, an impossible size, or JSON in any
-// form other than the one that this package writes.
+// Even if its checksum is correct, a header is refused if it has an unsafe file name, an impossible size, or non-canonical JSON.
 func TestReceiveRejectsUnsafeOrNonCanonicalHeaders(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -272,7 +271,7 @@ func TestReceiveLeavesNoFilesAfterDiskError(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())
 
-	// Round i makes disk write number i fail.
+	// Each round makes a later disk write fail.
 	for fail := 0; ; fail++ {
 		n, mem := 0, vfs.NewMem()
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {

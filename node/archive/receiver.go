@@ -19,17 +19,17 @@ type Limits struct {
 	Reserve uint64 // bytes that must stay free, if the file system reports free space
 }
 
-// Receive unpacks the archive that it reads from r to dir. It reads r to its end. dir must not exist, and its
-// parent must. Only one receiver at a time may work on a dir.
+// Receive reads an archive from r, to the end of r, and unpacks it to dir. dir must not exist, and its parent must. Only one
+// receiver at a time may work on a dir.
 //
-// When Receive returns nil, dir is complete and synced. After an error, dir does not exist. After a crash,
-// dir is complete or does not exist. Receive unpacks the files in dir + ".partial", and renames that at the
-// end. If a crash leaves it, the next Receive to dir removes it.
+// When Receive returns nil, dir is complete and synced. After an error, dir does not exist. After a crash, dir is complete or
+// does not exist. Receive unpacks the files in dir + ".partial", and renames that directory at the end. If a crash leaves the
+// partial directory behind, the next Receive to dir removes it.
 //
 // progress, unless nil, is called about once a mebibyte, with the bytes done and the size of the archive.
 //
-// The error is a *DamagedError if the stream is not a valid archive. Otherwise it wraps the error of r or of the disk, or
-// says that the limits were exceeded.
+// The error is a *DamagedError if the stream is not a valid archive. Otherwise it wraps the error of r or of the disk, or says
+// that the limits were exceeded.
 func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(done, total int64)) (Header, error) {
 	rec := NewReceiver(fs, dir, limit, progress)
 	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk)) // the wrapper hides WriteTo, so the buffer is used
@@ -72,8 +72,8 @@ type Receiver struct {
 	archiveHash hash.Hash // of the whole stream
 	fileHash    hash.Hash // of the current file
 
-	// scratch holds a copy of the bytes to write. vfs.File.Write may modify its argument, which Receiver.Write, as an io.Writer,
-	// must not do.
+	// scratch holds a copy of the bytes to write. vfs.File.Write may modify its argument, but an io.Writer such as Receiver must
+	// not modify its caller's bytes.
 	scratch []byte
 
 	made   bool // the temporary directory has been created, so remove must delete it
@@ -179,7 +179,6 @@ func (r *Receiver) complete() error {
 	return r.next(field)
 }
 
-// onPrefix handles the magic and the length of the header.
 func (r *Receiver) onPrefix(b []byte) error {
 	n, err := decodePrefix(b)
 	if err != nil {
@@ -192,7 +191,7 @@ func (r *Receiver) onPrefix(b []byte) error {
 // onHeader keeps the header's JSON until its checksum has arrived.
 func (r *Receiver) onHeader(b []byte) error {
 	r.text = b
-	r.field = nil // text keeps the buffer, so the next field must not reuse it
+	r.field = nil // r.text now owns the buffer, so the next field must not reuse it
 	r.collect(sumLen, r.onHeaderSum)
 	return nil
 }
@@ -218,7 +217,7 @@ func (r *Receiver) onHeaderSum(sum []byte) error {
 	return r.nextFile()
 }
 
-// checkSpace checks that the archive fits on the disk with Limits.Reserve to spare, before anything is written.
+// checkSpace checks, before anything is written, that the archive fits on the disk and leaves Limits.Reserve bytes free.
 func (r *Receiver) checkSpace() error {
 	content := r.header.ContentSize()
 	switch usage, err := r.fs.GetDiskUsage(r.fs.PathDir(r.dir)); {

@@ -14,8 +14,8 @@ import (
 // chunk is the size of a read or write buffer, in bytes.
 const chunk = 256 << 10
 
-// Source is a directory to be archived. Its files must not change until it has been read, which holds for a Pebble
-// checkpoint. Safe for concurrent use: each Reader is independent.
+// Source is a directory to be archived, such as a Pebble checkpoint. Its files must not change until they have been read. Safe
+// for concurrent use: each Reader is independent.
 type Source struct {
 	fs     vfs.FS
 	dir    string
@@ -86,7 +86,7 @@ type reader struct {
 	err         error
 }
 
-// Read implements io.Reader. After an error, all further calls return the same.
+// Read implements io.Reader. After an error, all further calls return that error.
 func (r *reader) Read(p []byte) (n int, err error) {
 	for r.err == nil && len(r.pending) == 0 {
 		switch {

@@ -12,7 +12,7 @@ func Verify(r io.Reader) (Header, error) {
 	return Receive(discardFS{vfs.NewMem()}, r, "/archive", Limits{}, nil)
 }
 
-// ReadHeader reads the beginning of an archive, and verifies only its header. The errors are those of Verify.
+// ReadHeader reads the beginning of an archive, and verifies only its header. It returns the same errors as Verify.
 func ReadHeader(r io.Reader) (Header, error) {
 	prefix, err := readPart(r, 0, prefixLen)
 	if err != nil {

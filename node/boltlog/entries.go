@@ -17,7 +17,6 @@ import (
 // bounds holds the indexes of the first and the last entry. Both are 0 if the log is empty.
 type bounds struct{ first, last uint64 }
 
-// expect returns an error if b differs from want.
 func (b bounds) expect(want bounds) error {
 	if b != want {
 		return fmt.Errorf("the Raft log's file holds entries %d to %d: expected %d to %d, so the file is inconsistent",
@@ -98,8 +97,8 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
 	case err == nil:
-		// Entries before the index ChecksumsFrom were written by an earlier release, and may have no checksum. In that case only
-		// the index is checked.
+		// Entries before the index ChecksumsFrom were written by an earlier release, and may have no checksum. For an entry
+		// without one, only the index is checked.
 		predatesChecksums := len(l.Extensions) == 0 && index < f.record.Load().ChecksumsFrom
 		if !predatesChecksums || l.Index != index {
 			err = verifyEntry(l, index)
@@ -117,8 +116,8 @@ func (f *File) spans(index uint64) bool {
 	return b.last > 0 && b.first <= index && index <= b.last
 }
 
-// errMissing is the error for an entry that is missing from the middle of the log. It wraps raft.ErrLogNotFound,
-// because a gap can be legitimate: it remains for a while after a snapshot was installed beyond the end of the log.
+// errMissing is the error for an entry that is missing from the middle of the log. It wraps raft.ErrLogNotFound, because a gap
+// can be legitimate: installing a snapshot beyond the end of the log leaves a temporary gap.
 var errMissing = fmt.Errorf("the Raft log should have this entry, but it is missing: %w", raft.ErrLogNotFound)
 
 // StoreLogs durably writes entries to the log. It adds a checksum to each entry that has none: such an entry is new, or comes

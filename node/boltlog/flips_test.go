@@ -58,8 +58,8 @@ func (h *logContents) read(path string) error {
 }
 
 // sampleLog creates a log with entries of all sizes, a term and a vote. Its free pages hold stale versions: fewer entries,
-// overwritten entries, and earlier votes. restored is the size in bytes of an extra stable-store value. The log ends up with the
-// entries 2 to 13, and a vote for n2 in term 4.
+// overwritten entries, and earlier votes. It also stores an extra stable-store value, of "restored" bytes. The log ends up with
+// the entries 2 to 13, and a vote for n2 in term 4.
 func sampleLog(t *testing.T, restored int) (path string) {
 	t.Helper()
 	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
@@ -156,8 +156,8 @@ func TestBitFlipIsDetectedOrHarmless(t *testing.T) {
 	flipBits(t, 5)
 }
 
-// flipBits flips one bit at a time, in the first bytes of every page and in a sample of other non-zero bytes. The larger oneIn
-// is, the fewer bytes it tries.
+// flipBits flips one bit at a time, in the first bytes of every page and in a sample of other non-zero bytes. A larger oneIn
+// makes the sample smaller.
 func flipBits(t *testing.T, oneIn int) {
 	for name, path := range map[string]string{"this release": sampleLog(t, 4), "2f6334b": releasedLog(t)} {
 		t.Run(name, func(t *testing.T) {
@@ -225,7 +225,7 @@ func TestZeroedElementCountIsDetected(t *testing.T) {
 	}
 }
 
-// One flipped bit in a page reference can point it to an older version of that page, whose entries and values all have valid
+// One flipped bit can make a page reference point to an older version of the page, whose entries and values all have valid
 // checksums. Page numbers are unpredictable, so the test tries every page.
 func TestReferenceToOlderPageIsDetected(t *testing.T) {
 	t.Parallel()

@@ -25,7 +25,7 @@ func releasedLog(t *testing.T) (path string) {
 	return path
 }
 
-// withOldRelease opens a file as release 2bd6f12 does, and runs do.
+// withOldRelease opens a file as release 2bd6f12 does, and passes it to the callback.
 func withOldRelease(t *testing.T, path string, do func(*raftboltdb.BoltStore) error) {
 	t.Helper()
 	db, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: true, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
@@ -33,7 +33,7 @@ func withOldRelease(t *testing.T, path string, do func(*raftboltdb.BoltStore) er
 	must(t, errors.Join(do(db), db.Close()))
 }
 
-// withCurrentRelease opens a file, and runs do.
+// withCurrentRelease opens a file with Open, and passes it to the callback.
 func withCurrentRelease(t *testing.T, path string, do func(*File) error) {
 	t.Helper()
 	db, err := Open(path, unsynced(0))
@@ -56,7 +56,7 @@ func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 		}
 	}
 
-	// An entry's checksum is in its field Extensions, so misspelling that name removes it.
+	// An entry's checksum is in its Extensions field, so corrupting the field's name removes the checksum.
 	replaceIn(t, path, "Extensions", "Extensionr")
 	if err := new(logContents).read(path); !IsDamageError(err) {
 		t.Errorf("entries that have lost their checksums: got %v, want damage", err)
@@ -135,7 +135,8 @@ func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 	})
 }
 
-// A tool that opens the file with Bolt can drop the freelist. The separate keys of the legacy layout are then outdated.
+// A tool that opens the file with Bolt can drop the freelist. The file then looks like a legacy file, but its legacy keys for the
+// term and the vote are outdated.
 func TestLostFreelistDoesNotRollBackTerm(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)

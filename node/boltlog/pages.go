@@ -83,10 +83,10 @@ func checkPages(path string) (hasFreelist bool, err error) {
 	return true, p.freelist(meta.freelist)
 }
 
-// freelist checks that each page is either in use or free. It must run after tree has marked all pages in use.
+// freelist checks that each page is either in use or free. It must run after p.tree has marked all pages in use.
 //
-// A free page often holds an older version of a live page, and so passes every other check. One flipped bit in a page
-// reference can point to it, which would undo the last writes or hide a part of the tree.
+// A free page often holds an older version of a live page, and so passes every other check. One flipped bit can make a page
+// reference point to such a page, which would undo the last writes or hide a part of the tree.
 func (p *pageChecker) freelist(number uint64) error {
 	b, err := p.read(number, make([]byte, p.size))
 	if err != nil {
@@ -96,7 +96,7 @@ func (p *pageChecker) freelist(number uint64) error {
 	kind := native.Uint16(b[8:])
 	count := uint64(native.Uint16(b[10:]))
 	list := b[pageHeader:]
-	if count == math.MaxUint16 { // the count of a long list is its first element
+	if count == math.MaxUint16 { // a long list stores its count in the first element
 		count = native.Uint64(list)
 		list = list[8:]
 	}
@@ -127,9 +127,9 @@ type metaPage struct {
 	transaction uint64
 }
 
-// readMeta reads the meta page at the byte offset at, and verifies its checksum. Both meta pages must be intact: if the
-// newer one is corrupt, Bolt silently falls back to the older one and loses the last write. A crash cannot corrupt a
-// meta page, because its checksummed part is small enough for a disk to write atomically.
+// readMeta reads the meta page at the given byte offset, and verifies its checksum. Both meta pages must be intact: if the newer
+// one is corrupt, Bolt silently falls back to the older one and loses the last write. A crash cannot corrupt a meta page, because
+// its checksummed part is small enough for a disk to write atomically.
 func readMeta(f io.ReaderAt, at int64) (h metaPage, err error) {
 	b := make([]byte, 64)
 	if _, err := f.ReadAt(b, at+pageHeader); err != nil {
@@ -164,7 +164,7 @@ func (p *pageChecker) tree(number uint64, from, to []byte) error {
 		p.path[p.depth-1] = b
 		err = p.page(b, from, to)
 	}
-	isRoot := from == nil && to == nil // only a bucket's root page has no bounds; wrap the error there
+	isRoot := from == nil && to == nil // only a bucket's root page has no bounds, so errors are wrapped once, at the root
 	if err != nil && isRoot {
 		return fmt.Errorf("page %d of the Raft log's file, or one of its child pages: %w", number, err)
 	}
@@ -206,7 +206,7 @@ var errElements = errors.New("a page of the Raft log's file has invalid key or v
 
 const elementSize = 16
 
-// page checks the page in b and the pages that it refers to. The keys must be in the range [from, to), as in tree.
+// page checks the page in b and the pages that it refers to. The keys must be in the range [from, to), as for p.tree.
 func (p *pageChecker) page(b, from, to []byte) error {
 	if len(b) < pageHeader {
 		return errElements

@@ -21,8 +21,8 @@ func unsynced(mapped int64) *bbolt.Options {
 // sectorSize is the number of bytes that a disk writes atomically.
 const sectorSize = 512
 
-// A power failure in the middle of a transaction leaves some sectors of its pages written, but not the meta page that refers to
-// them. Open must not report that as damage: the log is as it was before the transaction.
+// A power failure in the middle of a transaction leaves some of its sectors written, but not the meta page that refers to them.
+// Open must not report that as damage: the log is as it was before the transaction.
 func TestTornTransactionLeavesLogReadable(t *testing.T) {
 	t.Parallel()
 	failPower(t, 40)
@@ -100,8 +100,8 @@ func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, ui
 	return first, next, db.setInRecord(key, value)
 }
 
-// torn returns a file image that a power failure may leave while the file changes from before to after. Bolt writes its two meta
-// pages last, so they keep their old content.
+// torn returns a file image that a power failure may leave while the file changes from the image "before" to the image "after".
+// Bolt writes its two meta pages last, so they keep their old content.
 func torn(rng *rand.Rand, before, after []byte) []byte {
 	image := make([]byte, len(after))
 	copy(image, before)

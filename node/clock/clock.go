@@ -12,8 +12,8 @@ type Clocks interface {
 	// SinceBoot returns the machine's uptime, including time spent suspended. It cannot be set.
 	SinceBoot() time.Duration
 
-	// Boot returns the boot ID. Values of SinceBoot are comparable as long as it stays the same. It is empty if the
-	// system has no boot ID.
+	// Boot returns the boot ID, or "" if the system has none. Values of SinceBoot are comparable as long as the boot ID stays the
+	// same.
 	Boot() string
 }
 

@@ -27,8 +27,8 @@ const MaxOffset = 5 * time.Second
 const maxGap = 30 * 24 * time.Hour
 
 // noteEvery is how often NoteAgreesWithMajority records that the clock is correct. A step (a jump of the wall clock, as when
-// someone sets it) is measured from the latest such reading. Otherwise NTP's small corrections could add up to more than
-// MaxOffset over weeks, and raise a warning.
+// someone sets it) is measured from the latest such record. If the record were never renewed, NTP's small corrections could add
+// up to more than MaxOffset over weeks, and raise a warning.
 const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
@@ -39,9 +39,9 @@ const watchFile = "clock.json"
 //   - It was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it with the
 //     uptime, which cannot be set.
 //   - It is more than MaxOffset behind the registry's last entry.
-//   - It may have jumped far ahead during a reboot, and this node is the leader. This case applies if the clock has not been
-//     found correct since the reboot, and is more than maxGap past both the last entry and the time when it was last found
-//     correct.
+//   - It may have jumped far ahead during a reboot. Only a leader checks this case, and only until its clock is first found
+//     correct after the reboot. The clock is suspect if it is more than maxGap past both the last entry and its own last correct
+//     reading.
 //
 // While the clock is suspect, Watch keeps a warning that says why (a "doubt" in the API). The warning is cleared once the clock
 // is corrected or an operator confirms it. Safe for concurrent use.
@@ -54,8 +54,8 @@ type Watch struct {
 	// after Confirm. A development node always returns true, and a production node false. It must be set before Check is called.
 	AutoConfirm func(warning string) bool
 
-	// Event receives a message for the operator when a warning begins, unless AutoConfirm returns true, and when a warning ends.
-	// It must be set before Check is called.
+	// Event receives a message for the operator when a warning begins or ends. It gets none if AutoConfirm drops the warning. It
+	// must be set before Check is called.
 	Event event.Reporter
 
 	mu      sync.Mutex
@@ -89,8 +89,8 @@ const (
 	clockUnverified             // after a reboot, the clock shows a gap of more than maxGap
 )
 
-// NewWatch returns a Watch for a node's clocks, with the state that it saved in dir earlier. last returns the registry
-// time of the last entry.
+// NewWatch returns a Watch for a node's clocks, with the state that an earlier Watch saved in dir. The function "last" returns
+// the registry time of the last entry.
 func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Watch, error) {
 	path := filepath.Join(dir, watchFile)
 	w := &Watch{node: node, clocks: clocks, last: last, boot: clocks.Boot(), path: path}
@@ -112,8 +112,8 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 	return w, nil
 }
 
-// Check checks the clock. If it is suspect, the error says why; its kind is Unavailable. leads is true if this node is
-// the leader, and so would write the next entry.
+// Check returns an error of kind Unavailable, with the reason, if the clock is suspect. The argument is true if this node is the
+// leader, and so would write the next entry.
 func (w *Watch) Check(leads bool) error {
 	now, warning, why, previous := w.update(leads)
 	switch {
@@ -134,7 +134,7 @@ func (w *Watch) Check(leads bool) error {
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter, Cause: cause.ClockSuspect}
 }
 
-// update checks the clock and stores the result. previous is the result of the last check.
+// update checks the clock and stores the result. It also returns the result of the previous check.
 func (w *Watch) update(leads bool) (now time.Time, warning warningKind, why string, previous warningKind) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -187,8 +187,8 @@ func (w *Watch) evaluate(now time.Time, offset time.Duration, leads bool) (warni
 			formatTime(now), behind.Round(time.Second))
 	}
 
-	// Without a saved offset, as after a reboot, a step cannot be measured. Then only a long gap since the last trusted
-	// moment shows that the clock may have jumped forward. last is 0 if the registry has no entry yet.
+	// Without a saved offset, as after a reboot, a step cannot be measured. Then only a long gap since the last trusted moment
+	// shows that the clock may have jumped forward. lastEntry is 0 if the registry has no entry yet.
 	lastTrusted := lastEntry
 	if right := saved.Right.Time(); right.After(lastTrusted) {
 		lastTrusted = right
@@ -272,7 +272,7 @@ func (w *Watch) recordCorrect(now time.Time, offset time.Duration) {
 	w.unsaved = true
 }
 
-// ConfirmClock declares the clock correct and clears any warning. After Save, that also holds across a restart.
+// ConfirmClock declares the clock correct and clears any warning. Call Save to keep the confirmation across a restart.
 func (w *Watch) ConfirmClock() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

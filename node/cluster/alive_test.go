@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// mustBlockLiveness checks that CheckAlive blocks while one of n's loops is stuck. It then calls free to unblock the loop, and
-// checks that CheckAlive succeeds.
+// mustBlockLiveness checks that CheckAlive blocks while one of n's loops is stuck. It then runs the callback to unblock the loop,
+// and checks that CheckAlive succeeds.
 func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
@@ -144,7 +144,7 @@ func (f *fleet) mustBeAlive() {
 	}
 }
 
-// A node is alive even if its clock differs from the majority's or is suspect, because a restart would not fix the clock. A
+// A node is alive even if its clock is suspect or differs from the majority's, because a restart would not fix the clock. A
 // replica is alive although it never votes or leads.
 func TestReplicasAndNodesWithWrongClockAreAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// renaming holds an accredited provider and a signed update that renames it.
+// A renaming holds an accredited provider and a signed update that renames it.
 type renaming struct {
 	*passport
 	update *registry.Operation

@@ -72,7 +72,7 @@ func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
 
 	err := c.reads.ReadIndex(ctx)
 	if err != nil && c.self.IsSoleVoter() && c.life.Err() == nil {
-		return nil // the only voter may be unable to write, but no other node can have acknowledged anything
+		return nil // this is the only voter, so its state has every acknowledged write, even if it cannot write
 	}
 	return err
 }

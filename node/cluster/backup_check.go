@@ -53,7 +53,7 @@ const (
 )
 
 // laterBackups records the last Raft index of each backup file that was found to be ahead of this node's data. The indexes are
-// stored because the comparison may not be repeatable at a later start: the files may be gone, or the node may have reached those
+// stored because a later start may be unable to repeat the comparison: the files may be gone, or the node may have reached those
 // indexes with different entries.
 type laterBackups struct {
 	Timeline  string   `json:"timeline"`
@@ -61,8 +61,8 @@ type laterBackups struct {
 	Overruled []uint64 `json:"overruled"`
 }
 
-// readLaterBackups reads laterBackupsFile in dir. It returns the zero value if the file is missing, which is the normal case, or
-// unreadable.
+// readLaterBackups reads laterBackupsFile in dir. It returns the zero value if the file is unreadable or missing. The file is
+// normally missing.
 func readLaterBackups(dir string) (later laterBackups) {
 	text, _ := os.ReadFile(filepath.Join(dir, laterBackupsFile))
 	if json.Unmarshal(text, &later) != nil {
@@ -71,9 +71,9 @@ func readLaterBackups(dir string) (later laterBackups) {
 	return later
 }
 
-// HasBackupHold reports whether the stopped node in dir found backups of this timeline that are newer than its data. It
-// returns false if an operator has overruled that finding. Comparing the backups with the node's last index would not work,
-// because that index grows with each start and each check.
+// HasBackupHold reports whether the stopped node in dir has recorded that backups of this timeline are newer than its data. It
+// returns false if an operator has lifted the hold. It cannot compare the backups with the node's last index instead, because
+// that index grows with each start and each check.
 func HasBackupHold(dir, timeline string) bool {
 	later := readLaterBackups(dir)
 	return later.Timeline == timeline && len(later.Found) > 0
@@ -122,8 +122,7 @@ func (b *backupCheck) isBehind() bool { return b.allowBackup() != nil }
 func (b *backupCheck) holdsVote() bool { return !b.wasSole && b.isBehind() }
 
 // allowBackup waits until the check has ended, so that the check does not mistake a new backup for evidence of a rollback. It
-// returns an error if the node is behind its backups, because retention would delete newer data to make room for this node's
-// backup.
+// returns an error if the node is behind its backups, because a new backup would make retention delete backups with newer data.
 func (b *backupCheck) allowBackup() error {
 	if b.running != nil {
 		<-b.running
@@ -158,7 +157,8 @@ func (c *Cluster) compareAtStart() {
 	b := &c.backupCheck
 	defer close(b.running)
 
-	// After a crash, the state's timeline is known only once the Raft log has been replayed. Only a sole voter can wait for that.
+	// After a crash, the state's timeline is known only once the Raft log has been replayed. Only a sole voter can wait for the
+	// replay.
 	for began := time.Now(); b.wasSole && c.leadership.Leading() == nil && time.Since(began) < backupCheckWait; {
 		if !c.life.Sleep(tickInterval / 5) {
 			return
@@ -199,7 +199,7 @@ func (c *Cluster) HoldIfBackupsAreNewer(names []string) {
 	}
 }
 
-// compare puts the node on hold if any of the files ends after the node's data. why is the error to report for the hold.
+// compare puts the node on hold if any of the files is ahead of the node's data. The hold then reports the given error.
 func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.FileWithRaftIndex, why error) {
 	b := &c.backupCheck
 	b.mu.Lock()
@@ -211,7 +211,7 @@ func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.FileWith
 
 	for _, f := range files {
 		end := b.logEnd
-		if f.Node != c.cfg.Name || !b.wasSole { // a replica may have backed up entries since the start, or a leader may have sent more
+		if f.Node != c.cfg.Name || !b.wasSole { // the file may include entries that were added after this node started
 			end = max(end, c.raft.LastIndex())
 		}
 		if f.Last > end && !slices.Contains(b.later.Overruled, f.Last) && !slices.Contains(b.later.Found, f.Last) {
@@ -233,7 +233,7 @@ func (c *Cluster) listBackups() []string {
 		return nil
 	}
 
-	// A voter with peers needs only its own files, and only those dated after its last entry can be ahead of its data.
+	// A voter with peers lists only its own backup files. Only files dated after its last entry can be ahead of its data.
 	var series string
 	if policy := c.data.State.Policy(); policy != nil && !c.backupCheck.wasSole {
 		series = backups.RegistrySeries(policy.Country, c.cfg.Name)

@@ -53,8 +53,8 @@ func (f *backedUpFleet) setListError(err error) {
 	f.listErr = err
 }
 
-// backUp adds a change file for the named node. ahead is the number of entries by which the file extends past the node's applied
-// index, as a file from a test restore may.
+// backUp adds a change file for the named node. The file extends "ahead" entries past the node's applied index, as a file from a
+// test restore may.
 func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	f.t.Helper()
 	time.Sleep(2 * time.Second) // file names have a resolution of one second
@@ -181,8 +181,8 @@ func TestBackupCheckCanBeOverruledWithoutLeader(t *testing.T) {
 		f.waitForVote("n3")
 		f.mustAgree()
 
-		// n1's hold was overruled, and n3 was readmitted. Neither may be held again, although both are still far behind the
-		// files.
+		// The operator has lifted n1's hold, and n3 was readmitted. Neither may be put on hold again, although both are still far
+		// behind the backup files.
 		f.mustElectUnheld("n1", "n3")
 	})
 }
@@ -205,7 +205,7 @@ func TestBackupCheckCanBeOverruledAfterLeaderLosesQuorum(t *testing.T) {
 	})
 }
 
-// In each case, n2 has not lost data, although a backup file is ahead of it or the backups cannot be listed. n2 and n3 must still
+// In each case, a backup file is ahead of n2 or the backups cannot be listed, but n2 has not lost data. n2 and n3 must still
 // elect a leader without n1.
 func TestBackupCheckAcceptsIntactVoter(t *testing.T) {
 	t.Parallel()

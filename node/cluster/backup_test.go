@@ -72,7 +72,8 @@ func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 			disconnect(f, n3)
 			f.createPassports("n1", 5)
 
-			// Backup's second argument allows a stale backup. Without it n3 must refuse; with it, AsOf marks the backup.
+			// Backup's second argument allows a stale backup. If it is false, n3 must refuse. If it is true, n3 must mark the
+			// backup as stale with AsOf.
 			if b, err := n3.Backup(timeoutContext(t), false); err == nil {
 				_ = b.Close()
 				t.Fatalf("got a backup at index %d, want a refusal: the others have applied %d", b.Header().Index, f.leader("n3").AppliedIndex())

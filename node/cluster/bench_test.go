@@ -47,7 +47,7 @@ func sign(ops []*registry.Operation) {
 	inParallel(8, len(ops), func(i int) { _, ops[i] = newPassport() })
 }
 
-// inParallel calls do for each i from 0 to n-1, on the given number of goroutines.
+// inParallel runs the callback for each i from 0 to n-1, on the given number of goroutines.
 func inParallel(workers, n int, do func(i int)) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
@@ -83,7 +83,7 @@ func BenchmarkBareRaft(b *testing.B) {
 	}
 }
 
-// BenchmarkApply measures the state alone, without Raft. Each entry holds 64 creates.
+// BenchmarkApply measures the state alone, without Raft. Each entry holds 64 create operations.
 func BenchmarkApply(b *testing.B) {
 	n := startWith(b, b.TempDir(), state.Options{}, nil)
 	ops := make([]*registry.Operation, b.N)

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// inBubble runs test in the virtual time of testing/synctest, in parallel with other tests. Time advances only while all of the
+// inBubble runs a test in the virtual time of testing/synctest, in parallel with other tests. Time advances only while all of the
 // test's goroutines are blocked, so the result does not depend on the machine's speed. DESIGN.md lists what stalls the virtual
 // clock.
 func inBubble(t *testing.T, test func(t *testing.T)) {
@@ -27,7 +27,7 @@ func runInBubble(t *testing.T, name string, test func(t *testing.T)) {
 // bubble is like inBubble, but does not mark the test as parallel.
 func bubble(t *testing.T, test func(t *testing.T)) { bubbleWithin(t, 20*time.Minute, test) }
 
-// bubbleWithin is bubble with a limit on the virtual time that test may take.
+// bubbleWithin is like the bubble function, with a given limit on the test's virtual time.
 func bubbleWithin(t *testing.T, limit time.Duration, test func(t *testing.T)) {
 	defer func() {
 		// Raft never completes a future that was queued when it shut down, so a goroutine may be left blocked.
@@ -57,7 +57,7 @@ func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 // gate blocks goroutines while it is shut. Unlike with a mutex, virtual time keeps advancing while they wait.
 type gate struct{ opened atomic.Pointer[chan struct{}] }
 
-// shut makes pass block, until open is called or the test ends.
+// shut makes g.pass block until the returned function is called or the test ends.
 func (g *gate) shut(t testing.TB) (open func()) {
 	opened := make(chan struct{})
 	g.opened.Store(&opened)

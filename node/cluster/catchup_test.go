@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// slowMachine takes 400 ms for each entry while slow is set.
+// slowMachine takes 400 ms for each entry while its "slow" flag is set.
 type slowMachine struct {
 	raft.BatchingFSM
 	slow *atomic.Bool
@@ -30,7 +30,7 @@ func (m slowMachine) ApplyBatch(logs []*raft.Log) (results []any) {
 	return results
 }
 
-// startWithSlowNode starts a cluster in which the named node applies entries slowly, until slow is cleared.
+// startWithSlowNode starts a cluster in which the named node applies entries slowly, until the returned flag is cleared.
 func startWithSlowNode(t *testing.T, voters int, name string) (f *fleet, slow *atomic.Bool) {
 	slow = new(atomic.Bool)
 	f = startCluster(t, voters, func(node string, c *Config) {

@@ -72,8 +72,8 @@ func TestChangeFilesFromDifferentNodesReproduceState(t *testing.T) {
 			t.Error("the leader's changes are marked as stale")
 		}
 
-		// n1 appends an entry that is never committed. If its change file included that entry, the next file would not apply on
-		// top.
+		// n1 appends an entry that is never committed. If n1's change file included that entry, the next change file could not be
+		// applied after it.
 		f.net.isolate("n1")
 		_, overruled := newPassport()
 		if err := f.tryWrite("n1", overruled, time.Second); err == nil {

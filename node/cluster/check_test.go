@@ -42,7 +42,7 @@ func TestCompareStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // the first write gets the same index as the foreign entry on s
+		f.createPassports(leader.cfg.Name, 3) // the first write gets the index of the entry that only s has applied
 		s.start()
 		f.waitSettled()
 		report := f.checkUntilAllAnswer(false)

@@ -69,7 +69,8 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 }
 
 // If the wall clock is stepped by more than clock.MaxOffset (5 s), a single node rejects writes and warns once. It resumes when
-// the clock is correct again. In a fakeClock, ahead moves only the wall clock, and asleep also moves the uptime.
+// the clock is correct again. A fakeClock's "ahead" field moves only the wall clock, and its "asleep" field moves both the wall
+// clock and the uptime.
 func TestSingleNodeRejectsWritesAfterClockJump(t *testing.T) {
 	t.Parallel()
 	for _, step := range []time.Duration{10 * year, day, 6 * time.Second, -6 * time.Second, -time.Hour} {
@@ -141,8 +142,9 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	})
 }
 
-// A starting node needs the operator's confirmation in two cases: its clock was stepped while the node was stopped, or, after a
-// reboot, the clock is behind the last entry or more than 30 days ahead of it. A confirmation survives restarts.
+// A starting node needs the operator's confirmation in two cases. In the first, its clock was stepped while the node was stopped.
+// In the second, the machine has rebooted, and the clock is behind the last entry or more than 30 days ahead of it. A
+// confirmation survives restarts.
 func TestSuspectClockNeedsConfirmationAtStartup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -248,7 +250,7 @@ func TestConfigHookCanOverrideClockWarning(t *testing.T) {
 	})
 }
 
-// This simulates a faulty time server that all nodes follow.
+// This test simulates a faulty time server that all nodes follow.
 func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
@@ -263,7 +265,7 @@ func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 			})
 		}
 
-		// All clocks jump by a day. No node may write, although they agree with each other.
+		// All clocks jump by a day. No node may write, although the clocks agree with each other.
 		before := leader.st.LastTime()
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
@@ -411,8 +413,8 @@ func TestWritesContinueWhenMachinesArePausedInTurn(t *testing.T) {
 	})
 }
 
-// Registry time stays close to the clock, however fast entries are written. Each entry adds at least a millisecond, so
-// over a thousand entries a second would push it ahead until the node distrusted its clock.
+// Registry time stays close to the clock, however fast entries are written. Each entry adds at least a millisecond. Without
+// pacing, more than a thousand entries a second would push registry time ahead until the node distrusted its clock.
 func TestRegistryTimeFollowsClockUnderHeavyLoad(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) {

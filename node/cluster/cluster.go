@@ -71,15 +71,15 @@ type Cluster struct {
 	sealer        *publish.Sealer
 
 	backupCheck     backupCheck
-	restoreRuledOut atomic.Bool // see RestorePending
+	restoreRuledOut atomic.Bool // see IsNewTimelinePending
 
 	closeOnce sync.Once
 	closeErr  error
 }
 
 // Done returns a channel that is closed when the node must stop. For example, the state could not apply an entry, the Raft log
-// could not be written, or a snapshot from another node was installed (fsm.ErrStateReplaced). Err then says why. Close the Cluster at
-// once: it must not serve further requests.
+// could not be written, or a snapshot from another node was installed (fsm.ErrStateReplaced). Err then says why. The caller must
+// close the Cluster at once, because it must not serve further requests.
 func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
 
 // Err returns the reason why Done was closed, or nil while Done is open.
@@ -106,7 +106,8 @@ func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, 
 }
 
 // ExpectWrite announces a write that is about to be parsed and have its signature verified. While many writes are announced, the
-// leader delays its next batch to include them. Call parsed exactly once, before Submit, even if the write is invalid.
+// leader delays its next batch to include them. Call the returned function exactly once, before Submit, even if the write is
+// invalid.
 func (c *Cluster) ExpectWrite() (parsed func()) {
 	backlog := c.writes.proposer.backlog
 	backlog.add()
@@ -132,12 +133,12 @@ func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
 }
 
 // CheckBoundedRead checks whether this node may serve a read with bounded staleness. It returns nil if the state includes
-// everything that was acknowledged at least MaxContactAge ago, and otherwise an error of kind Unavailable. A sole voter that has
-// been leader once passes even when it cannot write, so a full disk does not stop reads.
+// everything that was acknowledged at least MaxContactAge ago, and otherwise an error of kind Unavailable. A sole voter passes
+// the check from its first election on, even when it cannot write, so a full disk does not stop reads.
 func (c *Cluster) CheckBoundedRead() error { return c.withNetworkCause(c.freshness.checkBounded()) }
 
-// Staleness returns an upper bound on the age of this node's state: the state includes every write that was acknowledged longer
-// ago. known is false until the node has been leader or has heard from one. The call takes about a hundred nanoseconds.
+// Staleness returns an upper bound on the age of this node's state: the state includes every write older than that age. The
+// second result is false until the node has been leader or has heard from one. The call takes about a hundred nanoseconds.
 func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshness.staleness() }
 
 // Join adds a node to the cluster, or changes a member's address. It may be called on any node.
@@ -165,16 +166,16 @@ func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 }
 
 // IsKnown reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains known,
-// so that it can learn of its removal, but its Raft messages and all its calls except hello are rejected. The same holds for a
-// node that a recovery dropped, so that both sides can detect a split brain.
+// so that it can learn of its removal, but its Raft messages and all its calls except "hello" are rejected. A node that a
+// recovery dropped is treated the same way, so that both sides can detect a split brain.
 func (c *Cluster) IsKnown(name string) bool {
 	return c.others.IsKnown(name) || c.others.RecoveryThatDropped(name) != nil
 }
 
 // CompareStates compares the state hashes of all members at one index. Equal hashes mean that the members have written the same
-// bytes since the registry began. With full, every member also reads its Raft log and all rows of a snapshot of its state, and
-// compares the rows with the hash. That takes minutes on a large state, but reads and writes continue. It may be called on any
-// node. The error's kind is Unavailable.
+// bytes since the registry began. If full is true, every member also reads its Raft log and all rows of a snapshot of its state,
+// and compares the rows with the hash. That takes minutes on a large state, but reads and writes continue. CompareStates may be
+// called on any node. The error's kind is Unavailable.
 func (c *Cluster) CompareStates(ctx context.Context, full bool) (wire.CheckReport, error) {
 	return c.comparer.Check(ctx, full)
 }
@@ -183,11 +184,11 @@ func (c *Cluster) CompareStates(ctx context.Context, full bool) (wire.CheckRepor
 // but its bytes remain on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's file, and compacts
 // the state. A follower that lacks these entries then needs a snapshot. Writes and reads continue.
 //
-// It returns nil only if no file still contains the erased bytes. If an open snapshot does, the error names it, and is of kind
-// Unavailable.
+// Scrub returns nil only if no file still contains the erased bytes. If an open snapshot still contains them, the error names the
+// snapshot, and is of kind Unavailable.
 //
-// When the erasure is the last entry of the Raft log, only a leader can remove it. On another node Scrub then returns an error,
-// and succeeds once another entry follows.
+// When the erasure is the last entry of the Raft log, only a leader can remove that entry. On any other node, Scrub fails until
+// another entry follows.
 func (c *Cluster) Scrub(ctx context.Context) error { return c.scrubber.ScrubNow(ctx) }
 
 // CheckDiskSpace returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Most writes are
@@ -198,8 +199,8 @@ func (c *Cluster) CheckDiskSpace() error { return c.writes.CheckSpace() }
 // have responded. A busy loop need not respond: it is enough that it makes progress, or waits for disk space. If ctx is done
 // first, CheckAlive returns ctx's error.
 //
-// So a node is alive without a quorum, with a full or failing disk, with a wrong clock, as a replica, and while it receives a
-// snapshot or applies many entries. A restart would not help in these cases.
+// So a replica passes the check, and so does a node that has no quorum, a full or failing disk, or a wrong clock. A node also
+// passes while it receives a snapshot or applies many entries. A restart would not help in these cases.
 func (c *Cluster) CheckAlive(ctx context.Context) error { return c.watchdog.CheckAlive(ctx) }
 
 // ClockReport returns this node's time, and the warning if its clock is suspect.
@@ -218,9 +219,9 @@ func (c *Cluster) ClockReport() wire.ClockReport {
 func (c *Cluster) RegistryTimeAhead() time.Duration { return c.clocks.RegistryTimeAhead() }
 
 // ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
-// example because it was stepped, writes nothing until then. The confirmation survives a restart. ConfirmClock returns the clock
-// report from before the call, which includes the cleared warning. If the clock disagrees with the majority's, this node still
-// writes nothing.
+// example because it was stepped, writes nothing until it gets this confirmation. The confirmation survives a restart, but does
+// not let the node write while its clock disagrees with the majority's. ConfirmClock returns the clock report from before the
+// call, which includes the cleared warning.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	before := c.ClockReport()
 	c.clocks.Watch.ConfirmClock()

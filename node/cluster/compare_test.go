@@ -32,7 +32,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		})
 
 		s.applyForeignEntry(leader)
-		f.createPassports(leader.cfg.Name, 3) // the first write has the index of s's foreign entry
+		f.createPassports(leader.cfg.Name, 3) // the first write gets the index of the entry that only s has applied
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
@@ -146,7 +146,7 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 			return err
 		}
 
-		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) { // every copy, also in free pages
+		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) { // every copy, even in free pages
 			at += len(checksum) - 1
 			text[at] ^= 1
 			_, err = f.WriteAt(text[at:at+1], int64(at))
@@ -200,8 +200,8 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 	})
 }
 
-// readDamage corrupts the files of an open state until a read fails. Each attempt reads a new row, because an older row may be
-// cached, or being compacted into another file.
+// readDamage corrupts the files of an open state until a read fails. Each attempt reads a new row, because an older row may be in
+// the cache, or a compaction may be copying it to another file.
 func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 	t.Helper()
 	testkit.Eventually(t, "a row is read from a damaged file", func() bool {
@@ -272,12 +272,12 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 }
 
 // A sole voter with a damaged file keeps running, because no other node can serve in its place. It reports that it is not ready,
-// and serves what it can.
+// and keeps serving the requests that it can.
 func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), noAutoFlush)
-		// Make sure that a seal is due soon after the damage. A write just after a seal stays unsealed for a second, whereas with
-		// everything sealed, the test would wait a minute for the next seal.
+		// Make sure that a seal is due soon after the damage. A write right after a seal makes the next seal due in one second.
+		// If everything were sealed, the test would wait a minute for the next seal.
 		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
 		testkit.Eventually(t, "all is sealed", func() bool {

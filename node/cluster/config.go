@@ -81,8 +81,8 @@ type Settings struct {
 type Config struct {
 	Settings
 
-	// Dir holds the Raft log and a few small files. It is created if missing. Nodes must not share it. It is tied to the node's
-	// state database: if either is lost, wipe both.
+	// Dir holds the Raft log and a few small files. It is created if missing. Nodes must not share it. The directory and the
+	// node's state database belong together: if either is lost, wipe both.
 	Dir string
 
 	// Name is the node's name in the Raft configuration. It never changes. Raft identifies nodes by name, so that a node's
@@ -104,21 +104,21 @@ type Config struct {
 	// exceeds MaxLeaseTimeout, only a sole voter serves bounded reads. A sole voter waits for neither timeout at startup.
 	LeaseTimeout time.Duration
 
-	// FlushInterval and FlushBytes, the size of the entries applied since the last flush, bound the replay after a crash. The
-	// state has no write-ahead log of its own, so unflushed entries are applied again from the Raft log.
+	// The state is flushed after FlushInterval, or once FlushBytes of entries have been applied. That bounds the replay after a
+	// crash: the state has no write-ahead log of its own, so unflushed entries are applied again from the Raft log.
 	FlushInterval time.Duration `default:"10s"`
 	FlushBytes    int64         `default:"16MiB" setting:"size"`
 
-	// ScrubEvery enables the periodic erasure scrub, which removes erased data from the files. It is the minimum time between two
-	// passes over the state's tables. Raft entries younger than that stay in the Raft log, within LogBytes. If it is 0, only
-	// Cluster.Scrub removes erased data.
+	// ScrubEvery is the minimum time between two passes of the periodic erasure scrub, which removes erased data from the files.
+	// Raft entries younger than that stay in the Raft log, as far as LogBytes allows. If ScrubEvery is 0, only Cluster.Scrub
+	// removes erased data.
 	ScrubEvery time.Duration
 
 	// EraseWithin is the deadline for removing erased data from the files. Its minimum and default are three times ScrubEvery.
 	EraseWithin time.Duration
 
-	// RewriteEvery is the maximum time between two scrub passes, however large the state. It must be between ScrubEvery and a
-	// third of EraseWithin, and defaults to the latter.
+	// RewriteEvery is the maximum time between two scrub passes, however large the state. It must be at least ScrubEvery. Its
+	// maximum and default are a third of EraseWithin.
 	RewriteEvery time.Duration
 
 	// LogStall is how long one write to the Raft log may take. A leader whose disk hangs still sends heartbeats, so no other node
@@ -129,8 +129,8 @@ type Config struct {
 	// because only a restart helps. Default: six times ElectionTimeout. Raft's own timeout for a transfer is one ElectionTimeout.
 	TransferStall time.Duration
 
-	// ReportWait is how long a voter may be out of contact with a majority before it counts as unable
-	// to lead. Default: ten times ElectionTimeout, and long enough for ten reports.
+	// ReportWait is how long a voter may be out of contact with a majority before it counts as unable to lead. Default: ten times
+	// ElectionTimeout, or the time for ten reports if that is longer.
 	ReportWait time.Duration
 
 	// FoundingWait is how long a node waits for a hello from an existing cluster before it bootstraps a new one. Default: five
@@ -141,17 +141,17 @@ type Config struct {
 	// bootstraps a cluster.
 	Founded bool
 
-	// FoundingRequested reports whether an operator has asked this node to bootstrap the registry. If it is set, the node
-	// bootstraps only while it returns true, here or at another founding member.
+	// FoundingRequested reports whether an operator has asked this node to bootstrap the registry. If it is not nil, the node
+	// bootstraps only while this function returns true on at least one founding member.
 	FoundingRequested func() bool
 
-	// ListBackups returns the names of the backup files. A voter calls it at startup, and is put on hold if a backup is newer
-	// than its data. If series is not empty, it only needs to list the files of that series that are dated after since. It may be
-	// nil.
+	// ListBackups returns the names of the backup files, and may be nil. A voter calls it at startup, and is put on hold if a
+	// backup is newer than its data. If series is not empty, the function needs to list only that series' files that are dated
+	// after "since".
 	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
-	// Runs records when this node was running, to distinguish the backups of a test restore from those with lost writes. If it is
-	// nil, the node's data are not compared with its backups.
+	// Runs records when this node was running. That distinguishes the backups that a test restore made from backups that hold
+	// lost writes. If Runs is nil, the node's data are not compared with its backups.
 	Runs *lastbackup.UptimeHistory
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
@@ -192,7 +192,7 @@ type Config struct {
 	QuorumWait time.Duration
 
 	// MaxUnsealed cuts QuorumWait short: once this many new log entries are unsealed, the checkpoint is abandoned in favour of
-	// the next seal. That seal adds all of them to the Merkle map, and blocks writes meanwhile.
+	// the next seal. A seal blocks writes while it adds all unsealed entries to the Merkle map.
 	MaxUnsealed uint64 `default:"8192"`
 
 	// Zone returns the root zone version that this node has verified, or zero, and whether that zone lists logKey. A leader

@@ -1,6 +1,7 @@
 package cluster
 
-// This file has both sides of peerrpc.MethodConfirmLeadership, with which a leader confirms that it has not been deposed.
+// This file has the client and the handler of peerrpc.MethodConfirmLeadership, with which a leader confirms that it has not been
+// deposed.
 
 import (
 	"context"
@@ -19,9 +20,9 @@ type confirmReply struct {
 	Term uint64 `cbor:"1,keyasint"` // the voter's current term
 }
 
-// confirmLeadership returns nil if a majority of the voters is still in this leader's term. A node stores a term before it votes
-// in it, so no newer leader had been elected when the call began. A voter in an older term does not count, since it may have lost
-// its data.
+// confirmLeadership returns nil if a majority of the voters is still in this leader's term. A voter stores a new term before it
+// votes in that term, so such a majority proves that no newer leader had been elected when the call began. A voter in an older
+// term does not count, since it may have lost its data.
 //
 // Raft's own VerifyLeader is weaker: it counts every heartbeat response that arrives after the call, even if the heartbeat was
 // sent before. A leader that resumes from a process pause finds such old responses in its buffers, while another node already
@@ -90,7 +91,6 @@ func (r *reads) queryTerm(name string) uint64 {
 	return reply.Term
 }
 
-// handleConfirm answers a leader's queryTerm.
 func (r *reads) handleConfirm(context.Context, peerrpc.EmptyMessage) (confirmReply, error) {
 	return confirmReply{Term: r.raft.CurrentTerm()}, nil
 }
@@ -99,14 +99,14 @@ func (r *reads) handleConfirm(context.Context, peerrpc.EmptyMessage) (confirmRep
 // query, so a caller never gets the reply to a query that was sent before it arrived. It is safe for concurrent use.
 type termQueries struct {
 	mu sync.Mutex
-	// waiting maps each voter to the callers that wait for its next query. A voter has a key, possibly with an empty list,
-	// exactly while its serve goroutine runs.
+	// The waiting map lists, for each voter, the callers that wait for the next query. The map has a voter's key if and only if
+	// the voter's serve goroutine is running. The list may be empty.
 	waiting map[string][]chan<- uint64
 	closed  bool
 	serving sync.WaitGroup
 }
 
-// add registers a caller for the next query to a voter. The voter's term is sent on the channel reply, which must have buffer
+// add registers a caller for the next query to a voter. The voter's term is sent on the reply channel, which must have buffer
 // space for it.
 func (q *termQueries) add(name string, reply chan<- uint64, query func(name string) uint64) {
 	q.mu.Lock()
@@ -157,7 +157,7 @@ func (q *termQueries) take(name string) []chan<- uint64 {
 	return callers
 }
 
-// close waits for the queries in flight. After close, add sends the term 0 to its caller at once, without querying the voter.
+// close waits for the queries in flight. Afterwards, q.add replies at once with the term 0, without querying the voter.
 func (q *termQueries) close() {
 	q.mu.Lock()
 	q.closed = true

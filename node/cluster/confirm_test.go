@@ -40,7 +40,7 @@ func (w *watchedNet) update(do func()) {
 	do()
 }
 
-// check evaluates condition while the counters are locked.
+// check evaluates the given condition while the counters are locked.
 func (w *watchedNet) check(condition func() bool) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -86,8 +86,8 @@ func watchNets(names ...string) (nets map[string]*watchedNet, change func(name s
 	}
 }
 
-// Linearizable reads share one confirm call to each voter, and never cancel it. Cancelling the call to the slower voter
-// would close its connection, and the leader would spend most of its time on TLS handshakes.
+// Linearizable reads share one confirm RPC to each voter, and never cancel it. Cancelling the RPC to the slower voter would close
+// its connection, and the leader would spend most of its time on TLS handshakes.
 func TestLeadershipChecksAreSharedAndNeverCancelled(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		nets, change := watchNets("n1")

@@ -18,8 +18,8 @@ import (
 // Indexes of the two witnesses in the group that newTwoQuorums returns.
 const ownWitness, zoneAuditor = 0, 1
 
-// newTwoQuorums returns a group of two witnesses: the registry's own, and a root zone's auditor. Each alone is a quorum for the
-// clients that trust it.
+// newTwoQuorums returns a group of two witnesses: the registry's own witness, and an auditor from the root zone. Each of them
+// alone is a quorum for the clients that trust it.
 func newTwoQuorums(t *testing.T) *witnessGroup {
 	ws := newWitnessGroup(t, 2, 2)
 	key := rogue.Must(proof.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))
@@ -116,8 +116,8 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 	})
 }
 
-// If either quorum sufficed, a cloned registry could fork the log by signing with one quorum while the original signs with the
-// other.
+// A new leader needs both quorums. If one were enough, a cloned registry could fork the log by signing with one quorum while the
+// original signs with the other.
 func TestNewLeaderCannotSignWithoutItsOwnWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)

@@ -51,7 +51,7 @@ func newWitnessGroup(t *testing.T, n, quorum int) *witnessGroup {
 	return ws
 }
 
-// RoundTrip passes a request to the server of its witness.
+// RoundTrip routes a request to the server of the witness that it addresses.
 func (ws *witnessGroup) RoundTrip(r *http.Request) (*http.Response, error) {
 	var i int
 	if _, err := fmt.Sscanf(r.URL.Host, "w%d.example", &i); err != nil {
@@ -104,7 +104,7 @@ func (s *witnessServer) dropRequests() {
 	}
 }
 
-// configure makes a node use the witnesses, and wait for them for longer than any test takes.
+// configure makes a node use the witnesses, with a timeout that is longer than any test.
 func (ws *witnessGroup) configure(c *Config) {
 	ws.keyModule.configure("", c)
 	c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return ws.trust, ws }
@@ -136,7 +136,7 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 		ws := newWitnessGroup(t, 5, 2)
 		ws.servers[0].SetHandlerFunc(neverAnswers)
 		ws.servers[1].SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
-		ws.servers[2].SetHandler(ws.honest[3]) // returns another witness's cosignature as its own
+		ws.servers[2].SetHandler(ws.honest[3]) // replies with another witness's cosignature
 		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		for range 2 {
 			f.createPassports(f.leader().cfg.Name, 3)
@@ -251,7 +251,7 @@ func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 		testkit.Eventually(t, "the operator is told of the loss",
 			func() bool { return again.messages.count("a checkpoint that this log lacks") > 0 })
 
-		for range 3 { // a new seal shows that publishing the previous one was attempted
+		for range 3 { // each new seal shows that the node has tried to publish the previous one
 			for range 10 {
 				_, op := newPassport()
 				n.mustSubmit(t, op)

@@ -28,7 +28,8 @@ const (
 	clientPause    = 40 * time.Millisecond // the longest pause between a client's requests
 )
 
-// subject is a passport that several clients write concurrently, with the history of their requests. They all share its key.
+// A subject is a passport that several clients write concurrently, with the history of their requests. All clients share the
+// passport's key.
 type subject struct {
 	mu      sync.Mutex
 	trace   history.PassportHistory
@@ -115,7 +116,7 @@ type passportPool struct {
 	all  []*subject
 }
 
-// pick returns a random passport in use. It replaces one that is full.
+// pick returns a random passport in use. If that passport's history is full, pick replaces it with a new passport.
 func (b *passportPool) pick(rng *rand.Rand) *subject {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -139,7 +140,7 @@ func (b *passportPool) close() []*subject {
 	return all
 }
 
-// clients starts the clients. They run until stop is closed.
+// clients starts the clients. They run until the stop channel is closed.
 func (sim *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 	var working sync.WaitGroup
 	for id := range clientCount {
@@ -159,7 +160,7 @@ func (sim *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup 
 	return &working
 }
 
-// act makes client id send one request through srv: a write with a probability of writePercent, or else a read.
+// act makes the given client send one request through srv: a write with a probability of writePercent, or else a read.
 func (sim *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writePercent int) {
 	target := srv.node()
 	if target == nil {

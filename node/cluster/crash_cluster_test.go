@@ -41,9 +41,9 @@ type simulation struct {
 	verified     []*subject // passports whose histories have been checked
 	begun        time.Time
 	background   sync.WaitGroup // operators' commands and extra clients
-	joining      atomic.Bool    // an operator is joining a member that was removed
+	joining      atomic.Bool    // an operator is adding a removed member back
 	injecting    atomic.Bool
-	crashHints   chan string  // servers in a critical step, where a crash is a good test
+	crashHints   chan string  // servers that are in a critical step, and so worth crashing now
 	powered      chan *server // servers whose power is back
 	counts       *counts
 
@@ -124,7 +124,6 @@ func (sim *simulation) onNodeExit(s *server, why error) bool {
 
 func (sim *simulation) now() time.Duration { return time.Since(sim.begun) }
 
-// violated records a violation.
 func (sim *simulation) violated(kind history.ViolationKind, format string, args ...any) {
 	sim.mu.Lock()
 	defer sim.mu.Unlock()
@@ -137,8 +136,8 @@ func (sim *simulation) violations() []history.Violation {
 	return slices.Clone(sim.detected)
 }
 
-// run runs rounds of faults. After each round the faults stop, and the cluster must recover completely. run
-// ends with the first violation.
+// run injects faults in rounds. After each round the faults stop, and the cluster must recover completely. The simulation ends at
+// the first violation.
 func (sim *simulation) run(rounds int) {
 	sim.bootstrap()
 	for round := range rounds {
@@ -166,8 +165,8 @@ func (sim *simulation) run(rounds int) {
 	}
 }
 
-// within retries do until it returns nil, and reports whether it did. If that takes longer than d, it records a NoRecovery
-// violation.
+// within retries the callback until it returns nil, and reports whether it succeeded. If that takes longer than d, it records a
+// NoRecovery violation.
 func (sim *simulation) within(d time.Duration, what string, do func() error) bool {
 	deadline := time.Now().Add(d)
 	for {

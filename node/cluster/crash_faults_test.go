@@ -77,7 +77,7 @@ func (sim *simulation) pause(milliseconds int) {
 	}
 }
 
-// hintCrash reports that a server is in a critical step, so that a crash now would be a good test. It does not block.
+// hintCrash reports that a server is in a critical step, and so is worth crashing now. It does not block.
 func (sim *simulation) hintCrash(name string) {
 	select {
 	case sim.crashHints <- name:
@@ -108,7 +108,7 @@ func (sim *simulation) onRPC(from, to, rpc string) error {
 	return nil
 }
 
-// cutIncoming stops all messages to a node. What the node sends on open connections still arrives.
+// cutIncoming stops all messages to a node. Messages that the node sends on open connections still arrive.
 func (sim *simulation) cutIncoming(name string) {
 	sim.net.cutOneWay("*", name)
 	sim.counts.cuts.Add(1)
@@ -328,7 +328,7 @@ func (sim *simulation) wipe(srv *server) {
 	srv.wipe()
 }
 
-// removeMember removes a node from the cluster, wipes its disks and joins it again.
+// removeMember removes a node from the cluster, wipes its disks and adds it back.
 func (sim *simulation) removeMember() {
 	srv := sim.servers[sim.rng.IntN(len(sim.servers))]
 	n := sim.anyLeader()

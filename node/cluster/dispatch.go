@@ -17,8 +17,8 @@ import (
 // A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the request
 // or encode the reply.
 func (c *Cluster) dispatch(ctx context.Context, from, method string, request []byte) ([]byte, error) {
-	// Only members may call most methods. The error's kind is Unavailable and not Forbidden: a removed node may pass it on to
-	// a client whose write it forwarded, and that client should retry at another node.
+	// Most methods are only for members. The error's kind is Unavailable and not Forbidden: a removed node may pass the error on
+	// to a client whose write it forwarded, and that client should retry at another node.
 	if !c.mayCall(from, method) {
 		return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.ErrCallerNotMember)
 	}
@@ -87,7 +87,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
 	leftBehind := c.others.DetectSplitBrain(from, request)
 	if c.isUnlistedFormerMember(from) {
-		if !leftBehind || request.Term == 0 { // if the caller sends no term, it may be a node that has rejoined
+		if !leftBehind || request.Term == 0 { // a caller that sends no term may be a node that has rejoined
 			return startup.HelloReply{}, peerrpc.ErrCallerNotMember
 		}
 		return startup.HelloReply{LeftBehind: true}, nil
@@ -108,7 +108,7 @@ func (c *Cluster) isUnlistedFormerMember(name string) bool {
 func (c *Cluster) mayCall(from, method string) bool {
 	switch method {
 	case peerrpc.MethodHello:
-		return true // any node needs hello to discover the cluster
+		return true // any node needs the hello RPC to discover the cluster
 	case peerrpc.MethodAdmit:
 		return !c.isUnlistedFormerMember(from) // the reply tells a new node that an operator must add it
 	case peerrpc.MethodConfirmLeadership, peerrpc.MethodOfferSnapshot:

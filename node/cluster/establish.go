@@ -38,7 +38,7 @@ func (l *leadership) run() {
 	}
 }
 
-// retryNow makes run try at once, without waiting for its ticker.
+// retryNow makes l.run retry at once, without waiting for its ticker.
 func (l *leadership) retryNow() {
 	select {
 	case l.retry <- struct{}{}:
@@ -46,7 +46,7 @@ func (l *leadership) retryNow() {
 	}
 }
 
-// establish prepares a newly elected leader to propose, and then sets l.current. If a step fails, it returns early, and run
+// establish prepares a newly elected leader to propose, and then sets l.current. If a step fails, it returns early, and l.run
 // retries.
 func (l *leadership) establish() {
 	term := l.raft.CurrentTerm()
@@ -119,7 +119,7 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap is a process pause, and adds only maxGap to the wait
+		maxGap := 2 * l.cfg.ElectionTimeout // a longer gap is a process pause, which counts as only maxGap of waiting
 		if waited.Lap(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true
 		}
@@ -136,9 +136,9 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 	return err == nil
 }
 
-// allSupportMaxClusterVersion reports whether every member supports state.MaxClusterVersion. Members state that in their regular
-// status reports. A member without such a report is asked directly: a founding member that missed the first election does not run
-// Raft yet, and so sends no reports.
+// allSupportMaxClusterVersion reports whether every member supports state.MaxClusterVersion. A member's regular status report
+// says which version it supports. A member without a report is asked directly: a founding member that missed the first election
+// does not run Raft yet, and so sends no reports.
 func (l *leadership) allSupportMaxClusterVersion() bool {
 	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.ElectionTimeout)
 	defer cancel()

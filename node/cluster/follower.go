@@ -54,7 +54,7 @@ type follower struct {
 	renewing atomic.Bool    // a renewal is in flight
 	renewals sync.WaitGroup // waits for the renewal goroutine
 
-	// Only the goroutine of run uses these fields.
+	// Only the goroutine that executes f.run uses these fields.
 	lastTick    *health.Instant // nil before the first tick
 	lastLeader  knownLeader
 	renewedAt   health.Instant // when the last renewal began
@@ -139,7 +139,7 @@ func (f *follower) renewIfDue(now health.Instant, leader string) {
 }
 
 // renewAsLeader renews a leader's freshness. A leader has applied everything that it acknowledged. If a majority confirms that it
-// still leads, no other node had acknowledged anything when the renewal started.
+// still leads, no newer leader existed when the renewal started, so its state then held every acknowledged write.
 //
 // Raft's own state is not enough. While a log write hangs, and right after a process pause, Raft still says "leader" although
 // another node may have been elected.

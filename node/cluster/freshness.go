@@ -24,11 +24,11 @@ type freshness struct {
 	clocks *health.Clocks
 	self   *membership.OwnStatus
 
-	// The state includes everything that the cluster acknowledged before asOf. It is nil until such a time is known.
+	// The state includes everything that the cluster acknowledged before asOf. asOf is nil until such a time is known.
 	asOf atomic.Pointer[health.Instant]
 
-	// mu guards target and latest. Each is nil, or a commit point that this node has not applied yet. target is the older one. It
-	// is kept because a busy node may never catch up with the latest commit point.
+	// mu guards the fields "target" and "latest". Each is nil, or a commit point that this node has not applied yet. The target
+	// is the older of the two. It is kept because a busy node may never catch up with the latest commit point.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
 	behind         atomic.Bool // mirrors target != nil; may be read without mu
@@ -42,7 +42,7 @@ type commitPoint struct {
 
 func (f *freshness) staleness() (age time.Duration, known bool) {
 	if f.self.IsSoleVoter() {
-		return 0, true // no other node can have acknowledged anything
+		return 0, true // a sole voter has every acknowledged write, so its state is never stale
 	}
 
 	asOf := f.asOf.Load()
@@ -86,8 +86,7 @@ func (f *freshness) advance(t health.Instant) {
 	}
 }
 
-// recordCommit records that everything acknowledged before t has an index of at most commit. applied is this node's applied
-// index.
+// recordCommit records that the commit index was at most "commit" at the time t. The last argument is this node's applied index.
 func (f *freshness) recordCommit(t health.Instant, commit, applied uint64) {
 	_ = f.mu.Acquire(context.Background(), 1)
 	f.latest = &commitPoint{t, commit}

@@ -17,7 +17,6 @@ const snapshotReplyDelay = 100 * time.Millisecond
 // uses the log and the state machine during its startup, so the hooks must work before c.raft has started.
 type storageHooks struct{ c *Cluster }
 
-// DurableIndex implements raftlog.Node.
 func (h storageHooks) DurableIndex() (uint64, error) { return h.c.data.State.DurableIndex() }
 
 // Committed implements raftlog.Node. Raft's commit index is usually ahead of the applied index, but is 0 right after a start.
@@ -29,9 +28,9 @@ func (h storageHooks) Committed() uint64 {
 	return max(applied, h.c.raft.CommitIndex())
 }
 
-// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft is running. After a
-// snapshot is installed, the state machine reports the old index until the node is reopened, so the result is at least Raft's
-// applied index.
+// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft is running. The result is
+// at least Raft's applied index, because after a snapshot is installed, the state machine reports its old index until the node is
+// reopened.
 func (h storageHooks) HeldByState() (index uint64, running bool) {
 	if !h.c.raft.HasStarted() {
 		return h.c.machine.Applied(), false
@@ -39,7 +38,6 @@ func (h storageHooks) HeldByState() (index uint64, running bool) {
 	return max(h.c.raft.AppliedIndex(), h.c.machine.Applied()), true
 }
 
-// Term implements fsm.Node.
 func (h storageHooks) Term() (uint64, error) { return h.c.data.Log.GetUint64(raftlog.KeyCurrentTerm) }
 
 // Fail implements fsm.Node. If the cause is a damaged state file, the node fails with an error that names the file.

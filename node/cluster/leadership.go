@@ -36,8 +36,8 @@ type leadership struct {
 	transferWatch *handover.TransferWatchdog
 
 	current    atomic.Pointer[lifecycle.LeaderTerm] // set while this node may propose
-	hasLed     atomic.Bool                          // current was set at least once since Open
-	retry      chan struct{}                        // wakes run; see retryNow
+	hasLed     atomic.Bool                          // whether l.current has been set since Open
+	retry      chan struct{}                        // wakes l.run; see retryNow
 	clockFault lifecycle.LastError                  // why this leader's clock stops it from proposing, if it does
 }
 
@@ -144,7 +144,7 @@ func (l *leadership) watchClock() {
 	})
 }
 
-// stopProposing makes Leading return nil, although this node may still be Raft's leader. Nothing is proposed until run
+// stopProposing makes Leading return nil, although this node may still be Raft's leader. Nothing is proposed until l.run
 // (establish.go) has compared the clocks again.
 func (l *leadership) stopProposing() {
 	l.current.Store(nil)
@@ -189,8 +189,9 @@ func (l *leadership) ownFault() error {
 	return nil
 }
 
-// RetryUntilLeader calls try, and repeats it for up to Config.LeaderWait while it returns peerrpc.ErrNoLeader. That covers an
-// election, which takes about a second. No other error is retried, because only ErrNoLeader guarantees that nothing was done.
+// RetryUntilLeader calls the function, and repeats the call for up to Config.LeaderWait while it returns peerrpc.ErrNoLeader.
+// That covers an election, which takes about a second. No other error is retried, because only ErrNoLeader guarantees that
+// nothing was done.
 func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) error {
 	deadline := time.Now().Add(l.cfg.LeaderWait)
 	for {

@@ -1,7 +1,7 @@
 package cluster
 
-// This file builds the table of all members that "dcann cluster status" shows. Its source is the status report that each member
-// regularly sends to the leader. The API calls a member's overall health "fitness".
+// This file builds the table of all members that "dcann cluster status" shows. The table is based on the status report that each
+// member regularly sends to the leader. The API calls a member's overall health "fitness".
 
 import (
 	"context"

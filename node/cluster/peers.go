@@ -67,8 +67,8 @@ func (c *Cluster) UnreachablePeersWarning() string {
 	return c.describeOutages(names, c.cfg.ReportWait)
 }
 
-// UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. While this
-// node is too stale for bounded reads, it lists unreachable voters without that delay, as networkCause does.
+// UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. While
+// this node is too stale for bounded reads, it lists a voter as soon as that voter is unreachable, as networkCause does.
 func (c *Cluster) UnreachableVoters() (total int, lost []string) {
 	minimum := c.cfg.ReportWait
 	if c.freshness.checkBounded() != nil {
@@ -94,11 +94,11 @@ func (c *Cluster) Leaderless() bool {
 // can reach each other. Otherwise it returns "". Both sides report the warning. The text contains no host names or paths.
 func (c *Cluster) SplitBrainWarning() string { return c.others.SplitBrainWarning() }
 
-// LeftBehind reports whether this node is on the old side of a split brain: a recovered node has told it that the recovery
-// dropped it. Normally only a leader queries other nodes about this.
+// LeftBehind reports whether this node is on the old side of a split brain: a recovered node has reported that the recovery
+// dropped this node. Normally only a leader queries other nodes about this.
 func (c *Cluster) LeftBehind() bool { return c.others.LeftBehind() }
 
-// describeOutages lists the named nodes whose outage has lasted for at least minimum, or returns "".
+// describeOutages lists the named nodes whose outage has lasted for at least the given duration. It returns "" if there are none.
 func (c *Cluster) describeOutages(names []string, minimum time.Duration) string {
 	var unreached errtext.List
 	for _, name := range names {

@@ -21,8 +21,8 @@ const (
 	largeBatch = 256
 )
 
-// proposer packs the commands of many submitters into batches, and has Raft append each batch at once. That matters because an
-// append costs every node two fsyncs and a message, which take as much CPU time as applying several commands.
+// proposer packs the commands of many submitters into batches, each of which Raft appends in one step. Batching matters because
+// an append costs every node two fsyncs and a message, which take as much CPU time as applying several commands.
 //
 // A batch waits briefly for more commands if another is in flight, or if many writes wait for their signature check. Otherwise it
 // is sent at once. So batches are small under a light load and large under a heavy one. At most Config.Pipeline batches are in
@@ -38,13 +38,13 @@ type proposer struct {
 	backlog  *backlog
 	queue    chan proposal
 	slots    chan struct{}  // a semaphore: each batch in flight holds one value
-	finished chan struct{}  // signals run's goroutine that a batch has finished
+	finished chan struct{}  // tells p.run that a batch has finished
 	inFlight sync.WaitGroup // the goroutines that wait for the outcomes of batches
 
 	approvals atomic.Int32 // number of approvals in flight; see proposer_approval.go
 
 	closing chan struct{} // closed when no more commands are accepted
-	stopped chan struct{} // closed when run has returned
+	stopped chan struct{} // closed when p.run has returned
 
 	batches  atomic.Uint64 // reported as Status.Batches
 	commands atomic.Uint64 // reported as Status.Commands
@@ -63,7 +63,7 @@ type outcome struct {
 	err    error
 }
 
-// run sends batches until close is called.
+// run sends batches until p.close is called.
 func (p *proposer) run() {
 	defer close(p.stopped)
 
@@ -136,8 +136,8 @@ func (p *proposer) keepPaceWithClock(entries int) {
 	}
 }
 
-// fill adds queued commands to batch, until the queue is empty or the batch is full. overflow holds the command that was taken
-// from the queue and did not fit, if any. An approval never fits, because it needs a batch of its own.
+// fill adds queued commands to the batch, until the queue is empty or the batch is full. The second result holds the command that
+// was taken from the queue and did not fit, if any. An approval never fits, because it needs a batch of its own.
 func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	size := 0
 	for i := range batch {
@@ -243,7 +243,7 @@ func (p *proposer) close() {
 	close(p.closing)
 	<-p.stopped
 
-	// Once all slots are taken here, no batch is in flight.
+	// Once this method holds all slots, no batch is in flight.
 	timeout := time.After(p.cfg.ProposeTimeout)
 	for range cap(p.slots) {
 		select {

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// This file proposes approvals. An approval is an organisation's update and the status that accredits it, which must take effect
-// atomically. "Approvals" in DESIGN.md gives the reason for each step.
+// This file proposes approvals. An approval consists of an organisation's update and the status statement that accredits it. The
+// two must take effect atomically. "Approvals" in DESIGN.md gives the reason for each step.
 
 // sendApproval proposes an approval as an entry of its own. The caller has taken a slot, which is released when the entry has its
 // outcome. No other write is proposed until sendApproval returns.
@@ -62,8 +62,8 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 
 	commands, known, err := p.state.ApprovalCommands(pr.command.Approval(), now)
 	if known != nil || err != nil {
-		// The state has changed since the submitter validated the approval. PinChanged makes the submitter validate it again, and
-		// confirm this node's leadership before it reports a rejection.
+		// The state has changed since the submitter validated the approval. A result with PinChanged makes the submitter validate
+		// the approval again. Before the submitter reports a rejection, it confirms this node's leadership.
 		return nil, outcome{result: state.Result{PinChanged: true}}
 	}
 

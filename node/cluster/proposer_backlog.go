@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// This file lets a batch wait for writes whose signatures are not yet verified. On a busy leader most writes wait for that
-// verification, and not in the proposer's queue. Without this wait, batches would stay small under the heaviest load.
+// This file lets a batch wait for writes whose signatures are not yet verified. On a busy leader, most pending writes are still
+// awaiting that verification, and have not reached the proposer's queue. If batches did not wait for them, batches would stay
+// small under the heaviest load.
 
 // While more than smallBacklog writes await signature verification, a batch waits until it has backlogBatch commands, for at most
 // backlogWait. The time limit also bounds the delay that a flood of invalid writes can cause.
@@ -22,7 +23,7 @@ type backlog struct {
 	queued func() int // returns the length of the proposer's queue
 	enough int        // the queue length at which a batch stops waiting
 
-	changed chan struct{} // wakes await
+	changed chan struct{} // wakes b.await
 }
 
 func newBacklog(queued func() int, batchCommands int) *backlog {
@@ -31,7 +32,7 @@ func newBacklog(queued func() int, batchCommands int) *backlog {
 	return &backlog{queued: queued, enough: enough, changed: make(chan struct{}, 1)}
 }
 
-// add registers a write that is about to be parsed. The caller must call done afterwards.
+// add registers a write that is about to be parsed. The caller must call b.done afterwards.
 func (b *backlog) add() { b.writes.Add(1) }
 
 func (b *backlog) done() {
@@ -48,7 +49,7 @@ func (b *backlog) done() {
 
 func (b *backlog) worthWaiting() bool { return b.writes.Load() > smallBacklog && b.queued() < b.enough }
 
-// await lets the queue grow while the backlog is long. began is when the batch got its first command.
+// await lets the queue grow while the backlog is long. Its first argument is the time when the batch got its first command.
 func (b *backlog) await(began time.Time, closing <-chan struct{}) {
 	for b.worthWaiting() {
 		select {

@@ -34,8 +34,8 @@ func (c *Cluster) logReachability() {
 	})
 }
 
-// logMember logs a change in a member's reachability. logged is the previous message about the member's outage. logMember returns
-// the current message. For a reachable member, the message is "".
+// logMember logs a change in a member's reachability. It takes the previous message about the member's outage, and returns the
+// current one. For a reachable member, the message is "".
 func (c *Cluster) logMember(member raft.Server, logged string) string {
 	name := string(member.ID)
 	lasted, err := c.others.Outage(name)
@@ -43,7 +43,7 @@ func (c *Cluster) logMember(member raft.Server, logged string) string {
 	case err != nil && lasted < c.cfg.ReportWait:
 		return logged // the outage is too short to report
 	case err == nil && (logged != "" || c.isSilentNonvoter(member)):
-		err = c.probe(name) // Outage is also nil if this node has stopped calling the member
+		err = c.probe(name) // a nil Outage may only mean that this node has stopped calling the member
 	}
 	if c.life.Context().Err() != nil {
 		return logged

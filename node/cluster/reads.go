@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// reads implements linearizable reads with Raft's read index. The leader notes its commit index, and then confirms its leadership
-// with a majority (confirm.go). A follower requests that index from the leader. The read may proceed once this node has applied
-// the index. reads is safe for concurrent use.
+// The reads type implements linearizable reads with Raft's read index. The leader notes its commit index, and then confirms its
+// leadership with a majority (confirm.go). A follower requests that index from the leader. The read may proceed once this node
+// has applied the index. The type is safe for concurrent use.
 type reads struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime

@@ -1,7 +1,7 @@
 package cluster
 
-// This file has both sides of peerrpc.MethodFollowerReport. Every follower regularly sends a status report to the leader. The
-// reply has the leader's commit index, from which the follower learns how fresh its own state is.
+// This file has the client and the handler of peerrpc.MethodFollowerReport. Every follower regularly sends a status report to the
+// leader. The reply has the leader's commit index, from which the follower learns how fresh its own state is.
 //
 // The call also distributes each member's high-water mark, the last entry that the member has applied. All members store these
 // marks, so that they can detect a member that restarts with an older copy of its data.
@@ -67,8 +67,8 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 		return
 	}
 
-	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it. So its commit index is certain to cover
-	// only the writes that were acknowledged that long before the request was sent.
+	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it. So its commit index is only certain to
+	// cover the writes that were acknowledged at least maxLeaderStaleness before the request was sent.
 	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.Applied())
 	f.clocks.CompareWithLeader(sent, reply.Clock)
 }
@@ -140,8 +140,8 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		return reportReply{}, peerrpc.ErrDuplicateNode
 	}
 
-	// Store the report even if this leader may not propose yet. Before it may propose, it must compare its clock with a
-	// majority's, and it learns those clocks from the reports.
+	// Store the report even if this leader may not propose yet. The leader must first compare its clock with the clocks of a
+	// majority, which it learns from these reports.
 	f.health.Contacts.RecordCall(from)
 	f.retention.RecordPeerIndex(from, r.KeepFrom)
 	now := f.clocks.Instant()

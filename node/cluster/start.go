@@ -36,12 +36,13 @@ const (
 	// logCacheEntries is how many of the latest entries stay in memory for followers: at most 32 MiB.
 	logCacheEntries = 64
 
-	// never is Raft's snapshot interval. It disables automatic snapshots, because maintenance.Compactor triggers them.
+	// The constant "never" is Raft's snapshot interval. It disables automatic snapshots, because maintenance.Compactor triggers
+	// snapshots itself.
 	never = 24 * 365 * time.Hour
 )
 
-// StartRaft starts Raft on its stores. It keeps the latest entries in memory for followers. It is the default of
-// Config.StartRaft.
+// StartRaft is the default of Config.StartRaft. It starts Raft on the given stores, and caches the latest entries in memory for
+// followers.
 func StartRaft(
 	c *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore, trans raft.Transport,
 ) (*raft.Raft, error) {
@@ -76,12 +77,12 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 // when the node can serve bounded reads.
 //
 // If there is no Raft log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. With cfg.Net, Open waits
-// until the node can bootstrap a cluster together with cfg.Nodes, or is admitted to an existing one. It reports what it waits for
-// to cfg.OnWait. Open rejects a Raft log and a state that do not belong together; the error says why, and what to do. ctx bounds
-// only the startup.
+// until the node can bootstrap a cluster together with cfg.Nodes, or is admitted to an existing one. Meanwhile it calls
+// cfg.OnWait with the reason for the wait. Open rejects a Raft log and a state that do not belong together; the error says why,
+// and what to do. ctx bounds only the startup.
 //
-// stateDir says where st is stored. When a snapshot from another node was installed there, Done is closed and Err is
-// fsm.ErrStateReplaced: close the Cluster and the Store, and open both again.
+// stateDir is the directory of st. If a snapshot from another node is installed in it, Done is closed and Err is
+// fsm.ErrStateReplaced. The caller must then close the Cluster and the Store, and open both again.
 func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, log *slog.Logger) (*Cluster, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -163,14 +164,14 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 	}
 	c.raft.Set(instance)
 	c.startBackupCheck(logEnd, ready.MayParticipate)
-	c.others.SetHandlers(c.raft.Members, c.dispatch) // from here on, dispatch serves RPCs from other nodes
+	c.others.SetHandlers(c.raft.Members, c.dispatch) // from here on, c.dispatch serves RPCs from other nodes
 
 	c.startLocalLoops(filter)
 	if !c.others.Alone() {
 		c.startPeerLoops(logger)
 	}
 
-	// Raft is running, but the filter keeps it from voting and from receiving messages until participate is called. A node that
+	// Raft is running, but the filter keeps it from voting and from receiving messages until c.participate is called. A node that
 	// restarts with data first checks with its peers that the data were not rolled back (membership.StartupCheck).
 	if ready.MayParticipate {
 		c.participate()
@@ -238,8 +239,8 @@ func (c *Cluster) participate() {
 	}
 }
 
-// disconnectOnFailure takes the node off the network when it fails. Raft cannot be shut down while its disk hangs. It would keep
-// sending heartbeats, and no other node would start an election.
+// disconnectOnFailure takes the node off the network when the node fails. Raft cannot be shut down while its disk hangs. If it
+// stayed connected, it would keep sending heartbeats, and no other node would start an election.
 func (c *Cluster) disconnectOnFailure() {
 	select {
 	case <-c.life.Done():
@@ -284,7 +285,7 @@ func (c *Cluster) shutdown() error {
 		_ = c.handover.TransferToBest(c.life.Context())
 	}
 
-	// Raft's shutdown waits for snapshot transfers, so close the transport before waiting for it.
+	// Raft's shutdown waits for snapshot transfers, so close the transport before waiting for the shutdown.
 	c.life.Close()
 	raftStopped := c.raft.Shutdown()
 	_ = c.transport.Close()

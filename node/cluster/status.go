@@ -173,7 +173,7 @@ func (c *Cluster) Ready() error { return readiness.Join(c.NotReadyReasons()) }
 // Otherwise it returns the main reason first, followed by the node's other faults. The messages are safe to show to anyone.
 //
 // A node is not ready when it has just started, is partitioned, applies too slowly, suspects its clock, has a damaged file or is
-// no longer a member. An unhealthy node that can serve reads stays ready, or its clients would lose the reads as well.
+// no longer a member. An unhealthy node stays ready as long as it can serve reads, so that its clients can still read.
 func (c *Cluster) NotReadyReasons() []error {
 	if c.self.IsRemoved() {
 		return []error{c.self.RemovedError()}
@@ -182,8 +182,8 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.CauseOrLogHint(err)), err.Error())}
 	}
 
-	// The variable "named" holds the ability that err already covers. The loop below skips that ability's fault, which would only
-	// repeat err.
+	// The variable "named" is the ability whose fault err describes. The loop below skips that fault, to avoid reporting it
+	// twice.
 	named, err := wire.AbilityClock, c.clocks.Warning(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()

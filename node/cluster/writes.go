@@ -22,8 +22,8 @@ import (
 // between this write's validation and its Apply. Apply then rejects this write, and it is validated again.
 const maxAttempts = 16
 
-// writes accepts the writes of clients. The leader validates each write against its state, in the caller's goroutine and without
-// a lock, and hands it to the proposer. Any other node forwards it to the leader (forward.go).
+// The writes type accepts the writes of clients. The leader validates each write against its state, in the caller's goroutine and
+// without a lock, and hands it to the proposer. Any other node forwards it to the leader (forward.go).
 type writes struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
@@ -66,7 +66,7 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 		kind:          state.CommandTypeOf(object),
 		bytes:         object.Bytes,
 		priority:      priorityOf(object),
-		alwaysInvalid: isOperation && op.Hopeless() != nil, // a create whose signature does not match its own keys
+		alwaysInvalid: isOperation && op.Hopeless() != nil, // a create operation that its own keys did not sign
 		validate: func(now registry.Millis) (state.Proposal, *state.Result, error) {
 			return w.state.Check(object, now)
 		},
@@ -118,8 +118,8 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 	// If the write can never be valid, reject it here, to spare the leader. A node without a policy skips this step, because it
 	// cannot validate anything yet.
 	//
-	// The result differs from the leader's in one harmless case: the write is a badly signed copy of a valid one that this node
-	// has not applied yet. The leader would return the valid write's result, whereas this node returns an error.
+	// The result differs from the leader's in one harmless case: the write is a badly signed copy of a valid write, and this node
+	// has not applied the valid write yet. The leader would return the valid write's result, whereas this node returns an error.
 	if s.alwaysInvalid && w.state.Policy() != nil {
 		_, known, err := s.validate(w.clocks.Now())
 		if known != nil {
@@ -179,8 +179,8 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, v
 		case out.result.PinChanged: // a record changed between validation and Apply
 			attempts++
 		case out.result.MorePages:
-			// The write imports a record from another country's registry, and its history is too long for one command. One
-			// page of it was applied. The next round proposes the next page, and does not count as an attempt.
+			// The write imports a record from another country's registry, and the record's history is too long for one command.
+			// One page of the history was applied. The next round proposes the next page, and does not count as an attempt.
 		default:
 			return out.result, out.err
 		}
@@ -270,8 +270,8 @@ func (w *writes) Propose(ctx context.Context, term *lifecycle.LeaderTerm, p stat
 	return w.enqueueAndWait(ctx, term, p).err
 }
 
-// proposeDueTick proposes a tick, an entry without a client's command, if this node leads and the state has timed work that is
-// due. The state machine learns the time only from entries, so without a tick that work would wait for the next client's write.
+// proposeDueTick proposes a tick, an entry without a client's command, if this node leads and scheduled work is due. The state
+// machine learns the time only from entries, so without a tick that work would wait for the next client's write.
 func (w *writes) proposeDueTick() {
 	term := w.leadership.Leading()
 	if term == nil {
