@@ -51,7 +51,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 	}
 
 	for end := time.Now().Add(t.hold); time.Now().Before(end); {
-		time.Sleep(500 * time.Millisecond) // poll often: a node resets its counter after it receives a snapshot
+		time.Sleep(500 * time.Millisecond) // poll often: receiving a snapshot resets a node's handover counter
 		now, err := t.handovers(ctx)
 		if err != nil {
 			return err

@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestChaos injects faults at random. With -short, it ends on time even if some kinds of fault have not been injected.
+// TestChaos injects faults at random. With -short, it stops after 30 seconds, even if some kinds of fault have not been injected.
 func TestChaos(t *testing.T) {
 	kinds, err := parseKinds(*faults)
 	if err != nil {
@@ -71,8 +71,8 @@ func TestChaos(t *testing.T) {
 	play(t, o).judge()
 }
 
-// TestUnhealthyNode injects persistent faults into a node, one at a time. Without -sick, it injects three brief faults into the
-// leader.
+// TestUnhealthyNode runs the scenarios that the -sick flag lists, each of which injects one fault into a node. By default it runs
+// three short scenarios against the leader.
 func TestUnhealthyNode(t *testing.T) {
 	testkit.SkipIfShort(t)
 	list := *unhealthyFaults
@@ -81,8 +81,8 @@ func TestUnhealthyNode(t *testing.T) {
 		list = "low-disk/leader,wrong-key/leader,frozen/leader"
 		o.rate = 100
 		o.hold = 3 * time.Second
-		// Raise the election timeout. With one voter unhealthy, the leader would step down whenever a busy machine delays the
-		// third voter.
+		// Raise the election timeout. While one voter is unhealthy, the leader depends on the only other healthy voter, and would
+		// step down whenever the busy machine delays that voter.
 		o.env = []string{"DCANN_ELECTION_TIMEOUT=1s"}
 	}
 
@@ -127,7 +127,7 @@ func TestUnknownFaultNameIsRejected(t *testing.T) {
 
 // A run fails if it finds a violation, and also if it did too little to prove anything.
 func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
-	// A run of one minute needs 300 acknowledged operations. At most 1% of its passports (subjects) may be left undecided.
+	// A one-minute run needs 300 acknowledged operations. The check may time out for at most 1% of the passports.
 	tests := []struct {
 		violations, acknowledged, subjects, undecided int
 		transfers, minFaults                          int

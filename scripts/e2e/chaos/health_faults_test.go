@@ -18,11 +18,11 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
 )
 
-// This file implements -sick, which injects persistent faults one at a time. An unhealthy node must not stop the rest of the
-// registry, so each fault is repaired only after the registry has acknowledged and proved a write. The pauses in service depend
-// on the machine, so they are printed but not checked.
+// This file implements the -sick flag, which injects long-lasting faults one at a time. The registry must keep working despite an
+// unhealthy node, so a fault is repaired only after a write has been acknowledged and proved. Pauses in service are printed but
+// not checked, because their length depends on the machine.
 
-// unhealthyTimeout is generous, because it serves only to end a hang.
+// unhealthyTimeout is generous, because its only purpose is to stop a test that hangs.
 const unhealthyTimeout = 2 * time.Minute
 
 // scene is one scenario of -sick: a health fault of the leader or of a follower, or busyScene.
@@ -115,8 +115,8 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 	return p, heal()
 }
 
-// awaitService waits for -hold, and then until another node leads and the registry accepts and proves writes despite the fault.
-// It returns an error if that does not happen in time.
+// awaitService sleeps for t.hold. It then waits for a healthy leader, unless s.MayLead is set, and for the registry to accept and
+// prove a write. It returns an error if either wait times out.
 func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
 	err := testkit.Poll(ctx, unhealthyTimeout, testkit.Condition("a fit node leads", func() bool {
@@ -144,7 +144,8 @@ func (t *trial) patient(ctx context.Context, leads bool) (nemesis.Target, error)
 	return p, err
 }
 
-// pausesAt returns a client that measures pauses in service. It tries the node first, and then the other voters.
+// pausesAt returns a client that measures pauses in service. The client prefers the given node, and falls back to the other
+// voters.
 func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err error) {
 	urls := first.URL()
 	for _, n := range t.fleet.VoterNodes() {

@@ -94,7 +94,8 @@ func (t *trial) verdict(violations, acknowledged, subjects, undecided int, done 
 	if violations > 0 {
 		errs = append(errs, fmt.Errorf("%d violations", violations))
 	}
-	// With -sick, the duration is 0, so this minimum is 0 too. Each scenario then checks for a write itself.
+	// With the -sick flag, the duration is 0, so no writes are required here. Each scenario checks for a successful write
+	// instead.
 	if minWrites := int(5 * t.duration.Seconds()); acknowledged < minWrites {
 		errs = append(errs, fmt.Errorf("too little to tell: %d operations were acknowledged, expected at least %d",
 			acknowledged, minWrites))

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Three leaders in turn append a passport change with a bad signature to the Raft log. The cluster has five voters, so that it
-// keeps a majority after the two leaders that forge a change have exited.
+// Three successive leaders each append a passport change with a bad signature to the Raft log. Two of them exit as a result, so
+// the cluster needs five voters to keep a majority.
 func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := sitetest.New(t)
@@ -69,7 +69,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 		s.WriteFile("spoil", fault.mode+" "+string(op.Bytes()))
 		forger := s.Running["xa/"+name]
 		if fault.mode == "forge" {
-			delete(s.Running, "xa/"+name) // so that the harness does not treat its exit as a failure
+			delete(s.Running, "xa/"+name) // this leader is expected to exit
 		}
 		err := submit(urls[leader-1], op)
 

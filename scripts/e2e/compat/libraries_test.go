@@ -23,7 +23,8 @@ func supportedLibraries(t *testing.T, v version) []string {
 	return names
 }
 
-// removedFromLibraries compares the libraries that the previous release supported. Dropping one from the table is a removal too.
+// removedFromLibraries returns the items that were removed from the previous release's supported libraries. A library that the
+// manual stops listing as supported counts as removed.
 func removedFromLibraries(t *testing.T, before, after version) []item {
 	supported := supportedLibraries(t, after)
 	if len(supported) == 0 {

@@ -14,8 +14,8 @@ var (
 	metricLabel = regexp.MustCompile(`(\w+)="`)
 )
 
-// metricNames returns the metric names in a version's source code, which include metrics that a server exposes only after a rare
-// event.
+// metricNames returns the metric names in a version's source code. Searching the source also finds metrics that a server exposes
+// only after a rare event.
 func metricNames(t *testing.T, v version) surface {
 	found := surface{}
 	for _, file := range v.productFiles(t, ".go") {

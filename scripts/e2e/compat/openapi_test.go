@@ -68,7 +68,8 @@ func (s surface) addBody(doc openAPI, route item, message string, body any) {
 	}
 }
 
-// addSchema adds a schema's properties as members of outer. within holds the $refs followed so far, to break cycles.
+// addSchema adds a schema's properties as members of the outer item. The last parameter lists the $refs followed so far, to break
+// cycles.
 func (s surface) addSchema(doc openAPI, outer item, value any, within []string) {
 	schema, _ := value.(object)
 	if schema == nil {
@@ -89,7 +90,7 @@ func (s surface) addSchema(doc openAPI, outer item, value any, within []string) 
 	}
 }
 
-// get returns value as an object, or the object that it refers to. It returns nil for anything else.
+// get returns value as an object, following a $ref if it has one. It returns nil if value is not an object.
 func (doc openAPI) get(value any) object {
 	o, _ := value.(object)
 	if ref, ok := o["$ref"].(string); ok {

@@ -55,7 +55,7 @@ func (s *step) add(span string) {
 	route, _, _ := strings.Cut(span, "?")
 	s.terms = append(s.terms, span, route)
 
-	// The words of a command match only as a whole: "gate restore" does not name the command "gate".
+	// Only a full command counts: "gate restore" does not name the command "gate".
 	words := strings.Split(span, " ")
 	length := slices.IndexFunc(words, func(word string) bool { return !subcommand.MatchString(word) })
 	if length < 0 {
@@ -87,8 +87,8 @@ func (s step) names(i item) bool {
 	return containsAny(s.terms, context)
 }
 
-// ownerSpellings returns the ways to write an owner: a command without "dcann", a route without its method, and a Go package by
-// its last element.
+// ownerSpellings returns the ways in which an upgrade step may write an item's owner. It may omit "dcann" from a command, the
+// method from a route, and the parent directories from a Go package.
 func ownerSpellings(owner string) []string {
 	if _, rest, ok := strings.Cut(owner, " "); ok {
 		return []string{owner, rest}

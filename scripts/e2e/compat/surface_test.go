@@ -35,10 +35,10 @@ func (i item) contains(inner item) bool {
 	return i.name == "" || strings.HasPrefix(inner.parent+".", i.path()+".")
 }
 
-// A surface is the set of items that one release offers.
+// A surface is the public interface of one release, as a set of items.
 type surface map[item]bool
 
-// removed returns the sorted items that before has and after lacks. It omits the members of an item that is itself gone, so that
+// removed returns the items of the old surface that the new one lacks, sorted. It omits the members of a removed item, so that
 // one upgrade step covers a command and its flags.
 func removed(before, after surface) []item {
 	remaining := surface{}

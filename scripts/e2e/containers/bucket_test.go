@@ -31,7 +31,7 @@ func (o *operator) bucket() *minio.Client {
 	return client
 }
 
-// nameBucket replaces the bucket placeholders in each backups.env, as the guide instructs.
+// nameBucket replaces the placeholders for the bucket in each backups.env file, as the guide instructs.
 func (o *operator) nameBucket() {
 	o.t.Helper()
 	const edits = "s/YOUR-BUCKET/%s/; s,https://s3.example,http://%s,; s/YOUR-ACCESS-KEY/%s/; s/YOUR-SECRET-KEY/%s/"

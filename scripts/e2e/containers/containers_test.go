@@ -19,7 +19,7 @@ type engine struct {
 	innerRegistry string // the registry's URL for other containers
 
 	deleteVolumes string // deletes the data of all nodes
-	killTwoNodes  string // takes node-0 and node-1 out permanently
+	killTwoNodes  string // stops node-0 and node-1 permanently
 	stopVoter     string // keeps node-2 down
 	startVoter    string // undoes stopVoter
 	deleteGate    string // destroys the gate and its revocation journal
@@ -73,7 +73,7 @@ func TestKubernetes(t *testing.T) { testPage(t, kubernetes) }
 type job struct {
 	name      string
 	run       func(*operator)
-	onRequest bool // only with -all
+	onRequest bool // runs only with the -all flag
 }
 
 func testPage(t *testing.T, e engine) {

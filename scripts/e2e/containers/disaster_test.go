@@ -34,8 +34,9 @@ func found(o *operator) {
 	o.wantProof()
 }
 
-// awaitFoundersVotes waits until all members are voters. "cluster found" returns as soon as its own node is ready. A node that
-// was still waiting at the first election joins as a non-voter, and "cluster status --check" reports it as healthy meanwhile.
+// awaitFoundersVotes waits until all members are voters. No command waits for this: "dcann cluster found" returns as soon as its
+// own node is ready. A node that missed the first election joins as a non-voter, which "dcann cluster status --check" reports as
+// healthy.
 func (o *operator) awaitFoundersVotes() {
 	o.t.Helper()
 	allVote := o.on("node-0", "cluster status -o json | jq -e '.nodes | all(.voter)'")
@@ -124,8 +125,8 @@ func loseMajority(o *operator) {
 	o.wantProof()
 }
 
-// wantNodesWaiting checks that each node waits for an operator, because its peers are empty too. It must suggest both "dcann
-// cluster found" and "dcann restore", and serve no signed checkpoint.
+// wantNodesWaiting checks that each node waits for an operator, because no node has any data. Each node must suggest both "dcann
+// cluster found" and "dcann restore", and must not serve a signed checkpoint.
 func (o *operator) wantNodesWaiting() {
 	o.t.Helper()
 	for _, node := range []string{"node-0", "node-1", "node-2"} {

@@ -75,7 +75,8 @@ func (o *operator) follow(title string) string {
 	return o.shell(o.commandsOf(title))
 }
 
-// edited returns the commands under a heading with old replaced, for a variant that the guide describes only in prose.
+// edited returns the commands under a heading, with one string replaced. Tests use it for variants that the guide describes only
+// in prose.
 func (o *operator) edited(title, old, replacement string) string {
 	o.t.Helper()
 	commands := o.commandsOf(title)

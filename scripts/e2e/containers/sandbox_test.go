@@ -40,7 +40,8 @@ var buildRelease = sync.OnceValues(func() (string, error) {
 	return dir, err
 })
 
-// rerunInSandbox starts an engine in new namespaces, with the release of the last commit, and runs the calling test again in them.
+// rerunInSandbox starts a container engine in new namespaces, and reruns the calling test inside them, using a release built from
+// the last commit.
 func rerunInSandbox(t *testing.T, e engine) {
 	t.Parallel()
 	testkit.NeedRoot(t)
@@ -99,7 +100,8 @@ func checkSandbox(o *operator) {
 	}
 }
 
-// reachBucketAfterRemoval fails if a container loses its gateway when the bridge's port with the lowest MAC address is removed.
+// reachBucketAfterRemoval is a script that removes the bridge port with the lowest MAC address, and checks that a container can
+// still reach its gateway.
 const reachBucketAfterRemoval = `
 podman network create --disable-dns probe
 bridge=$(podman network inspect --format '{{.NetworkInterface}}' probe)

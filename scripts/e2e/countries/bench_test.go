@@ -87,11 +87,11 @@ func (n *network) tenCountries(passports int) []registry.ID {
 	return n.fill(passports)
 }
 
-// singles is how many passports are resolved cold, one by one.
+// singles is how many passports the benchmark resolves individually with a cold cache.
 const singles = 300
 
-// fill creates count passports, with passport i in country i mod 10. Providers accept the strands of only the first
-// singles+wire.MaxResolve passports.
+// fill creates count passports, and assigns them to the ten countries in turn. Only the first singles+wire.MaxResolve passports
+// get a provider's acceptance for their strands.
 func (n *network) fill(count int) []registry.ID {
 	ids := make([]registry.ID, count)
 	n.Parallel(10, func(k int) {
@@ -157,8 +157,9 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 	return rogue.Must(strconv.ParseFloat(found[1], 64))
 }
 
-// besideCountry sends signal to the last country's node, and looks up 50 unknown passports of that country per second. Meanwhile
-// it measures lookups of the passports in hot, and returns their warm-cache rate and their median uncached latency.
+// besideCountry measures lookups of the given passports while the last country is faulty. It sends the signal to that country's
+// node, and looks up 50 unknown passports there per second. It returns the given passports' lookup rate with a warm cache, and
+// their median uncached latency.
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
 	c.nodes[0].Signal(signal)

@@ -45,7 +45,7 @@ const (
 	zoneRefresh = 2 * time.Second
 
 	population = 27
-	settled    = 6 // this many people never move, so each country keeps two
+	settled    = 6 // people who never move, so that each country keeps two residents
 )
 
 func (a *attack) count(what string) {
@@ -54,7 +54,8 @@ func (a *attack) count(what string) {
 	a.counts[what]++
 }
 
-// refusal counts a failed request. Unexcused failures fail the run only once it is over, so that the report shows their total.
+// refusal counts a failed request. If no fault excuses the failure, the test fails, but only at the end, so that the report shows
+// the total.
 func (a *attack) refusal(what string, excused bool, asked time.Time, detail any) {
 	a.Must(nil) // stop if the run has already failed: then every request fails
 	if excused {
@@ -103,7 +104,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 		n.shows(p.id, p.endpoint(), string(p.signed[len(p.signed)-1].Name), fmt.Sprintf(`"origin":"%s.example/`, p.home.code))
 	})
 	a.shows(traveller.id, string(traveller.signed[len(traveller.signed)-1].Name))
-	a.compareResolvers() // the follower must have recovered from all faults
+	a.compareResolvers() // the resolver that follows the logs must have recovered by now
 	a.report()
 }
 
@@ -184,7 +185,7 @@ func (a *attack) change(p *person) {
 	}
 }
 
-// relocate moves a passport, and excuses the failures that the move causes.
+// relocate moves a passport to another country, and marks the failures that the move causes as expected.
 func (a *attack) relocate(p *person, to *country) {
 	a.restoring.RLock()
 	defer a.restoring.RUnlock()

@@ -42,12 +42,12 @@ func TestChaos(t *testing.T) {
 	withNetwork(t, true, func(n *network) { chaos(n, *duration, *seed) })
 }
 
-// BenchmarkResolver prints the figures of a resolver in front of ten countries on loopback.
+// BenchmarkResolver measures a resolver that serves ten countries over loopback, and prints the results.
 func BenchmarkResolver(b *testing.B) {
 	withNetwork(b, false, func(n *network) { bench(n, *passports, *round) })
 }
 
-// BenchmarkColdBatch prints a row of scripts/bench.sh --table, for batches that find the resolver's cache empty.
+// BenchmarkColdBatch measures batch lookups with an empty resolver cache. It prints one row for "scripts/bench.sh --table".
 func BenchmarkColdBatch(b *testing.B) {
 	withNetwork(b, false, func(n *network) { coldBatches(n, max(*passports, 10), *rounds) })
 }

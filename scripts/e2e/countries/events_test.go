@@ -33,7 +33,7 @@ func (a *attack) events(dice *rand.Rand) {
 		"the resolver is killed":         func() { a.restartResolvers(func() { a.Sleep(time.Second) }) },
 		"a cosigner is killed":           func() { a.killed(3*time.Second, nil, a.cosigners[dice.IntN(4)]) },
 		"a node is cut from its country": func() { c := some(3); a.cut(nil, c.nodes, c.nodes[dice.IntN(3)]) },
-		// excludes the lying country, whose proxy is not a node
+		// Never pick the lying country, because the resolver connects to its proxy instead of its nodes.
 		"a country is cut from the resolver": func() { c := some(2); a.cut(c, c.nodes, a.resolvers()...) },
 		"a hidden change, refused":           func() { a.lie(hideChange, func() {}) },
 		"a fork, proved by evidence":         func() { a.lie(a.fork(a.liar), a.checkEvidence) },
@@ -106,8 +106,8 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 	both(a.wires.Mend)
 }
 
-// lie makes the lying proxy serve altered bundles until the resolver rejects them and the callback caught returns. It then
-// deletes any evidence at the resolvers and the gate, as their operators would, so that the country can lie again.
+// lie makes the lying proxy serve altered bundles until the resolver has rejected them and the second callback has returned. It
+// then deletes any evidence at the resolvers and the gate, as their operators would, so that the country can lie again.
 func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	defer a.excuses.begin(excuse{cause: lied, country: a.liar.of.code})()
 	a.liar.lie.Store(&lie)
@@ -151,7 +151,7 @@ func (a *attack) checkEvidence() {
 			}
 			return nil
 		})
-		for _, file := range a.evidence(resolver) { // evidence against another country would fail here
+		for _, file := range a.evidence(resolver) { // all evidence must be against the lying country
 			a.Run("evidence --trust liar.txt %s", file)
 		}
 	}

@@ -33,9 +33,9 @@ func situationWith(e ...excuse) situation {
 	return situation{e, []signed{op("xa", ""), op("xa", "xb")}, now}
 }
 
-// The passport lives in xb. In each case the resolver returns an error of the given kind, some seconds after it last verified the
-// passport. want says whether that is acceptable. An outage alone is never an excuse, because the resolver can serve its cached
-// response.
+// The passport lives in xb. In each case, the resolver returns an error some seconds after it last verified the passport, and the
+// want field says whether that error is acceptable. An outage alone never excuses an error, because the resolver can serve its
+// cached response.
 func TestOnlyMatchingFaultExcusesFailedLookup(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -144,8 +144,9 @@ func TestOnlyFaultInProvidersCountryExcusesWithheldStrand(t *testing.T) {
 	}
 }
 
-// An outage can begin after the resolver has verified a changed passport, and before it has verified the provider (in xb). Only
-// then may the strand be withheld without an excuse. whole is the last complete response, and got is the response under test.
+// The resolver may withhold a strand without an excuse in only one case: an outage began after it verified a changed passport,
+// but before it verified the provider (in xb). In the table, "whole" is the last complete response, and "got" is the response
+// under test.
 func TestOnlyUpdateOrMoveExcusesPartialResponse(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}

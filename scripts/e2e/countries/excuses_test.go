@@ -13,9 +13,11 @@ import (
 	gates "github.com/dcann/dcann/registry/vault"
 )
 
-// cause is a kind of event that excuses failed requests. This file checks that every failure has such a cause. Nothing else is an
-// excuse: not an outage of a country, a witness or an auditor, and not a new key, a new policy, or a restore that leaves the
-// passport unchanged.
+// cause is a kind of event that excuses failed requests. This file checks that every failure has such a cause. These events
+// excuse nothing:
+//   - an outage of a country, a witness or an auditor
+//   - a new key or policy
+//   - a restore that leaves the passport unchanged
 type cause int
 
 const (
@@ -23,7 +25,7 @@ const (
 	lostChange                   // a restore lost an update of a passport
 	lied                         // a country serves false proofs
 	suspended                    // a country is suspended, or has left permanently
-	providerChanged              // a provider's record changed; excuses only withheld strands in an outage
+	providerChanged              // a provider's record changed, so an outage may withhold its strands
 	resolverDown
 	gateDown
 )
@@ -65,7 +67,7 @@ func (x *excuses) all() []excuse {
 }
 
 const (
-	// noticed is how long a server may take to learn of the start or the end of a cause, on a slow machine.
+	// noticed is the maximum delay before a server notices that a cause has begun or ended, even on a slow machine.
 	noticed = 20 * time.Second
 	// repeated bounds how long the resolver may return a cached failure. It caches a failure for a quarter of the time that the
 	// failure has lasted.
@@ -81,8 +83,8 @@ type situation struct {
 	asked   time.Time
 }
 
-// has reports whether any of the causes was in force later than the time since. The cause must apply to the passport, to one of
-// the countries, or to everything.
+// has reports whether any of the given causes was active after the given time. An excuse counts only if it is global, or applies
+// to this passport or to one of the given countries.
 func (s situation) has(since time.Time, countries []registry.Country, causes ...cause) bool {
 	return slices.ContainsFunc(s.excuses, func(e excuse) bool {
 		held := e.until.IsZero() || e.until.Add(lastFetch).After(since)
@@ -111,8 +113,8 @@ func (s situation) hit(since time.Time, causes ...cause) bool {
 	return s.has(since, homes, causes...)
 }
 
-// lately returns the earliest time whose failures the resolver may still have cached. proved is the time of the last successful
-// proof, which clears earlier failures.
+// lately returns the time of the oldest failure that the resolver may still have cached. A successful proof clears cached
+// failures, so the caller passes the time of the last one.
 func (s situation) lately(proved time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
 }
@@ -128,22 +130,23 @@ func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 		return s.hit(s.lately(proved), lied, lostChange)
 	case registry.Suspended:
 		return s.hit(s.lately(proved), suspended)
-	case registry.Unavailable, registry.Stale: // after these causes, no cached response can be served
+	case registry.Unavailable, registry.Stale: // the causes below prevent serving from the cache
 		return s.hit(proved, moving, lied, lostChange, suspended)
 	}
 	return false
 }
 
-// excusesFollower reports whether the error e is acceptable from a resolver that follows the logs. last is that resolver's cached
-// response. Once the log has shown a change, the resolver cannot serve last during an outage.
+// excusesFollower reports whether the error e is acceptable from a resolver that follows the logs. The second argument is that
+// resolver's cached response. Once the log shows that the passport has changed, the resolver cannot fall back on its cache during
+// an outage.
 func (s situation) excusesFollower(e *registry.Error, last answer) bool {
 	inOutage := e.Kind == registry.Unavailable || e.Kind == registry.Stale
 	changed := last.record.Seq < s.history[len(s.history)-1].Seq
 	return inOutage && changed
 }
 
-// excusesWithholding reports whether it is acceptable that the strand in got lacks its endpoint. whole is the last response that
-// had the endpoint.
+// excusesWithholding reports whether a response may lack the strand's endpoint. The second argument is the last response that
+// included the endpoint.
 func (s situation) excusesWithholding(got, whole answer) bool {
 	strand := got.record.Strands[0]
 	proved := whole.asOf()
@@ -152,8 +155,9 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 	case registry.CountryUnverifiable:
 		return s.has(s.lately(proved), provider, lied)
 	case registry.CountryUnreachable:
-		// An outage can begin after a changed passport is verified and before its provider is. Arriving in a new country changes
-		// the passport without a new operation: the source country serves the transfer until it closes the passport.
+		// An outage can begin after the resolver verifies a changed passport, but before it verifies the provider. A new country
+		// counts as a change even without a new operation, because the source country also serves the transfer operation until it
+		// closes the passport.
 		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
 		halfProved := got.stale && changed && got.country() == provider[0]
 		return halfProved || s.has(proved, provider, lied, providerChanged)

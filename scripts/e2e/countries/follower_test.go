@@ -46,7 +46,7 @@ func (a *attack) compareResolvers() {
 	if fetchesOf(a.resolver) == 0 {
 		a.Must(errors.New("the plain resolver has renewed an answer without fetching it"))
 	}
-	// Retry, because a follower that lags, as it may on a busy machine, fetches like a plain resolver.
+	// Retry, because on a busy machine the follower may lag behind the log, and then fetches records like a plain resolver.
 	a.until("an answer that the follower renews from the log", func() error {
 		if fetches := fetchesOf(a.follower); fetches > 0 {
 			return fmt.Errorf("it has fetched the unchanged passport %d times", fetches)

@@ -63,7 +63,8 @@ func (l *liar) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body)
 }
 
-// hideChange drops the newest entry from a bundle. No signature covers the lie, so it leaves no evidence for third parties.
+// hideChange drops the newest entry from a bundle. The altered bundle contains no false signed statement, so it gives third
+// parties no evidence.
 func hideChange(b *proof.Bundle) {
 	b.Record.Entries = b.Record.Entries[:max(0, len(b.Record.Entries)-1)]
 	b.Record.Map[len(b.Record.Map)-1]++

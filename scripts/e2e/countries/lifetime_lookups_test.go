@@ -17,7 +17,7 @@ import (
 const (
 	lookupPause = 200 * time.Millisecond
 
-	// slowLookup is the gap between two results above which the wait is counted as an outage, even if no lookup failed.
+	// slowLookup is the longest acceptable gap between two results. A longer gap counts as an outage, even if no lookup failed.
 	slowLookup = 2 * time.Second
 )
 
@@ -115,9 +115,9 @@ func (w *watcher) recordResult(got answer) {
 	w.failure = nil
 }
 
-// await waits until each watcher has a result that shows the passport's newest operation. Only lookups that start after this call
-// count. A resolver with the default zone refresh interval may take a minute to learn of a new country, so await skips its
-// watcher until that has a first result.
+// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. With the
+// default zone refresh interval, a resolver may take a minute to learn of a new country. The watchers of such a resolver are
+// therefore skipped until they have a first result.
 func (l *lookups) await() {
 	since := time.Now()
 	for _, w := range l.watchers {

@@ -52,7 +52,7 @@ type lifetime struct {
 	*network
 	t       *testing.T
 	lookups *lookups
-	auditor *process // the auditor audit1, one of three
+	auditor *process // audit1, the first of three auditors
 
 	// These describe the first country, under its current operator.
 	first   *country
@@ -73,8 +73,8 @@ func foundFederation(t *testing.T, n *network) *lifetime {
 	}
 	f.auditor = n.processes[len(n.processes)-1]
 
-	// All other servers use the default zone refresh interval of a minute. This resolver simulates one that happens to refresh
-	// just after each board decision.
+	// All other servers refresh the root zone once a minute, the default. This resolver refreshes every second, to simulate a
+	// server whose refresh happens to come just after each board decision.
 	early := n.addResolver("early", "--zone-refresh 1s")
 	n.begin(func(*country) string { return "--offline --cosigner " + f.witness }, zone, "")
 
@@ -92,8 +92,8 @@ func (f *lifetime) step(name string, procedure func()) {
 	f.t.Logf("%-30s %s%s", name, f.lookups.report(), f.lookups.causes())
 }
 
-// settle waits until lookups work under the board's last decision, and then checks a write. The write comes last because it
-// triggers a checkpoint, which could hide an outage that would persist in an idle registry.
+// settle waits until lookups work after the board's last decision, and then checks that a write succeeds. The write comes last
+// because it triggers a checkpoint, which could end an outage that an idle registry would not recover from.
 func (f *lifetime) settle() {
 	f.awaitZone(f.lookups.resolvers[1])
 	f.lookups.await()
@@ -168,7 +168,7 @@ func (f *lifetime) entry(flags string) string {
 
 func (f *lifetime) publish(entry string) { f.decideWithoutKeyWarning("--country %s", entry) }
 
-// expectRefused checks that the board cannot propose an entry, for this reason.
+// expectRefused checks that the board's proposal of a zone entry is rejected for the given reason.
 func (f *lifetime) expectRefused(entry, reason string) {
 	said, err := f.TryRun("zone propose --dir zone --reason draft --decision 0 --out refused.json --country %s", entry)
 	if err == nil || !strings.Contains(said+err.Error(), reason) {
@@ -191,8 +191,8 @@ func (f *lifetime) currentLogs() (keys []string) {
 	return keys
 }
 
-// publishOverlappingEntries generates two zone entries before the board publishes either. Neither may undo the other, or remove
-// the witness.
+// publishOverlappingEntries generates two zone entries before the board publishes either. Publishing one must not undo the
+// other's change, or remove the witness.
 func (f *lifetime) publishOverlappingEntries() {
 	f.Run("key new --out xa/stolen.pem")
 	contact := f.entry("--contact desk")
@@ -265,8 +265,8 @@ func (f *lifetime) rotateCheckpointKey() {
 	}
 }
 
-// rebuildVoter wipes a voter and joins it again, as in the manual's "Rebuilding a server". The empty node replays entries that
-// allow only the old checkpoint key.
+// rebuildVoter wipes a voter and adds it to the cluster again, as in the manual's "Rebuilding a server". While the node catches
+// up, it replays Raft entries from a time when only the old checkpoint key was allowed.
 func (f *lifetime) rebuildVoter() {
 	lost := f.first.nodes[2]
 	lost.Kill()
@@ -293,8 +293,8 @@ func (f *lifetime) replaceAuditorKey() {
 	f.auditor.Start()
 	f.decideWithoutKeyWarning("--auditor %s@%s", f.Run("witness key --key audit1.pem --name audit1.example/cosigner"), f.auditor.url())
 
-	// The leader waits only briefly for a cosignature that the quorum does not need, so it may take several checkpoints to
-	// appear.
+	// The new cosignature may appear only after several checkpoints, because the leader waits only briefly for a cosignature that
+	// the quorum does not need.
 	f.awaitZone(f.first.nodes...)
 	f.until("the new key cosigns", func() error {
 		f.lookups.changeAndAwait()
@@ -384,8 +384,8 @@ func (f *lifetime) restoreAfterTakeover() {
 	f.resetAndRestore()
 	entry := f.entry("")
 
-	// A real board takes longer to decide than the leader waits for cosignatures. Wait until the new log is published without
-	// them, and sits idle.
+	// The leader stops waiting for cosignatures long before a real board would decide. To simulate that, wait until the new log
+	// is published without cosignatures, and is idle.
 	f.await(f.first.nodes[0].url()+wire.PathCheckpoint, "")
 	f.publish(entry)
 	f.expectBothKeys()

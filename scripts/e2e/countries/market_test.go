@@ -131,7 +131,7 @@ func (a *attack) newCustomer(p *person) *customer {
 	return c
 }
 
-// serve runs trade for all customers concurrently, and keeps the company's copy of the root zone up to date meanwhile.
+// serve calls a.trade for all customers concurrently, and keeps the company's copy of the root zone up to date meanwhile.
 func (a *attack) serve(customers []*customer) {
 	zone, err := federation.NewFollower(federation.Config{Root: rogue.Must(os.ReadFile(a.Path("zone/1.root.json"))),
 		Sources: []string{a.Path("zone")}, Dir: federation.Dir(a.Path("shop-zone")), Now: time.Now})

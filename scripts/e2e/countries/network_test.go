@@ -65,7 +65,7 @@ func withNetwork(t testing.TB, netns bool, play func(*network)) {
 	})
 }
 
-// until repeats try until it succeeds.
+// until retries the callback until it succeeds.
 func (n *network) until(what string, try func() error) {
 	if err := testkit.Poll(n.Ctx, 3*time.Minute, try); err != nil {
 		n.Must(fmt.Errorf("%s: %w", what, err))
@@ -92,7 +92,7 @@ func (n *network) cosigner(command, owner string) string {
 		owner, key).url()
 }
 
-// addCountry initialises the next country with the given number of nodes. begin starts them.
+// addCountry initialises the next country with the given number of nodes. They are started later, by n.begin.
 func (n *network) addCountry(nodes int) *country {
 	c := &country{code: registry.Country([]byte{'x', 'a' + byte(len(n.countries))})}
 	var members string
@@ -155,7 +155,7 @@ func (n *network) decide(format string, args ...any) {
 	n.Run("zone publish --dir zone --key online.pem %s", file)
 }
 
-// direct uses no proxy.
+// direct is an HTTP client that uses no proxy.
 var direct = &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true}}
 
 var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable}

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// vault is the provider of a country.
+// vault represents a country's vault provider.
 type vault struct {
 	id   registry.ID
 	sign jws.PrivateKey
@@ -103,8 +103,8 @@ func (n *network) accept(p *person, of *country) {
 	n.Must(err)
 }
 
-// operate signs the passport's next operation, and submits it until it is acknowledged. to is the destination country of a
-// transfer, and otherwise empty. The edits modify the record.
+// operate signs the passport's next operation, and submits it until it is acknowledged. The country argument is the destination
+// of a transfer, and is empty for other operations. The edits modify the record.
 func (n *network) operate(p *person, act registry.Act, to registry.Country, edits ...func(*registry.Record)) {
 	head := p.signed[len(p.signed)-1]
 	record := *head.Record

@@ -21,8 +21,9 @@ import (
 
 // This file has the routine events. Each is done with the commands of the runbook.
 
-// stopCosigners stops a witness and the auditor for longer than the 30 s after which leaders publish without a cosigner quorum.
-// The witness's own country then lacks only the auditor. For the last 3 s, the other countries lack only the witness.
+// stopCosigners stops a witness and the auditor for more than 30 s, after which leaders publish without a cosigner quorum. A
+// country does not need its own witness, so that country is missing only the auditor. The auditor restarts 3 s before the
+// witness, so the other countries are briefly missing only the witness.
 func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.Kill()
 	a.killed(34*time.Second, nil, auditor)
@@ -119,8 +120,8 @@ func (a *attack) rotateLog(c *country) {
 	}
 }
 
-// restore restores all nodes of a country from a backup. The backup lacks one passport's update that the resolver has already
-// verified. Only lookups of that passport may fail, and only until its holder resubmits the update.
+// restore restores all nodes of a country from a backup. The restore loses an update of one passport, which the resolver had
+// already verified. Only lookups of that passport may fail, and only until its holder resubmits the update.
 func (a *attack) restore(c *country) {
 	a.restoring.Lock()
 	defer a.restoring.Unlock()
@@ -135,7 +136,7 @@ func (a *attack) restore(c *country) {
 	a.operate(loser, registry.Update, "")
 	lost := loser.signed[len(loser.signed)-1]
 	a.shows(loser.id, string(lost.Name))
-	oldTimeline := a.timelineAfter(c, 0) // restored nodes report this one until they apply the leader's first entries
+	oldTimeline := a.timelineAfter(c, 0) // restored nodes report the old timeline until they apply the leader's first entries
 
 	defer a.excuses.begin(excuse{cause: lostChange, passport: loser.id})()
 	for _, p := range c.nodes {
@@ -156,7 +157,7 @@ func (a *attack) restore(c *country) {
 	a.shows(loser.id, string(lost.Name))
 }
 
-// timelineAfter waits until a country reports a timeline number above earlier, and returns it.
+// timelineAfter waits until a country reports a higher timeline number than the given one, and returns the new number.
 func (a *attack) timelineAfter(c *country, earlier uint64) (timeline uint64) {
 	a.until("the next timeline of "+string(c.code), func() error {
 		who, err := c.client.Registry(a.Ctx)
@@ -172,7 +173,8 @@ func (a *attack) timelineAfter(c *country, earlier uint64) (timeline uint64) {
 	return timeline
 }
 
-// settleLeavers gives the fourth country three passports: two created there, of which the first will stay, and one that moves in.
+// settleLeavers gives the fourth country three passports. It creates two there, and moves the third in from another country. The
+// first passport stays behind when the country leaves the root zone.
 func (a *attack) settleLeavers() {
 	first := a.countries[0]
 	fourth := a.countries[3]

@@ -20,7 +20,8 @@ import (
 
 // blobs gives direct access to the file contents that a gate stores on disk or in a bucket.
 type blobs interface {
-	// each calls change with every blob. If change returns true, its result replaces the blob, and a nil result deletes it.
+	// each passes every blob to the callback. If the callback returns true, the returned bytes replace the blob, and nil deletes
+	// it.
 	each(ctx context.Context, change func([]byte) (_ []byte, changed bool)) error
 }
 

@@ -13,7 +13,7 @@ import (
 
 // This file has the scene in which a vault's clock is wrong for a while.
 
-// settableClock is a source patch that puts a gate's clock a year ahead while the file DATA.ahead exists.
+// settableClock is a source patch that sets a gate's clock a year ahead as long as the file DATA.ahead exists.
 var settableClock = patch{
 	file: "cmd/dcann/internal/apps/gatecmd/run.go",
 	line: "resolving := env.Registries.Options\n",
@@ -33,7 +33,8 @@ type leaver struct {
 }
 
 // jumpClock sets the clocks of a vault's gates a year ahead in the middle of an upload, restarts a gate, and corrects the clocks.
-// The provider erases a customer before and after the restart, which also makes the gate run all jobs that appear to be due.
+// The provider erases one customer before the restart and one after it. Each erasure makes the gate run all jobs that appear to
+// be due.
 func (r *run) jumpClock(v *vault) {
 	s := r.ensureFileAndGrant(r.strandAt(v))
 	p := r.liveGrant(s)

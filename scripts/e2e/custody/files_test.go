@@ -48,8 +48,8 @@ func (s *strand) add(name string, content digest, res result) {
 	})
 }
 
-// act runs the command of an operation, and passes each attempt to record. It retries until the command succeeds, except at a
-// breakpoint or during a move, which may have frozen the strand.
+// act runs a command, and passes the result of each attempt to the callback. It retries until the command succeeds. It makes only
+// one attempt if a breakpoint is set, or if a move may have frozen the strand.
 func (r *run) act(kind string, s *strand, record func(result), who, format string, args ...any) (res result) {
 	a := r.breakpoint
 	r.breakpoint = nil
@@ -140,7 +140,7 @@ func (r *run) delete(s *strand) {
 }
 
 func (r *run) deleteFile(s *strand, name string) {
-	if s.at == s.moving { // otherwise the move prompts: did the holder delete the file, or the new vault lose it?
+	if s.at == s.moving { // without the flag, the move would ask whether the file was deleted or lost
 		s.finishWith = "--keep-deleted"
 	}
 	r.act("delete", s, func(res result) { s.add(name, absent, res) }, r.device(), "vault rm --yes %s/%s", s.name, name)
@@ -192,8 +192,8 @@ func (r *run) locate(s *strand) {
 
 var lostSpan = regexp.MustCompile(`^WARNING: (\w+) has gone back .* between (\S+) and (\S+) may be lost`)
 
-// recordLostSpans records the periods of lost writes that a command's output warns about. It returns lines without the warnings
-// that it has seen before.
+// recordLostSpans looks for warnings of lost writes in a command's output, and records their time spans. It returns the output
+// lines, minus any warnings that it has seen before.
 func (r *run) recordLostSpans(lines []string) (unseen []string) {
 	for _, line := range lines {
 		if m := lostSpan.FindStringSubmatch(line); m != nil {

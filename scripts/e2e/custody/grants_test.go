@@ -156,8 +156,8 @@ func (r *run) read(p *grantChain) {
 	}
 }
 
-// confirm deposits again any grants that a vault has lost. It checks both devices, since a grant may be known only to the device
-// that issued it.
+// confirm resends any grants that a vault has lost. It checks both devices, since a grant may be known only to the device that
+// issued it.
 func (r *run) confirm() {
 	for _, device := range []string{"laptop", "phone"} {
 		for _, l := range r.list(device, "") {

@@ -61,8 +61,8 @@ type write struct {
 // file is the write history of one file name, oldest first.
 type file struct{ writes []*write }
 
-// judge returns the write that explains the content found in the file, or a failure. The allowed writes are the last acknowledged
-// one that was not reported as lost, and any after it.
+// judge returns the write that explains the file's observed content, or a failure. The content must come from the last durable
+// write or a later one. A write is durable if it was acknowledged and has not been reported as lost.
 func (f *file) judge(found digest) (*write, *failure) {
 	for i, w := range slices.Backward(f.writes) {
 		if w.content == found || found == damaged && w.damaged {
@@ -121,12 +121,12 @@ func (f *file) last() *write {
 	return f.writes[len(f.writes)-1]
 }
 
-// Each case gives the last write, the content then found in the file, and the expected failure, or "" for none. The wallet has
-// warned that writes in the span at(10) may be lost.
+// Each case gives the last write, the content found afterwards, and the expected failure, or "" for none. The wallet has warned
+// that writes may be lost in the time span that at(10) returns.
 func TestHarnessClassifiesLostAndDamagedFiles(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
 	tests := map[string]struct {
-		last  write // follows an acknowledged "old"
+		last  write // comes after an acknowledged write of "old"
 		found digest
 		want  reason
 	}{

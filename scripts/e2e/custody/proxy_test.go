@@ -74,12 +74,12 @@ func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	}
 }
 
-// hold calls onHit on the run's goroutine, and reports whether the request may proceed.
+// hold has the run's goroutine call a.onHit, and reports whether the paused request may proceed.
 func (a *breakpoint) hold(request *http.Request, at *gate) bool {
 	proceed := make(chan bool, 1)
 	select {
 	case a.reached <- func(client *proc.Process) {
-		defer close(proceed) // unblocks hold even if onHit fails the run
+		defer close(proceed) // releases the paused request even if onHit fails the run
 		proceed <- a.onHit(client, at, request.Method+" "+request.URL.Path)
 	}:
 		return <-proceed
@@ -143,7 +143,7 @@ func (a *breakpoint) intercept(request *http.Request, body []byte, g *gate) (*ht
 		return client.Transport.RoundTrip(request)
 	}
 
-	// The breakpoint is hit once the transport has written as much of the request as it is given.
+	// The breakpoint is hit once the transport has written the part of the request that precedes the pause.
 	onHit := sync.OnceFunc(func() { a.hold(request, g) })
 	traced := request.WithContext(httptrace.WithClientTrace(request.Context(),
 		&httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { go onHit() }}))

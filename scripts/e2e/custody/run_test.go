@@ -32,7 +32,7 @@ type run struct {
 	companies             []company
 	strands               []*strand
 	grants                []*grantChain
-	breakpoint            *breakpoint // applies to the next call of act
+	breakpoint            *breakpoint // used by the next call of r.act
 	onlyDevice            string      // the only device to use, while the holder's other device is busy
 }
 
@@ -46,7 +46,7 @@ func (r *run) must(err error) {
 	}
 }
 
-// await repeats try until it succeeds.
+// await retries the callback until it succeeds.
 func (r *run) await(try func() error) { r.must(testkit.Poll(r.t.Context(), testkit.WaitTimeout, try)) }
 
 func (r *run) path(parts ...string) string { return r.site.Path(filepath.Join(parts...)) }
@@ -97,12 +97,12 @@ func (res result) err() error {
 	return fmt.Errorf("exit code %d: %s", res.code, res.stderr)
 }
 
-// try runs a command once. who names the wallet directory. No argument may contain a space.
+// try runs a command once, with the wallet in the given directory. No argument may contain a space.
 func (r *run) try(who, format string, args ...any) result {
 	return r.tryWithBreakpoint(nil, who, format, args...)
 }
 
-// tryWithBreakpoint is try with a breakpoint, which may be nil.
+// tryWithBreakpoint is like r.try, but takes a breakpoint, which may be nil.
 func (r *run) tryWithBreakpoint(a *breakpoint, who, format string, args ...any) result {
 	line := fmt.Sprintf(format, args...)
 	cmd := r.site.WithEnv("DCANN_WALLET=" + r.path(who)).Command(line)

@@ -20,7 +20,7 @@ import (
 type scene struct {
 	name      string
 	play      func()
-	mustCount []string // tally entries that must rise, which shows that the faults took effect
+	mustCount []string // keys of run.tally that must increase, to show that the faults took effect
 }
 
 var acts = []string{"put", "append", "delete", "grant", "revoke", "move"}
@@ -108,7 +108,7 @@ func (r *run) play(only string) (failed *failure) {
 	return nil
 }
 
-// finish moves a strand from and to each vault, unless the run has already done so. It then checks all files and grants.
+// finish makes sure that the run has moved a strand into and out of each vault. It then checks all files and grants.
 func (r *run) finish() {
 	r.logf("==== the end")
 	for _, v := range r.vaults {
@@ -242,8 +242,8 @@ func (r *run) recoverFromKill(s *strand) {
 	r.audit(s)
 }
 
-// writeDuringMove pauses a move after it has copied the files, just before it freezes the old folder. Meanwhile the other device
-// and a company write.
+// writeDuringMove pauses a move after it has copied the files, just before it freezes the old folder. During the pause, the
+// holder's other device and a company write to the strand.
 func (r *run) writeDuringMove() {
 	s := r.ensureFileAndGrant(pick(r, r.strands))
 	overwritten := r.putNew(s, small)
@@ -319,9 +319,9 @@ func (r *run) rollBackStore(v *vault) {
 	lose()
 	v.willRollBack = false
 
-	// Check the companies' access first, because the wallet resends a revocation that it finds lost. Another gate of the vault
-	// may honour the grant until the gate that committed the revocation has compared its journal with the store: that gap is
-	// documented. The committing gate itself must never honour it.
+	// Check the companies' access first, because the wallet would resend a lost revocation. The gate that committed the
+	// revocation must never honour the grant. As documented, the vault's other gates may honour it until the committing gate has
+	// compared its revocation journal with the store.
 	if ended.by != nil {
 		v.serving.Store(ended.by)
 		r.expectRefused(ended, readAfterLoss)
@@ -344,8 +344,8 @@ func (r *run) rollBackStore(v *vault) {
 }
 
 // moveAway moves a strand out of a vault whose store is about to be rolled back. One device issues a grant, and the other
-// replaces it during the move. The companies switch to the new vault at once, because a vault that has lost a grant cannot point
-// to its successor.
+// replaces it during the move. The companies switch to the new vault at once, because after the rollback the old vault cannot
+// refer them to the replacement grant.
 func (r *run) moveAway(s *strand) {
 	devices := pick(r, [][2]string{{"laptop", "phone"}, {"phone", "laptop"}})
 	r.onlyDevice = devices[0]
@@ -361,8 +361,9 @@ func (r *run) moveAway(s *strand) {
 	}
 }
 
-// loseArrival moves a strand, and then rolls the new vault back to before the move. The files predate the lost span, so they must
-// be recoverable from the old vault. Grants cannot be recovered, so the holder revokes them first.
+// loseArrival moves a strand, and then rolls the new vault back to before the move. The files were written before the period that
+// the rollback loses, so they must be recoverable from the old vault. Grants cannot be recovered, so the holder revokes them
+// first.
 func (r *run) loseArrival() {
 	ends := []*vault{r.own, r.database}
 	r.random.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })

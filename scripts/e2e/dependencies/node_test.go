@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// The functions that return a fault set up rows of the table in table_test.go. That test calls inject, expects health to
-// match the pattern cause, calls repair, and expects the node to work again.
+// Each function that returns a fault sets up one case of the test in table_test.go. That test calls fault.inject, checks that the
+// output of fault.health matches fault.cause, calls fault.repair, and expects the node to work again.
 
 // readOnlyState remounts the state directory of a single node read-only, so that the node can create no file in it.
 func readOnlyState(t *testing.T) fault {
@@ -78,7 +78,7 @@ func expiredCertificate(t *testing.T) fault {
 			return expect(`.*\(node-cert\) expire`, readyz(s.registry))
 		})
 
-		// The open connections were made with the long-lived certificate, and would outlast this one.
+		// Close the open connections. They use the long-lived certificate, so they would survive the new certificate's expiry.
 		n2.Kill()
 		n2.Start()
 	}
@@ -87,7 +87,7 @@ func expiredCertificate(t *testing.T) fault {
 	return f
 }
 
-// startTwoNodes starts a registry of n1 and n2. It returns a fault whose works and health functions query n1, and n2's process.
+// startTwoNodes starts a registry with the nodes n1 and n2. It returns a fault whose checks query n1, and the process of n2.
 func (s *site) startTwoNodes() (fault, *sitetest.Process) {
 	s.registry = testkit.FreeAddress(s.T)
 	peer1 := testkit.FreeAddress(s.T)

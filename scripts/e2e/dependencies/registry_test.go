@@ -17,10 +17,11 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// The functions that return a fault set up rows of the table in table_test.go. That test calls inject, expects health to
-// match the pattern cause, calls repair, and expects the servers to work again.
+// Each function that returns a fault sets up one case of the test in table_test.go. That test calls fault.inject, checks that the
+// output of fault.health matches fault.cause, calls fault.repair, and expects the servers to work again.
 
-// restoredRegistry restores the registry under a running gate and witness, whose trust file then lacks the new log.
+// restoredRegistry restores the registry from a backup while a gate and a witness are running. Their trust file then lacks the
+// registry's new log.
 func restoredRegistry(t *testing.T) fault {
 	s := newSite(t)
 	node := s.startRegistry()
@@ -60,8 +61,8 @@ func (s *site) expectTrustFileError(trust string) {
 		"vault add notes --class Interest --provider %s --yes --retry 0", s.provider)
 }
 
-// wrongDNSAnswer points the registry's DNS name at a proxy that has lost its backend, but keeps its connections open. The repair
-// only adds a working address to the name.
+// wrongDNSAnswer points the registry's DNS name at a proxy that keeps its connections open although its backend is down. The
+// repair adds a working address to the DNS name, without removing the proxy's address.
 func wrongDNSAnswer(t *testing.T) fault {
 	s := newSite(t)
 	s.startRegistry()

@@ -38,7 +38,7 @@ func (s *site) startRegistry() (node *sitetest.Process) {
 	return node
 }
 
-// startGate starts a gate with one customer. The caller adds inject, cause and repair to the returned fault.
+// startGate starts a gate with one customer. The caller must fill in the fields inject, cause and repair of the returned fault.
 func (s *site) startGate(flags string) fault {
 	port := testkit.FreePort(s.T)
 	monitor := testkit.FreeAddress(s.T)

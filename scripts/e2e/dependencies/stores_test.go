@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// Each function here sets up one row of the table in table_test.go. That test calls inject, expects the gate's health to
-// match the pattern cause, calls repair, and expects the gate to work again.
+// Each function in this file sets up one case of the test in table_test.go. That test calls fault.inject, checks that the output
+// of fault.health matches fault.cause, calls fault.repair, and expects the gate to work again.
 
 // readOnlyDatabase makes the database read-only, as a managed PostgreSQL does when its disk is nearly full.
 func readOnlyDatabase(t *testing.T) fault {
@@ -25,7 +25,7 @@ func readOnlyDatabase(t *testing.T) fault {
 	return f
 }
 
-// changedPassword changes the password at the database first, and in the gate's file later.
+// changedPassword changes the gate's password in the database. The repair updates the gate's password file.
 func changedPassword(t *testing.T) fault {
 	const next = "the-next-password"
 	database := storagetest.Postgres(t)(t)

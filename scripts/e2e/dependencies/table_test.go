@@ -41,7 +41,7 @@ type fault struct {
 	works  func() error  // performs a user's task, and checks that the server reports no problem
 	inject func()        // breaks the dependency
 	health func() string // returns the health report that the operator sees
-	cause  string        // a regular expression that health must match during the fault, and only then
+	cause  string        // regexp that matches the health report only during the fault
 	repair func()        // fixes or replaces the dependency, without restarting a dependent server
 }
 

@@ -21,8 +21,9 @@ func writeYAML(t *testing.T, path string, v object) {
 	check(t, os.WriteFile(path, text, 0o600))
 }
 
-// TestAlertsFire runs the cases of testdata/alerts.yaml through promtool. At minute At, an alert must fire for every input in
-// Fires, and for none in Quiet. Each alert gets its own files, or promtool would evaluate all rules every time.
+// TestAlertsFire runs the cases of testdata/alerts.yaml through promtool. At the minute given by cases.At, an alert must fire for
+// every input in cases.Fires, and for none in cases.Quiet. Each alert gets its own files, because promtool would otherwise
+// evaluate all rules for every case.
 func TestAlertsFire(t *testing.T) {
 	needTools(t, "promtool")
 	run(t, files, "promtool", "check", "config", "--lint-fatal", "prometheus.yaml") // also checks the rule files that it names

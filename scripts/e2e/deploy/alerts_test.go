@@ -18,7 +18,7 @@ const (
 	files = top + "/docs/deploy/"
 )
 
-// ports maps each server to the port on which testdata/programs.sh has it serve /metrics.
+// ports maps each server to its metrics port, as configured in testdata/programs.sh.
 var ports = map[string]int{"registry": 7400, "resolver": 7401, "wallet": 7402, "gate": 7403, "witness": 7404, "auditor": 7405,
 	"keeper": 7406, "attestor": 7407, "coalition": 7408, "connector": 7409}
 

@@ -53,13 +53,14 @@ func TestAlertsFireForNodeWarningAndSplitBrain(t *testing.T) {
 	p.awaitSeries(t, 1, `count(ALERTS{alertname="DcannNoWitnesses"})`)
 	check(t, p.expectNone(unexpected))
 
-	// A certificate that does not match its key would stop the node's next start.
+	// Give n1 a certificate that does not match its key, which would prevent its next start.
 	run(t, dir, "cp", "D/n2/cert.pem", "D/n1/cert.pem")
 	p.awaitSeries(t, 1, `ALERTS{alertname="DcannWarning"}`)
 	dcann("cluster renew --dir D n1")
 	p.awaitSeries(t, 0, unexpected)
 
-	// Split the registry: recover n3 alone, drop the other nodes from its configuration, and then restart them.
+	// Split the registry: recover n3 as a single-node cluster, drop the other nodes from its configuration, and then restart
+	// those nodes.
 	for _, node := range nodes {
 		node.Stop(os.Kill)
 	}

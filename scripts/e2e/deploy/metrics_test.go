@@ -97,7 +97,8 @@ func (p prometheus) expectNone(expr string) error {
 	return err
 }
 
-// These patterns extract the parts of a PromQL expression. shown matches the labels used in a summary or a legend.
+// These patterns extract the parts of a PromQL expression. The pattern named "shown" matches the labels that a summary or a
+// legend displays.
 var (
 	selector = regexp.MustCompile(`\b(up|(?:dcann|process|go)_\w+)\b(?:\{([^}]*)\})?`)
 	matcher  = regexp.MustCompile(`(\w+)(=~|!~|!=|=)"([^"]*)"`)
@@ -106,9 +107,9 @@ var (
 	status   = regexp.MustCompile(`^[1-5]\d\d$`)
 )
 
-// fits returns an error if expr, or the text that displays its result, uses a metric, label or label value that no server
-// exports. Some values appear only after a failure. Those must be named in the metric's help text, or in gateAPI, the gate's
-// OpenAPI file.
+// fits checks that the servers export every metric, label and label value used in expr, or in the text that displays its result.
+// A label value that appears only after a failure must instead be named in the metric's help text, or in the gate's OpenAPI file
+// (gateAPI).
 func (p prometheus) fits(expr, text, gateAPI string) error {
 	has := map[string]bool{}
 
@@ -180,7 +181,7 @@ func TestAlertsAndDashboardUseOnlyExportedMetrics(t *testing.T) {
 		return nil
 	})
 
-	// Every server exports these metrics: the query lists the jobs that lack one.
+	// Every server must export these metrics. The query lists the jobs that lack one.
 	for _, metric := range []string{"dcann_build_info", "dcann_disk_free_bytes", "dcann_http_connections", "process_open_fds"} {
 		check(t, p.expectNone(`up{job!="dcann-rehearsal"} unless on (job) `+metric))
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// shortRefresh lets cached results expire between rounds. With a shorter interval, a batch on a busy machine would discard
-// prefetched proofs.
+// shortRefresh is a refresh interval short enough that cached results expire between rounds. If it were any shorter, proofs that
+// a batch prefetches would expire before their use on a busy machine.
 const shortRefresh = 5 * time.Second
 
 // A reprover is a resolver that has already verified all its passports once.

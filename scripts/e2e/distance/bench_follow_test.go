@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	changeRate = 50 // writes per second in a followed country
+	changeRate = 50 // writes per second in the country whose log is followed
 	megabyte   = 1e6
 )
 
@@ -24,7 +24,8 @@ func (b *bench) startFollower(site *distance.Site) *distance.Server {
 	return follower
 }
 
-// followedChanges measures how long a following resolver keeps serving a cached result after a change is published.
+// followedChanges measures how long a resolver that follows the log keeps serving an outdated cached result after a change is
+// published.
 func (b *bench) followedChanges() {
 	follower := b.startFollower(b.company)
 	stop := b.country.StartWriteLoad(changeRate)
@@ -146,8 +147,8 @@ func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 		fmt.Sprintf("%d; %.1f ms", requests, p99(times)), fmt.Sprintf("%.1f ms", median(times)))
 }
 
-// watchRound changes some customers, and measures the next round of dcann watch. The plain resolver has only a sample of the
-// customers, because a full round would take it minutes.
+// watchRound changes some customers, and measures the next round of "dcann watch". The resolver that does not follow the log gets
+// only a sample of the customers, because a full round would take it minutes.
 func (b *bench) watchRound(following, plain company, changing []*distance.Person) {
 	// As the last write, change a passport that is not a customer. Once the resolver shows that change, it has read all earlier
 	// ones too.

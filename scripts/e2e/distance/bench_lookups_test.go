@@ -46,7 +46,7 @@ func (b *bench) uncachedLookups() {
 		fmt.Sprintf("%.0f ms against %.0f ms; p99 %.0f ms", median(verified), median(unverified), p99(verified)))
 }
 
-// timeEach calls ask for each passport at distance.LookupRate, and returns the latencies in milliseconds.
+// timeEach runs the callback for each passport at distance.LookupRate, and returns the latencies in milliseconds.
 func (b *bench) timeEach(ids []registry.ID, ask func(registry.ID)) []float64 {
 	times := make([]float64, len(ids))
 	b.AtRate(distance.LookupRate, len(ids), func(i int) {
@@ -87,7 +87,7 @@ func (b *bench) firstLookups() {
 		fmt.Sprintf("%.2f s, at most %.2f s; %d tries failed", median(quiet), slices.Max(quiet), quietFailed.Load()))
 }
 
-// untilAnswered retries a lookup until it succeeds, and returns the elapsed seconds. It counts the failures in failed.
+// untilAnswered retries a lookup until it succeeds, and returns the elapsed seconds. Each failure increments the given counter.
 func (b *bench) untilAnswered(resolver *distance.Server, id registry.ID, failed *atomic.Int64) float64 {
 	return seconds(func() {
 		b.Await("an answer", func() error {

@@ -65,7 +65,8 @@ func (b *bench) resolveInBatches(resolver *distance.Server, ids []registry.ID) i
 	return len(ids)
 }
 
-// addCosts runs work, which returns how many passports it looked up, and appends its costs. The CPU time includes the node's.
+// addCosts measures the cost of the callback, which returns how many passports it looked up. The CPU time covers both the
+// resolver and the node.
 func (b *bench) addCosts(to *costs, resolver *distance.Server, work func() int) {
 	node := b.country.Nodes[0]
 	before := b.cpuSeconds(resolver, node)

@@ -41,7 +41,7 @@ func (b *bench) losslessCosts() {
 	reportLossless(fmt.Sprintf("a cold batch of %d", len(batch)), batchTimes, batchCosts)
 }
 
-// costsAt starts a new resolver at site, and records the costs of calling work with it.
+// costsAt starts a new resolver at the given site, passes it to the callback, and records the costs.
 func (b *bench) costsAt(site *distance.Site, to *costs, ids []registry.ID, work func(*distance.Server) []error) {
 	resolver := site.StartResolver("")
 	resolver.Connect(b.country)

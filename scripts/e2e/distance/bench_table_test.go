@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	customerChanges = 10 // per second; the registry gets as many unrelated writes
+	customerChanges = 10 // per second, plus the same number of unrelated writes
 	longestTurn     = 20 * time.Second
 )
 
@@ -81,7 +81,7 @@ func (b *bench) newTableKeeper(customers []registry.ID) *tableKeeper {
 	k.table = k.resolver.StartCustomerTable("RATE=100000")
 	k.table.Add(customers...)
 
-	// Wait in steps, so that Await's timeout applies to each bit of progress and not to the whole fill.
+	// Wait in steps, so that the timeout restarts whenever the table grows.
 	for left := len(customers); left > 0; {
 		b.Await("further customers in the table", func() error {
 			b.Sleep(2 * time.Second)
@@ -106,7 +106,7 @@ func (k *tableKeeper) pause() {
 	}
 }
 
-// change updates each person's passport once, alongside as many creates, and waits until the changes are published.
+// change updates each person's passport once, creates the same number of new passports, and waits until all writes are published.
 func (b *bench) change(people []*distance.Person) {
 	stop := b.country.StartWriteLoad(customerChanges)
 	b.AtRate(customerChanges, len(people), func(i int) { people[i].RemoveAuthKey() })
@@ -134,8 +134,8 @@ func (b *bench) takeTurn(k *tableKeeper, people []*distance.Person) {
 	k.used.recipe += b.cpuSeconds(k.table.Worker) - before.recipe
 }
 
-// sweepCost restarts a company's resolver without following, and returns the CPU time that resolver and node need to verify all
-// customers again. The first sweep is a warm-up, because a restarted resolver has lost its cache of verified signatures.
+// sweepCost restarts a company's resolver with log following turned off. It returns the CPU time that the resolver and the node
+// need to verify all customers again. The first sweep is a warm-up, because the restart clears the cache of verified signatures.
 func (b *bench) sweepCost(k *tableKeeper) (used float64) {
 	k.resume()
 	k.table.Worker.Pause()

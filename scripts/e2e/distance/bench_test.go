@@ -83,7 +83,8 @@ func onLoopback(part func(*bench)) func(*testing.B) {
 	return func(b *testing.B) { inWorld(b, sitetest.BinaryPath(b), 0, part) }
 }
 
-// inTwoWorlds gives each of the two binaries its own world without delays, so that part can alternate between them.
+// inTwoWorlds gives each of the two binaries its own world without network delay, so that the callback can alternate between
+// them.
 func inTwoWorlds(part func(ours, theirs *bench)) func(*testing.B) {
 	return onLoopback(func(ours *bench) {
 		inWorld(ours.T, ours.otherProgram(), 0, func(theirs *bench) { part(ours, theirs) })

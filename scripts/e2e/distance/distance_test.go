@@ -18,9 +18,12 @@ func TestMain(m *testing.M) {
 	e2e.Main(m)
 }
 
-// TestUsersSucceedOverIntercontinentalLinks runs every user's jobs in each scenario, over links with 0.5% packet loss. With -short, TCP uses CUBIC instead of
-// BBR, each country has one node, the load is lighter, the holder signs in only once, there is no idle minute, and the board adds
-// no witness.
+// TestUsersSucceedOverIntercontinentalLinks runs every user's jobs in each scenario, over links with 0.5% packet loss. With
+// -short:
+//   - TCP uses CUBIC instead of BBR.
+//   - Each country has one node, and the load is lighter.
+//   - The holder signs in only once.
+//   - There is no idle minute, and the board adds no witness.
 func TestUsersSucceedOverIntercontinentalLinks(t *testing.T) {
 	config := Config{Link: LossyLink, Nodes: 3}
 	load := wholeLoad
@@ -41,8 +44,8 @@ func TestUsersSucceedOverIntercontinentalLinks(t *testing.T) {
 		r.coldBatch()
 		r.heavyLoad()
 
-		// The next lookups must also open new connections, and are not retried. Two lost packets would use up their deadline, so
-		// turn packet loss off.
+		// Turn packet loss off. The next lookups have to open new connections and are not retried, so two lost packets would make
+		// them miss their deadline.
 		r.SetLinks(LosslessLink)
 		if !testing.Short() {
 			r.quietMinute()

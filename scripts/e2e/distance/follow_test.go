@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// addFollower adds a resolver that follows all countries. It has the same jobs as the plain one.
+// addFollower adds a resolver that follows the logs of all countries. It runs the same jobs as the plain resolver.
 func (r *run) addFollower() {
 	r.follower = r.Site("company").StartResolver("--follow xa,xb,xc")
 	r.addServer(r.follower)
@@ -14,7 +14,8 @@ func (r *run) addFollower() {
 }
 
 // cachedChanges removes a key and suspends a provider. The follower must show both changes while the plain resolver still serves
-// its cached result. The plain resolver fetched first, so cache expiry cannot explain the difference.
+// its cached result. The plain resolver's cache entry is the older one, so the follower cannot be ahead merely because its own
+// entry expired.
 func (r *run) cachedChanges() {
 	c := r.Countries[2]
 	provider := c.NewProvider("doomed")

@@ -55,8 +55,8 @@ func (s *Server) LookUpAtRate(perSecond int, ids []registry.ID) LookupResults {
 // LowRateLookups is how many passports LookUpAfterHeavyLoss looks up before it raises the rate.
 const LowRateLookups = 10
 
-// LookUpAfterHeavyLoss measures a load spike on connections whose congestion state reflects earlier loss. It looks up the first
-// LowRateLookups passports at one a second with 10% loss, and then the rest at LookupRate over a lossless link. It returns the
+// LookUpAfterHeavyLoss measures a load spike on connections that have just suffered heavy packet loss. It looks up the first
+// LowRateLookups passports at one per second with 10% loss, and then the rest at LookupRate over a lossless link. It returns the
 // results of the second phase.
 func (s *Server) LookUpAfterHeavyLoss(ids []registry.ID) LookupResults {
 	s.Site.SetLinks(Link{RoundTrip: RoundTrip, Mbit: LosslessLink.Mbit, Loss: 10})
@@ -66,7 +66,7 @@ func (s *Server) LookUpAfterHeavyLoss(ids []registry.ID) LookupResults {
 	return s.LookUpAtRate(LookupRate, ids[LowRateLookups:])
 }
 
-// Connect makes the resolver contact a country, by looking up its provider until that succeeds.
+// Connect makes the resolver contact a country. It looks up the country's provider until a lookup succeeds.
 func (s *Server) Connect(c *Country) {
 	s.Site.world.Await("the first contact", func() error {
 		_, err := s.Lookup(c.Vault.ID)

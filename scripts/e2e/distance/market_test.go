@@ -25,11 +25,11 @@ const (
 	receipt = "one pot of tea"
 )
 
-// addGateAndConnector adds a vault, a shop and their customer, each at its own site. All are registered in xa, because a wallet
-// does not follow a referral to another country at a private address, and all sites have private addresses.
+// addGateAndConnector adds a vault, a shop and their customer, each at its own site. All three are registered in xa. Every site
+// has a private address, and a wallet does not follow referrals to countries at such addresses.
 func (r *run) addGateAndConnector() {
-	// Use HTTP/2, as wallets and browsers do. With HTTP/1.1, a request can pick an unused connection that the server has just
-	// closed for sending no header, and net/http does not retry a POST or PUT.
+	// Use HTTP/2, as wallets and browsers do. An HTTP/1.1 server closes a connection on which no header arrives in time. A
+	// request may pick such a connection just as it closes, and net/http does not retry a POST or PUT.
 	r.Site("holder").Client.Transport.(*http.Transport).ForceAttemptHTTP2 = true
 
 	var provider *Provider

@@ -23,7 +23,7 @@ const (
 	recipeBurst = 100 * recipeRate
 )
 
-// tableRun is a company that has customers in xa and xb, and follows both.
+// tableRun tests the customer table of a company that has customers in xa and xb, and follows the logs of both countries.
 type tableRun struct {
 	*World
 	t        *testing.T
@@ -132,7 +132,8 @@ func (r *tableRun) lookUpLive() (stop func()) {
 	return func() { stopped.Store(true) }
 }
 
-// addUnusableRows adds 5,000 rows that never get tokens, and waits until they have used up the recipe's burst.
+// addUnusableRows adds 5,000 rows that never become usable, because their lookups return no change tokens. It waits until the
+// recipe has looked up each row, which exhausts its rate limiter's burst.
 func (r *tableRun) addUnusableRows() {
 	ids := r.Countries[2].CreatePassports(500, 0) // the resolver does not follow this country
 	for i := range 4500 {
@@ -160,7 +161,8 @@ func (r *tableRun) addLastCustomer() *Person {
 	return last[0]
 }
 
-// overtake checks that a key removal reaches the table before the recipe has cleared backlog, which is an SQL FROM clause.
+// overtake checks that a key removal reaches the table before the recipe has worked through its backlog. The last argument is an
+// SQL FROM clause that selects the backlog.
 func (r *tableRun) overtake(when string, p *Person, backlog string) {
 	r.removeKey(when, p)
 	if r.table.Count(backlog) == 0 {
@@ -168,8 +170,8 @@ func (r *tableRun) overtake(when string, p *Person, backlog string) {
 	}
 }
 
-// restoreCausesRecheck restores xa from a backup that lacks a change which is already in the table. No entry of the new log
-// mentions that passport, so only a recheck of all rows can find the loss.
+// restoreCausesRecheck restores xa from a backup, and so loses a passport change that is already in the table. The new log never
+// mentions that passport, so the recipe can notice the loss only by rechecking all rows.
 func (r *tableRun) restoreCausesRecheck(loser *Person) {
 	xa := r.Countries[0]
 	unchanged := r.people[2]

@@ -36,7 +36,7 @@ func (s *Server) AwaitFollowing(c *Country) {
 	})
 }
 
-// Lookup requests a record from the server, from the server's own site.
+// Lookup requests a record from the server. The request is sent from within the server's site.
 func (s *Server) Lookup(id registry.ID) (r wire.Record, err error) {
 	body, err := s.Site.Get(s.URL + wire.RecordPath(id))
 	if err != nil {

@@ -34,7 +34,7 @@ type job struct {
 	name      string
 	perSecond int // rate under load; 0 sends the requests one after another
 
-	// next returns a new request. A retry reuses the same request.
+	// next creates the job's next request. It is not called again for a retry.
 	next func() request
 }
 
@@ -104,7 +104,7 @@ func (r *run) addForStrangers(name string, perSecond int, do func(*Person) error
 	}
 }
 
-// scene runs all jobs concurrently, and reports their results. pace decides when a job sends its requests.
+// scene runs all jobs concurrently, and reports their results. The callback decides when each job sends its requests.
 func (r *run) scene(name string, retries time.Duration, pace func(j job, send func())) {
 	results := make([]result, len(r.jobs))
 	r.Parallel(len(r.jobs), func(i int) {
@@ -124,7 +124,7 @@ type result struct {
 	failures []error
 }
 
-// send retries a request while it fails. The first attempt that starts after the retry period is the last.
+// send retries a request until it succeeds. Once the retry period has passed, it makes one final attempt.
 func (r *result) send(w *World, try request, retries time.Duration) {
 	const pause = 250 * time.Millisecond
 	first := time.Now()

@@ -65,8 +65,9 @@ func (r *run) newWitness() {
 	r.scene("with the new witness", briefRetries, once)
 }
 
-// admitWitness has the board admit a fourth country with its witness. Once all countries have that witness's cosignatures, it
-// stops the witness of xb. From then on, the checkpoints of xa and xc meet the quorum only for users who have the new zone.
+// admitWitness has the board admit a fourth country with its witness. Once the new witness has cosigned for all countries,
+// admitWitness stops the witness of xb. From then on, the checkpoints of xa and xc meet the quorum only for users who have the
+// new root zone.
 func (r *run) admitWitness() {
 	newcomer := r.newCountry("xd", 1)
 	newcomer.startNodes()
@@ -82,6 +83,6 @@ func (r *run) admitWitness() {
 	}
 	r.Countries[1].witness.Shutdown()
 	for _, c := range r.Countries {
-		c.NewPeople(1, c.Vault) // waits for a checkpoint without that witness
+		c.NewPeople(1, c.Vault) // waits for a checkpoint without xb's witness
 	}
 }

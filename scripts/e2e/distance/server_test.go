@@ -42,8 +42,8 @@ func (s *Server) awaitReady() {
 	})
 }
 
-// StartWith restarts a stopped server, and waits until it is ready. In its command line, flags takes the place of the text in
-// replaced.
+// StartWith restarts a stopped server with an edited command line, and waits until it is ready. The first argument holds the new
+// flags, and the second holds the text that they replace.
 func (s *Server) StartWith(flags, replaced string) {
 	s.Args = strings.Fields(strings.Replace(strings.Join(s.Args, " "), replaced, flags, 1))
 	s.Start()

@@ -17,8 +17,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// application is a Python script that runs one SQL statement per input line, and prints the first value of the result, or the
-// error.
+// application is a Python script that runs one SQL statement per input line. It prints each result's first value, or the error.
 const application = `
 import json, sqlite3, sys
 db = sqlite3.connect(sys.argv[1], timeout=120, isolation_level=None)

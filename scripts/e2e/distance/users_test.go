@@ -32,7 +32,7 @@ func (r *run) coldBatch() {
 	}
 }
 
-// addCommand adds jobs that run dcann resolve. All its processes share one wallet directory.
+// addCommand adds jobs that run "dcann resolve". All these commands share one wallet directory.
 func (r *run) addCommand() {
 	r.addForStrangers("dcann resolve", 0, r.commandShows)
 

@@ -133,13 +133,13 @@ func (w *World) writeCertificate() *x509.CertPool {
 	return pool
 }
 
-// Site returns the site of a name. It panics for an unknown one.
+// Site returns the site with the given name. It panics if there is none.
 func (w *World) Site(name string) *Site {
 	return w.sites[slices.IndexFunc(w.sites, func(s *Site) bool { return s.name == name })]
 }
 
-// Await retries try until it succeeds. It polls slowly: everything here takes round trips, so faster polling would only cost CPU
-// time.
+// Await retries the callback until it succeeds. It polls slowly, because every step involves long round trips, and faster polling
+// would only waste CPU time.
 func (w *World) Await(what string, try func() error) {
 	if err := retry.Run(w.Ctx, retry.Policy{For: 3 * time.Minute, First: 100 * time.Millisecond}, try); err != nil {
 		w.Must(fmt.Errorf("wait for %s: %w", what, err))

@@ -25,11 +25,11 @@ import (
 	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// plan is the input of the process that runs the hostile clients. The process reads it from standard input, runs until that input
-// is closed, and then prints an attackReport.
+// plan is the input of the process that runs the hostile clients. The process reads the plan from standard input, runs until
+// standard input is closed, and then prints an attackReport.
 //
-// Real hostile clients have their own machines, and take no CPU time from the registry. So these run in a separate process at
-// idle priority. The report shows whether that process still got enough CPU time.
+// Real hostile clients have their own machines, and take no CPU time from the registry. The simulated ones therefore run in a
+// separate process at idle priority. The report shows whether that process still got enough CPU time.
 type plan struct {
 	Nodes     []target
 	Clients   int
@@ -103,7 +103,7 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, chosen 
 func (a *attackers) stop() (done attackReport, err error) {
 	defer a.process.Close()
 	_ = a.input.Close() // it is closed already if the process has ended
-	<-a.process.Done()  // with idle priority, it may take longer than Wait allows
+	<-a.process.Done()  // at idle priority, exiting may exceed the timeout of Wait
 	if a.process.Wait() != 0 {
 		return done, errors.New(a.process.Describe())
 	}
@@ -122,7 +122,7 @@ func forgery() ([]byte, error) {
 	return text, nil
 }
 
-// load is all hostile clients.
+// load manages all hostile clients.
 type load struct {
 	plan
 	taken atomic.Int64

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// organisations is the number of organisations in the registry. A page of them is among a registry's largest responses.
+// organisations is the number of organisations in the registry. A page of organisations is one of the largest responses that a
+// registry sends.
 const organisations = 2000
 
 // fill creates organisations of the maximum allowed size, and returns their identifiers.

@@ -15,15 +15,16 @@ import (
 	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// These are the honest client's intervals for reading at every node, writing at the next node in turn, and reporting progress.
+// These intervals set how often the honest client reads from every node, writes to one node (round-robin), and reports its
+// progress.
 const (
 	readEvery   = 50 * time.Millisecond
 	writeEvery  = 500 * time.Millisecond
 	reportEvery = 10 * time.Second
 )
 
-// honest is a well-behaved client that measures latencies. It starts each call on schedule, however long the previous one takes,
-// so that a registry stall shows in every call that had to wait.
+// honest is a well-behaved client that measures latencies. It starts each call on schedule, without waiting for the previous one.
+// A registry stall therefore affects the latency of every call that was due during it.
 type honest struct {
 	clients []*client.Client // one for each node
 	ids     []registry.ID
@@ -34,14 +35,14 @@ type honest struct {
 	refused []error
 }
 
-// figures are the results of one measurement. read and write are 99th percentiles.
+// figures holds the results of one measurement. The read and write latencies are 99th percentiles.
 type figures struct {
 	reads, writes int
 	read, write   time.Duration
 	refused       []error
 }
 
-// measure sends requests to the nodes for the given duration, and reports its progress with say.
+// measure sends requests to the nodes for the given duration, and reports its progress through the callback.
 func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(format string, args ...any)) (figures, error) {
 	h.reads = nil
 	h.writes = nil

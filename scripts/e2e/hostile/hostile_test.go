@@ -73,7 +73,8 @@ func TestHonestClientIsServedDuringAttack(t *testing.T) {
 	h, ids, err := prepare(ctx, f)
 	s.Must(err)
 
-	// A real honest client has its own machine, so raise this process's priority. The nodes are already running, and keep theirs.
+	// A real honest client has its own machine, so raise this process's priority. The nodes are already running, so they do not
+	// inherit the higher priority.
 	if err := sitetest.SetNiceness(-10); err != nil {
 		t.Logf("the honest client waits for a processor like all others, which counts as time of the nodes: %v", err)
 	}

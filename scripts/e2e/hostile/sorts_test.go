@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sort is one kind of attack on a node. act performs it once, on one connection. Its error is ignored, since the node may rightly
-// close the connection.
+// sort is one kind of attack on a node. Its act function performs the attack once, on one connection. Errors are ignored, since
+// the node may rightly close the connection.
 type sort struct {
 	name string
 	act  func(ctx context.Context, h *hostile) error
@@ -92,8 +92,8 @@ func drip(begin string, every time.Duration) func(context.Context, *hostile) err
 	return func(ctx context.Context, h *hostile) error { return h.hold(ctx, h.node.HTTP, begin, every) }
 }
 
-// hold sends begin, and keeps the connection open until the node closes it. It writes one newline per interval, or nothing if the
-// interval is 0.
+// hold sends the given text, and keeps the connection open until the node closes it. It writes one newline per interval, or
+// nothing if the interval is 0.
 func (h *hostile) hold(ctx context.Context, address, begin string, every time.Duration) error {
 	conn, err := h.send(ctx, address, 0, begin)
 	if err != nil {
@@ -139,8 +139,8 @@ func resolveUnread(ctx context.Context, h *hostile) error {
 	return h.ignore(ctx, head(wire.PathResolve, wire.TypeJSON, len(body))+string(body))
 }
 
-// ignore sends a request and reads one byte of the response, to be sure that the node has started it. It then keeps the
-// connection open for unreadFor.
+// ignore sends a request, and reads one byte to be sure that the node has begun to respond. It then stops reading, and keeps the
+// connection open for the duration unreadFor.
 func (h *hostile) ignore(ctx context.Context, request string) error {
 	conn, err := h.send(ctx, h.node.HTTP, 4096, request)
 	if err != nil {
@@ -202,7 +202,7 @@ func noise(ctx context.Context, h *hostile) error {
 	return h.hold(ctx, h.node.HTTP, string(b), 0)
 }
 
-// nodePort returns an attack that connects to the node's peer port, sends begin, and then stays idle.
+// nodePort returns an attack that connects to the node's peer port, sends the given text, and then stays idle.
 func nodePort(begin string) func(context.Context, *hostile) error {
 	return func(ctx context.Context, h *hostile) error { return h.hold(ctx, h.node.Peers, begin, 0) }
 }

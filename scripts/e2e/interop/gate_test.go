@@ -71,7 +71,7 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 	dcann("vault add likes --class Interest --provider", vault)
 	dcann("vault put likes likes.txt")
 
-	// curl reads it under a grant.
+	// Read the file with curl, under a grant.
 	link := dcann("request --key es.pem --purpose Marketing --class Interest --life P1D --redirect-uri https://shop.example/",
 		shop)
 	save("grant", dcann("fetch grant --key es.pem", link, dcann("grant approve --yes", link)))
@@ -85,8 +85,8 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 	key := filepath.Join(dir, "ed.pem")
 	t.Log(e2e.Run(t, modules, env, "node", "links.mjs", proc.Binary(t), node, bank, domain, key, shop, key))
 
-	// The Python libraries come from Debian, so they need its interpreter. They verify their grants after oauth.mjs has retired
-	// the key.
+	// The Python libraries come from Debian, so they need Debian's Python interpreter. They verify their grants after oauth.mjs
+	// has retired the key.
 	python := func(args ...string) string {
 		return strings.TrimSpace(e2e.Run(t, "scripts/interop", nil, "/usr/bin/python3", append([]string{"oauth.py", node, shop}, args...)...))
 	}

@@ -67,13 +67,14 @@ func TestTesseraVerifiesNodeLog(t *testing.T) {
 		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.Binary(t), args...)
 	}
 
-	// Tessera checks the log before and after 700 new passports. The second run also gets the first checkpoint.
+	// Tessera checks the log before and after 700 passports are added. The second run also checks consistency with the first
+	// run's checkpoint.
 	key := strings.Fields(dcann("trust"))[1]
 	first := e2e.Run(t, "", nil, tessera, url, key)
 
 	dcann("bench", "fill", "-n", "700", "--ids", ids, "--accreditation-key", filepath.Join(data, "accreditation.pem"))
 
-	// Proving one more passport waits until the 700 earlier ones are published.
+	// Create one more passport and wait for its proof, which ensures that the 700 earlier ones are published.
 	rotation := filepath.Join(dir, "rotation.pem")
 	dcann("key", "new", "--out", rotation)
 	dcann("prove", strings.TrimSpace(dcann("--wallet", filepath.Join(dir, "wallet"), "passport", "create", "--rotation", rotation)))

@@ -58,8 +58,8 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateFixtureJSON(t, w, vault, ""), t.TempDir())
 }
 
-// TestJavaScriptClientHandlesProxyFaults injects each proxy fault into each request of each client method, in front of a real gate and a
-// real node. The script controls the faults through the routes below /proxy/.
+// TestJavaScriptClientHandlesProxyFaults puts a faulty proxy in front of a real gate and a real node. It injects every kind of
+// fault into every request that the client's methods send. The script controls the faults through the routes below /proxy/.
 func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
@@ -76,8 +76,8 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	front := http.NewServeMux()
 	toNode := proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node))))
 	front.HandleFunc("/", func(response http.ResponseWriter, r *http.Request) {
-		// The server closes a request's body when the response begins. If the reverse proxy has not seen the body's end
-		// by then, it drops its connection to the node.
+		// Buffer the request body, because the HTTP server closes it when the response begins. If the reverse proxy had not read
+		// the body to its end by then, it would drop its connection to the node.
 		r.Body = io.NopCloser(bytes.NewReader(rogue.Must(io.ReadAll(r.Body))))
 		toNode.ServeHTTP(response, r)
 	})

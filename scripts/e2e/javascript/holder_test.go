@@ -80,7 +80,7 @@ func qrCodes(t *testing.T) map[string][]string {
 	return codes
 }
 
-// passkeyVector computes the vector of apps/FORMAT.md, "Keys from a passkey", and checks that the document has it.
+// passkeyVector computes the test vector of apps/FORMAT.md, "Keys from a passkey", and checks that the document contains it.
 func passkeyVector(t *testing.T) map[string]string {
 	hash := [32]byte(bytes.Repeat([]byte{0x11}, 32))
 	vector := map[string]string{

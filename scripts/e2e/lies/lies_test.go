@@ -32,17 +32,18 @@ func TestDishonestRegistryIsDetectedWithEvidence(t *testing.T) {
 type lie struct {
 	name string
 
-	// tell publishes any honest history first, with stage.honest, and returns the dishonest view.
+	// tell returns the dishonest view of the registry. If the lie builds on honest history, it first publishes that with
+	// stage.honest.
 	tell func(s *stage, r *rogue.Registry) rogue.View
 
-	// secret means that only the newcomer sees the lie, with a trust file that requires no cosignature.
+	// secret means that the lie is shown only to the newcomer, whose trust file then requires no cosignature.
 	secret bool
 
 	// refuses maps each party that must reject the lie to a substring of its error. All other parties must accept.
 	refuses map[party]string
 
-	// proves lists the parties that must save evidence. proved is a substring of what "dcann evidence" must print for the first
-	// party's evidence.
+	// The proves field lists the parties that must save evidence. The proved field is a substring of what "dcann evidence" must
+	// print for the first party's evidence.
 	proves []party
 	proved string
 }
@@ -110,7 +111,7 @@ var lies = []lie{
 			r.SetAcceptance(false)
 			s.honest(r)
 			r.ReplaceMap(accepted)
-			s.requireQuorum(company, string(witness)) // so that only its stored state can detect the lie
+			s.requireQuorum(company, string(witness)) // so that the company can detect the lie only from its stored state
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "", company: "hides a change", newcomer: noQuorum},

@@ -89,7 +89,7 @@ func (s *stage) play(l lie, r *rogue.Registry) {
 	}
 }
 
-// honest seals r's log, collects all cosignatures, and has the company resolve the passport.
+// honest publishes r's log honestly: it seals the log, collects all cosignatures, and has the company resolve the passport.
 func (s *stage) honest(r *rogue.Registry) {
 	v := r.Seal()
 	for _, p := range []party{witness, auditor, company} {

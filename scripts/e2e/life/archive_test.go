@@ -67,7 +67,8 @@ func (a *archive) save(n *fleet.Node, flags ...string) error {
 	return err
 }
 
-// startTimer backs up a node's changes four times per scrub-every period, like the timer that the packages install.
+// startTimer simulates the backup timer that the packages install. It backs up a node's changes four times per erasure scrub
+// interval (the scrub-every setting).
 func (a *archive) startTimer(n *fleet.Node) {
 	ctx, cancel := context.WithCancel(a.ctx)
 	var running sync.WaitGroup
@@ -118,9 +119,9 @@ func (a *archive) newestBackup() string {
 	return all[len(all)-1]
 }
 
-// breakOneChain replaces a voter's disk, changes the leader and waits for an erasure scrub, all between two of that voter's
-// change files. The voter's Raft log then lacks entries, so it must take a full backup. The other voters' change files have no
-// gap.
+// breakOneChain creates a gap in one voter's change files. Between two of them, it replaces the voter's disk, changes the leader,
+// and waits for an erasure scrub. The voter's Raft log then lacks entries, so the voter must take a full backup. The other
+// voters' change files have no gap.
 func (a *archive) breakOneChain() {
 	n, err := a.pickFollower(newRandom("dead disk"))
 	a.must(err)

@@ -60,7 +60,7 @@ func (b *bucket) clientFromEnv() *minio.Client {
 	return client
 }
 
-// checkCannotDestroy checks that a client cannot delete a version, even one that is not locked.
+// checkCannotDestroy checks that a client cannot delete an object version, even one that is not locked.
 func (b *bucket) checkCannotDestroy(client *minio.Client) {
 	c := b.country
 	object, err := client.PutObject(c.ctx, bucketName, "probe", strings.NewReader("x"), 1, minio.PutObjectOptions{})

@@ -21,7 +21,7 @@ import (
 const (
 	lookupInterval = 200 * time.Millisecond
 
-	// proofLife is the test's shortened equivalent of the five minutes after which a proof expires.
+	// proofLife is how long a proof is valid in this test. In production it is five minutes.
 	proofLife = time.Minute
 )
 
@@ -139,7 +139,8 @@ func checkNodeRecords(c *country, n *fleet.Node, holders []*person) error {
 	return nil
 }
 
-// compare checks a response against the holder's acknowledged writes. The head is a hash that covers all earlier operations.
+// compare checks a response against the holder's acknowledged writes. Comparing the head covers all earlier operations too,
+// because they form a hash chain.
 func (p *person) compare(head registry.OpID, status registry.Status, strands []wire.Strand) error {
 	if head != p.head || status != p.status {
 		return fmt.Errorf("%s is %s with the head %s: expected %s with %s", p.id, status, head, p.status, p.head)

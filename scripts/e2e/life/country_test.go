@@ -32,7 +32,7 @@ const (
 	oldPassports   = 2000 // created at the start, so that a snapshot transfer takes time
 )
 
-// country holds all servers of a test run. Its methods are safe for concurrent use, except must.
+// country holds all servers of a test run. All its methods except country.must are safe for concurrent use.
 type country struct {
 	*fleet.Fleet
 	schedule
@@ -96,8 +96,8 @@ func (c *country) makeFleet() {
 			"--set", "election-timeout=" + (10 * roundTrip).String(),
 			"--set", "scrub-every=" + c.scrubEvery.String(),
 		},
-		// A release that lacks a setting ignores its variable. The Raft log has its default size limit, so only an erasure scrub
-		// truncates it.
+		// An older release ignores the variables of settings that it does not know. The Raft log has its default size limit,
+		// which is large enough that only an erasure scrub truncates it.
 		Env: []string{"DCANN_ERASE_WITHIN=" + c.eraseWithin.String(), "DCANN_LOG_BYTES=256MiB"},
 	})
 	c.site.Accreditation = filepath.Join(c.InitDir(), "accreditation.pem")
@@ -123,7 +123,7 @@ func (c *country) check(err error) {
 	}
 }
 
-// must calls check, and stops the test if the run has failed. Only the test's own goroutine may call it.
+// must is like c.check, but also stops the test if the run has failed. Only the test's own goroutine may call it.
 func (c *country) must(err error) {
 	c.t.Helper()
 	c.check(err)
@@ -132,7 +132,7 @@ func (c *country) must(err error) {
 	}
 }
 
-// await retries try until it succeeds. The timeout is generous, and only guards against a hang.
+// await retries the callback until it succeeds. The timeout is generous, and only guards against a hang.
 func (c *country) await(try func() error) error { return poll(c.ctx, testkit.WaitTimeout, try) }
 
 func (c *country) awaitReady(n *fleet.Node) error {

@@ -34,15 +34,16 @@ func (a *archive) loseAll() stateVersion {
 	return lost
 }
 
-// checkOlderBackup checks that the lost state can also be restored from an older backup plus the change files. A restore would
-// not choose that backup by default.
+// checkOlderBackup checks that the lost state can also be restored from an older backup plus the change files. By default, a
+// restore would choose a newer backup.
 func (a *archive) checkOlderBackup(backup string, lost stateVersion) {
 	n := a.Nodes()[0]
 	a.restore(n, lost, "--changes", backupDir, backup)
 	a.must(n.Wipe())
 }
 
-// checkRefusal checks that a restore without --timeline fails, and lists the timelines of both production and the test restore.
+// checkRefusal checks that a restore without --timeline fails. Its error must list two timelines: that of production, and that of
+// the test restore.
 func (a *archive) checkRefusal() {
 	result := proc.Run(a.t, a.restoreCommand(a.Nodes()[0]))
 
@@ -103,7 +104,7 @@ func (a *archive) saveLastChanges() stateVersion {
 	return stateVersion{report.Index, report.Nodes[0].Hash}
 }
 
-// restore restores the production timeline on one voter, and checks that the result is want.
+// restore restores the production timeline on one voter, and checks that it reaches the expected state.
 func (a *archive) restore(n *fleet.Node, want stateVersion, args ...string) {
 	cmd := a.restoreCommand(n)
 	cmd.Args = append(cmd.Args, "--timeline", a.timeline, "-o", "json")

@@ -19,8 +19,8 @@ import (
 
 const pendingMetric = "dcann_erasure_oldest_pending_seconds"
 
-// usualPeriods is how many scrub-every periods erased data may stay on disk after the replica has joined. A small registry needs
-// two periods. The extra periods allow for slow backups and restarts, which do not get faster with a shorter period.
+// usualPeriods is how many erasure scrub intervals erased data may stay on disk, once the replica has joined. A small registry
+// needs two. The rest allows for backups and restarts, which take just as long when the test shortens the interval.
 const usualPeriods = 6
 
 // watchDeadline scans the nodes' files in rotation until ctx is done. It fails if an erased secret stays on disk for too long.
@@ -48,7 +48,8 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 				continue
 			}
 
-			// A slow join may delay an erasure for up to erase-within. Erasures after the join have a tighter limit.
+			// While the replica is joining, an erasure may take as long as the erase-within setting allows. After the join, the
+			// limit is tighter.
 			limit := c.eraseWithin
 			if s.erased.After(joining) {
 				limit = usualPeriods * c.scrubEvery
@@ -61,7 +62,7 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 		}
 	}
 
-	// A search that never finds anything would prove nothing.
+	// Check that the search works at all: it must have found a secret in a Raft log.
 	if !readsRaftLog {
 		return errors.New("no key or strand was ever found in a Raft log: the search lacks its encoding")
 	}
@@ -69,8 +70,8 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	return nil
 }
 
-// checkErased runs after the holders have stopped writing. Each node must report within erase-within that no erasure is pending,
-// and its files must then contain no erased secret.
+// checkErased runs after the holders have stopped writing. Before the erase-within deadline, each node must report that no
+// erasure is pending. Its files must then contain no erased secret.
 func checkErased(c *country, all *secrets) error {
 	began := time.Now()
 	if err := applyDueErasures(c); err != nil {
@@ -100,8 +101,8 @@ func checkErased(c *country, all *secrets) error {
 	return nil
 }
 
-// applyDueErasures submits a write to each node and reads it back. By then the node has dropped every strand whose recovery
-// window had ended.
+// applyDueErasures submits a write to each node and reads it back. Applying the write makes the node drop every strand whose
+// recovery window has ended.
 func applyDueErasures(c *country) error {
 	for _, n := range c.Nodes() {
 		node, err := c.client(n)

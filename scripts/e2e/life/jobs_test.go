@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// This file has the operator's routine jobs, which operator.work schedules. A "copy" is a snapshot of the whole state that a node
-// receives from the leader.
+// This file has the operator's routine jobs, which operator.work schedules. In names, "copy" means a snapshot of the whole state
+// that the leader sends to a node.
 
 func (o *operator) restartFollower(random *rand.Rand) error {
 	return o.outage(func() error {
@@ -48,7 +48,7 @@ func (o *operator) pickFollower(random *rand.Rand) (*fleet.Node, error) {
 	return pick(random, followers), err
 }
 
-// restart stops or kills a node, and leaves it down for a fifth of scrub-every to simulate a reboot.
+// restart simulates a reboot. It stops or kills a node, and leaves it down for a fifth of the erasure scrub interval.
 func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 	began := time.Now()
 	copies := copiesOf(n)
@@ -76,7 +76,8 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 		return err
 	}
 
-	// The leader needs the last third of the period to reconnect to the node.
+	// A node that misses a whole erasure scrub interval may need a snapshot. Allow one after two thirds of the interval, because
+	// the leader needs the last third to reconnect.
 	if away := time.Since(began); away > o.scrubEvery*2/3 {
 		o.logf("this machine is so busy that %s was away for %.1f s: it may take a copy", n.Name, away.Seconds())
 		o.allowCopies(n, copies+1)
@@ -139,7 +140,7 @@ func (o *operator) transferLeadership(random *rand.Rand) error {
 	}
 
 	return o.outage(func() error {
-		err := o.await(func() error { // the leader rejects a voter that has just restarted
+		err := o.await(func() error { // the leader refuses a transfer to a voter that has just restarted
 			_, err := o.NodeCommand(o.ctx, next, "transfer", "--to", next.Name)
 			return err
 		})

@@ -69,7 +69,7 @@ func (o *operator) disturbCopy() error {
 	if err := o.awaitCarried(oldBytes / 2); err != nil {
 		return err
 	}
-	resume = o.replicaLink.stall() // so that the transfer cannot finish before the leader changes
+	resume = o.replicaLink.stall() // keep the transfer unfinished until the leader has changed
 	defer resume()
 
 	sent, err := o.metric(sender, "dcann_raft_states_sent_total")

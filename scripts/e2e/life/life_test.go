@@ -113,7 +113,8 @@ func playRoutineAndDisaster(t *testing.T) {
 	}
 }
 
-// startTraffic starts the holders, the companies, and the scan for overdue erasures. end stops them all and waits.
+// startTraffic starts the holders, the companies, and the scan for overdue erasures. The returned function stops them all, and
+// waits for them to finish.
 func startTraffic(c *country, people *people) (end func()) {
 	ctx, cancel := context.WithCancel(c.ctx)
 	var running sync.WaitGroup

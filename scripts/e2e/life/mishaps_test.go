@@ -36,8 +36,8 @@ func (a *archive) lastSuccessOf(n *fleet.Node) lastSuccess {
 	return lastSuccess{backup, changes}
 }
 
-// loseBucket cuts the nodes off from the bucket until each has run an erasure scrub. Writes must continue, and the backup metrics
-// must not advance. Afterwards the timers must catch up on their own.
+// loseBucket cuts the nodes off from the bucket until each has run an erasure scrub. Meanwhile writes must continue, and the
+// backup metrics must not advance. Afterwards the scheduled backups must catch up without help.
 func (a *archive) loseBucket(people *people) {
 	began := time.Now()
 	a.bucketLink.down.Store(true)
@@ -71,7 +71,7 @@ func (a *archive) loseBucket(people *people) {
 	a.logf("the timers have caught up, and there are %d full backups", len(a.fullBackups()))
 }
 
-// awaitFailedRuns waits until each timer has had another failed run.
+// awaitFailedRuns waits until one more scheduled backup has failed on each voter.
 func (a *archive) awaitFailedRuns() {
 	before := map[*fleet.Node]int64{}
 	for n, timer := range a.timers {

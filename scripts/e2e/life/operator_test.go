@@ -23,7 +23,7 @@ type operator struct {
 	sender atomic.Pointer[fleet.Node] // the voter that is sending the replica's first snapshot; never restarted
 
 	inOutage sync.Mutex
-	outages  atomic.Int64 // incremented when an outage starts and ends, so odd during one
+	outages  atomic.Int64 // incremented at the start and end of each outage, so it is odd during an outage
 
 	mu            sync.Mutex
 	allowedCopies map[*fleet.Node]int
@@ -72,7 +72,7 @@ func (o *operator) work() {
 	lanes.Wait()
 }
 
-// lane runs each job once in random order, and then runs random jobs until over returns true.
+// lane runs each job once in random order, and then runs random jobs until the callback returns true.
 func (o *operator) lane(over func() bool, jobs ...job) {
 	random := newRandom(fmt.Sprint(jobs[0].name, len(jobs)))
 	rest := int64(o.scrubEvery) / int64(len(jobs))
@@ -174,8 +174,8 @@ func (o *operator) checkNodes() error {
 	return nil
 }
 
-// copiesOf counts the snapshots that a node has installed. It reads the server log, because a restart resets the metric.
-// joinSlowly fails if the log message changes.
+// copiesOf counts the snapshots that a node has installed. It counts messages in the server log, because a restart resets the
+// metric. If the message's wording changes, joinSlowly detects that and fails.
 func copiesOf(n *fleet.Node) int {
 	log, _ := os.ReadFile(n.LogFile()) // a node that never ran has no log file
 	return strings.Count(string(log), "has installed a copy of another node's state")

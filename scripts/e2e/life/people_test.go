@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// arrivalInterval is the time between new holders, which yields about eight writes a second. That load is too low to cause
-// failures on a busy machine.
+// arrivalInterval is the time between two new holders. It yields about eight writes a second, which even a busy machine can
+// handle.
 const arrivalInterval = 500 * time.Millisecond
 
 // people simulates the holders and their provider. It is safe for concurrent use.
@@ -66,7 +66,7 @@ func (p *people) arrive(ctx context.Context) {
 		running.Go(func() {
 			err := holder.signUp()
 			if err == nil {
-				timeutil.Sleep(ctx, delay) // so that some records are in SSTables, others only in the Raft log
+				timeutil.Sleep(ctx, delay) // so that some records reach SSTables, while others are only in the Raft log
 				err = stories[story](holder)
 			}
 			p.finish(holder, story, err)

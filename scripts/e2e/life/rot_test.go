@@ -55,8 +55,9 @@ func (b *badBucket) throttles(name string) bool {
 	return true
 }
 
-// restoreThroughFaults restores a voter with the manual's command, which has no --retry. The full backup that the restore chooses
-// first is unreadable, and so is one of the change files that it chooses next. The bucket also throttles for a while.
+// restoreThroughFaults restores a voter from a faulty bucket with the manual's command, which has no --retry. The restore's first
+// choice of full backup is unreadable, and so is one of the change files that it needs for its second choice. The bucket also
+// throttles requests for a while.
 func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	proxy := storagetest.NewS3FaultProxy(a.t, "http://"+a.bucket.address)
 	restore := func(args ...string) proc.Result {
@@ -74,7 +75,7 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	a.must(json.Unmarshal([]byte(restore("--plan").Stdout), &plan))
 	bad := &badBucket{corrupt: []string{path.Base(plan.Backup)}}
 
-	// A test restore shows which change files are read when that backup is unavailable.
+	// Run a test restore to learn which change files are needed when the preferred backup is unavailable.
 	var read sync.Map
 	proxy.Inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		read.Store(path.Base(r.URL.Path), true)
@@ -101,8 +102,8 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	}
 }
 
-// replaceableChangeFile returns the oldest change file that a restore has read. The other voters' change files contain the same
-// entries.
+// replaceableChangeFile returns the oldest change file that a restore has read. It is replaceable because the other voters'
+// change files contain the same entries.
 func (a *archive) replaceableChangeFile(read *sync.Map) string {
 	var oldest string
 	var lowest uint64

@@ -106,7 +106,8 @@ func (p *person) removeStrand() error {
 	return nil
 }
 
-// recoverFromTheft lets a thief take the passport over with the phone's key. The stronger key undoes that.
+// recoverFromTheft has a thief take over the passport with the phone's key. The holder then undoes the takeover with the stronger
+// key.
 func (p *person) recoverFromTheft() error {
 	stolen := time.Now()
 	err := p.update(func(d *wallet.Draft) error {
@@ -135,8 +136,8 @@ func (p *person) recoverFromTheft() error {
 	return err
 }
 
-// erase deactivates the passport, and erases it after the recovery window. Its keys and its strand must then leave all
-// files.
+// erase deactivates the passport, and erases it after the recovery window. Its keys and its strand must then disappear from the
+// nodes' files.
 func (p *person) erase() error {
 	if err := p.sendNext(wallet.Deactivate); err != nil {
 		return err

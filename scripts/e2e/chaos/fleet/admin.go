@@ -26,24 +26,24 @@ func admin(data string) adminrpc.Client {
 	return adminrpc.Client{Server: "node", Address: "unix:" + filepath.Join(data, adminSocket)}
 }
 
-// Overview returns the cluster status, as reported by the node or by the leader that it queries.
+// Overview requests the cluster status from the node. The node may get the status from the leader.
 func (n *Node) Overview(ctx context.Context) (wire.Overview, error) {
 	return Overview(ctx, n.DataDir())
 }
 
-// Overview returns the cluster status, as reported by the local node with the given data directory, or by the leader that it
-// queries.
+// Overview requests the cluster status from the local node that uses the given data directory. The node may get the status from
+// the leader.
 func Overview(ctx context.Context, data string) (wire.Overview, error) {
 	var o wire.Overview
 	return o, admin(data).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
 }
 
-// Join makes other a member. n must be a member already.
+// Join adds the given node to the cluster. n must already be a member.
 func (n *Node) Join(ctx context.Context, other *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathJoin, wire.Join{Name: other.Name, Address: other.Address, Replica: other.Replica}, nil)
 }
 
-// Remove takes other out of the cluster.
+// Remove removes the given node from the cluster.
 func (n *Node) Remove(ctx context.Context, other *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: other.Name}, nil)
 }

@@ -146,7 +146,8 @@ func (n *Node) runUnready(ctx context.Context, data string) (Exit, error) {
 	return n.runOnce(ctx, n.number, "DCANN_DATA="+data)
 }
 
-// runOnce runs "dcann serve" for the node, unsupervised, until it exits or ctx is done. Node.command describes host and env.
+// runOnce runs "dcann serve" for the node, unsupervised, until it exits or ctx is done. For the parameters host and env, see
+// Node.command.
 func (n *Node) runOnce(ctx context.Context, host int, env ...string) (Exit, error) {
 	log, err := n.openLog()
 	if err != nil {

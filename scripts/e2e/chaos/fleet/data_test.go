@@ -51,7 +51,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 		t.Errorf("the data hold %q, %v, want what was kept", text, err)
 	}
 
-	// The newer file is gone, and so is the saved copy, so a second rollback must fail.
+	// The rollback has removed the newer file. It has also used up the saved copy, so a second rollback must fail.
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "*"))
 	if want := []string{filepath.Join(n.DataDir(), "raft/log")}; err != nil || !slices.Equal(files, want) {
 		t.Errorf("got %v, %v, want %v alone", files, err, want)

@@ -54,9 +54,8 @@ func newDisk(mount, image string, size int64) (*disk, error) {
 	return d, d.attach()
 }
 
-// attach mounts the file system, and retries until it is writable. While anything still holds the previous mount, even a process
-// that is only looking up a path in it, the kernel reuses that instance. After a power cut that instance is shut down, and every
-// call on it fails.
+// attach mounts the file system, and retries until it is writable. The kernel reuses the previous mount as long as any process
+// holds it, even just to look up a path. After a power cut, the previous mount is shut down, so every call on it fails.
 func (d *disk) attach() error {
 	for began := time.Now(); ; {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {
@@ -66,7 +65,7 @@ func (d *disk) attach() error {
 		switch {
 		case err == nil:
 			return unix.Close(f)
-		case !errors.Is(err, unix.EIO): // only EIO shows a broken instance; the disk may also be full
+		case !errors.Is(err, unix.EIO): // only EIO means a shut-down mount; the disk may just be full
 			return nil
 		case time.Since(began) > attachTimeout:
 			return fmt.Errorf("write to %s, just mounted: %w", d.mount, err)
@@ -114,7 +113,7 @@ func (d *disk) freeze() error {
 		return nil
 	}
 
-	cancel, err := proc.AtExit("fsfreeze", "--unfreeze", d.mount) // not even SIGKILL ends a process that waits for the disk
+	cancel, err := proc.AtExit("fsfreeze", "--unfreeze", d.mount) // a process blocked on a frozen disk survives SIGKILL
 	if err != nil {
 		return err
 	}
@@ -164,7 +163,7 @@ func (d *disk) powerCut() error {
 
 func (d *disk) ballast() string { return filepath.Join(d.mount, "ballast") }
 
-// fill allocates a ballast file. left is the number of bytes that remain free.
+// fill allocates a ballast file, so that only the given number of bytes remain free.
 func (d *disk) fill(left int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -183,7 +182,7 @@ func (d *disk) fill(left int64) error {
 	defer f.Close()
 
 	size := int64(st.Bavail)*int64(st.Bsize) - left
-	// Not every free block can hold data: the file's own metadata take some.
+	// The file's metadata uses some of the free blocks, so retry with smaller sizes.
 	for ; size > 0; size -= 1 << 20 {
 		err := allocate(f, size)
 		if err == nil || !errors.Is(err, unix.ENOSPC) {

@@ -139,8 +139,8 @@ func TestPowerCutDropsUnsyncedData(t *testing.T) {
 	}
 }
 
-// TestBindMountedDiskIsWritableAfterPowerCut holds a bind mount during a power cut. Until that mount is released, the kernel
-// remounts the same shut-down instance, on which every call fails.
+// TestBindMountedDiskIsWritableAfterPowerCut holds a bind mount during a power cut. Until the bind mount is released, each
+// remount reuses the file system that was shut down, so every call on it fails.
 func TestBindMountedDiskIsWritableAfterPowerCut(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
@@ -187,7 +187,7 @@ func TestWritesHangOnFrozenDiskAndFailOnFullDisk(t *testing.T) {
 		t.Errorf("blocked write after the thaw: got %v, want success", err)
 	}
 
-	// A ballast file fills the disk. Once it is freed, not even a power cut may bring it back.
+	// Fill the disk with a ballast file, and delete the file. A power cut must not bring it back.
 	if err := d.fill(0); err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 // Country is the registry's country. No real country has this code.
 const Country = registry.Country("xa")
 
-// Voters is the number of founding members. The node after them is the replica.
+// Voters is the number of founding members. The fleet has one more node, the replica.
 const Voters = 3
 
 // spareHost is the number of a network host that no node uses. The nodes have the lower numbers.
@@ -137,10 +137,10 @@ func (f *Fleet) NodeCommand(ctx context.Context, n *Node, what string, args ...s
 	return f.Command(ctx, append([]string{"cluster", what, "--admin", n.admin()}, args...)...)
 }
 
-// CutLink drops all packets in one direction between two nodes, until Mend. It needs Config.Namespaces.
+// CutLink drops all packets in one direction between two nodes, until RestoreLink is called. It needs Config.Namespaces.
 func (f *Fleet) CutLink(from, to *Node) error { return f.wires.Cut(from.number, to.number) }
 
-// RestoreLink restores a link that Cut has cut.
+// RestoreLink undoes CutLink.
 func (f *Fleet) RestoreLink(from, to *Node) error { return f.wires.Mend(from.number, to.number) }
 
 // Heal restores all links and disks, resumes frozen nodes, resets all clocks, and starts every node that is down.

@@ -26,8 +26,8 @@ func (n *Node) FailDiskWrites() error {
 	return nil
 }
 
-// ExhaustFileDescriptors sets the running process's file descriptor limit to 0, so that it can open no file or connection. If starve
-// is false, it lifts the limit.
+// ExhaustFileDescriptors sets the running process's file descriptor limit to 0, so that it cannot open files or connections.
+// Passing false lifts the limit.
 func (n *Node) ExhaustFileDescriptors(starve bool) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()

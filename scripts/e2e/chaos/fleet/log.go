@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// logPipeSize is the size of the pipe for a node's server log, in bytes. It holds only a few lines.
+// logPipeSize is the size, in bytes, of the pipe that carries a node's server log. The pipe holds only a few lines.
 const logPipeSize = 4 << 10
 
 // LogFile returns the file with everything that the node's processes have written to standard output and

@@ -21,9 +21,9 @@ import (
 type Node struct {
 	fleet   *Fleet
 	number  int
-	dir     string         // where its disk is mounted; without a disk, a directory
+	dir     string         // its disk's mount point, or a plain directory if disk is nil
 	disk    *disk          // nil without Config.Disks
-	site    *sitetest.Site // with the node's settings and memory limit
+	site    *sitetest.Site // the fleet's site, plus this node's settings and memory limit
 	Name    string
 	Address string // where other nodes reach it
 	HTTP    string // where clients reach it
@@ -35,7 +35,7 @@ type Node struct {
 
 	mu      sync.Mutex
 	wanted  bool          // whether to restart the node when it exits
-	held    int           // whileStopped calls in progress; the node starts only after the last
+	held    int           // number of running whileStopped calls, which delay a start
 	process *proc.Process // nil while none runs
 	log     *os.File      // the pipe that the process writes its log to
 	gone    chan struct{} // closed once the process has exited and process is nil
@@ -43,8 +43,7 @@ type Node struct {
 	exits   map[string]int
 }
 
-// restartDelay is the pause between the end of a process and the next start. It is shorter than that of the
-// systemd unit.
+// restartDelay is how long the supervisor waits before it restarts a node. The delay is shorter than in the systemd unit.
 const restartDelay = 200 * time.Millisecond
 
 // RaftLogBytes is how much of the Raft log the nodes keep, in bytes. It is small, so that the Raft log is compacted constantly and a
@@ -153,7 +152,7 @@ func (n *Node) Kill() bool {
 	return true
 }
 
-// Stop is like Kill with SIGTERM. It is an error if the process hangs, or exits with an error.
+// Stop is like Kill, but sends SIGTERM. It returns an error if the process hangs or exits with an error.
 func (n *Node) Stop() error {
 	p, gone := n.expectExit()
 	if p == nil {
@@ -229,8 +228,8 @@ func (n *Node) Wipe() error {
 	return n.whileStopped(func() error { return os.RemoveAll(n.DataDir()) })
 }
 
-// whileStopped kills the node and calls do, during which the node cannot start. Calls of do are serialised. If Start was called
-// meanwhile, whileStopped starts the node afterwards.
+// whileStopped kills the node, and keeps it stopped while the callback runs. Only one callback runs at a time. If Start was
+// called meanwhile, whileStopped starts the node afterwards.
 func (n *Node) whileStopped(do func() error) error {
 	n.mu.Lock()
 	n.held++

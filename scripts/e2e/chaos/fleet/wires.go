@@ -112,8 +112,7 @@ func (n *namespaces) Prefix(i int) []string {
 	return []string{"nsenter", "--net=/run/netns/" + n.name(i), "--"}
 }
 
-// nowhere is an Ethernet address that no node has. The bridge sends a frame for it to all nodes, and all drop
-// it.
+// nowhere is an Ethernet address that no node has. The bridge broadcasts frames with this destination, and every node drops them.
 const nowhere = "02:00:00:de:ad:00"
 
 func (n *namespaces) Cut(from, to int) error {
@@ -126,7 +125,7 @@ func (n *namespaces) Mend(from, to int) error {
 	return err
 }
 
-// remove deletes the namespaces and the bridge. It skips any that a failed build did not create.
+// remove deletes the namespaces and the bridge. It skips any that do not exist because the setup failed.
 func (n *namespaces) remove() error {
 	var errs []error
 	for i := range n.nodes {

@@ -23,18 +23,18 @@ type Node struct {
 	URL  string
 }
 
-// caller makes the requests of all clients. Unlike registry/client it retries nothing and keeps every header,
-// so that one request is one event. It is safe for concurrent use.
+// caller sends the requests of all clients. Unlike registry/client, it never retries and keeps every header, so that each request
+// is recorded as one event. It is safe for concurrent use.
 type caller struct {
 	http     *http.Client
 	start    time.Time
 	inFlight map[string]*atomic.Int64 // requests in flight, by node name; the map itself never changes
 }
 
-// errNotSent is the error of a call that certainly reached no node.
+// errNotSent means that a request definitely did not reach any node.
 var errNotSent = errors.New("not sent")
 
-// invalidResponse is the error for a response that no correct node may send.
+// invalidResponse reports a response that a correct node would never send.
 type invalidResponse struct{ detail string }
 
 func (b *invalidResponse) Error() string { return b.detail }
@@ -172,7 +172,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 
 	returned := c.now()
 	if index, err := wire.ParseCursor(res.Header.Get(wire.HeaderIndex)); err == nil {
-		e.Index = index.Number() // nothing is restored here, so there is only one timeline
+		e.Index = index.Number() // a chaos run restores no backup, so it has only one timeline
 	}
 	e.Staleness = staleness(res.Header.Get(wire.HeaderStaleness))
 	if res.StatusCode/100 == 2 {

@@ -15,13 +15,13 @@ import (
 // These limits keep each passport's history short, because porcupine is slow on long histories.
 const (
 	clientsPerDesk = 3
-	probesPerDesk  = 4 // background reads in flight, which no client waits for
+	probesPerDesk  = 4 // limit on concurrent background reads
 	maxEvents      = 45
 	maxAge         = 12 * time.Second
 )
 
-// These are the clients' request timeouts. The read timeout is longer than a leader freeze, so pending reads are among the first
-// requests that the leader serves when it resumes.
+// These are the clients' request timeouts. A read must outlast a leader's freeze, so that it is still pending when the leader
+// resumes, and is among the first requests served.
 const (
 	writeTimeout = 4 * time.Second
 	readTimeout  = 6 * time.Second
@@ -85,8 +85,8 @@ func (f *file) enter(now time.Duration) bool {
 	return true
 }
 
-// leave ends a call and records its event, if e is not nil. If the passport is closed and no other call is in flight, leave
-// returns the finished history.
+// leave ends a call and records its event, if e is not nil. After the last call on a closed passport, it returns the finished
+// history.
 func (f *file) leave(e *history.Event) *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -113,8 +113,8 @@ func (f *file) learn(e *history.Event) {
 	}
 }
 
-// close stops further calls on the passport. It returns the finished history if no call is in flight. Otherwise the last call of
-// leave returns it.
+// close stops further calls on the passport. It returns the finished history if no call is in flight. Otherwise the leave method
+// returns the history when the last call ends.
 func (f *file) close() *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -133,7 +133,7 @@ type client struct {
 	desk   *desk
 	number int
 	random *rand.Rand
-	// index is the highest Dcann-Index of the client's own writes. Some reads send it as min_index.
+	// index is the highest Dcann-Index header in the responses to this client's writes. Some reads send it as min_index.
 	index uint64
 	// pending is an operation whose outcome is unknown, and c.of is the passport that it belongs to.
 	pending *registry.Operation
@@ -185,8 +185,8 @@ func (d *desk) leave(f *file, e *history.Event) {
 }
 
 // probe starts a background read of the passport that was just written, usually at the slowest node. That node may be a frozen or
-// partitioned leader that has not yet learned of a new election. Meanwhile the client makes more writes, which such a leader
-// would miss. The caller must have obtained f from take.
+// partitioned leader that does not know that it was deposed. Meanwhile the client makes more writes, which a deposed leader would
+// miss. The caller must have obtained f from d.take.
 func (c *client) probe(f *file) {
 	d := c.desk
 	select {

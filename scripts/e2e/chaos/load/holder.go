@@ -29,7 +29,7 @@ func newHolder(country registry.Country) (*holder, error) {
 	return h, nil
 }
 
-// NewCreateOperation returns a signed create operation for a new passport, which the load's clients do not use.
+// NewCreateOperation returns a signed operation that creates a new passport. Load's clients never touch that passport.
 func NewCreateOperation(country registry.Country) (*registry.Operation, error) {
 	h, err := newHolder(country)
 	if err != nil {

@@ -85,7 +85,7 @@ func (l *Load) Run(ctx context.Context) error {
 // Counts returns what the clients have done so far.
 func (l *Load) Counts() Counts { return l.count.snapshot() }
 
-// crowded is the number of requests in flight at a node above which most clients choose another node.
+// A node is crowded if it has more than this many requests in flight. Clients then usually choose another node.
 const crowded = 12
 
 // node picks a random node, but usually avoids one with many requests in flight. Otherwise all clients would soon be blocked on a

@@ -74,7 +74,7 @@ func TestFaultsClaimOneVoterAtATime(t *testing.T) {
 		t.Errorf("after all releases: got the claims %v, want none", c.holds)
 	}
 
-	// While n1 is claimed, only n1 and the replica can be claimed.
+	// While n1 is claimed, no other voter can be claimed, but the replica can.
 	if !c.one(t.Context(), nodes[0]) {
 		t.Fatal("claiming n1 failed")
 	}

@@ -117,7 +117,8 @@ func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(d
 	return do(data)
 }
 
-// expectDataRejected reports a violation unless n refused to start on owner's data, with an error that names owner.
+// expectDataRejected checks that n refused to start on the owner node's data, and that its error message names the owner.
+// Otherwise it reports a violation.
 func (l *lane) expectDataRejected(n, owner *fleet.Node, end fleet.Exit) {
 	if end.Code != fleet.ExitUsage || !strings.Contains(end.LastError(), "node "+owner.Name) {
 		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(

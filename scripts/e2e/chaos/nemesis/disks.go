@@ -37,8 +37,8 @@ func fullDisk(ctx context.Context, l *lane) (err error) {
 	return nil
 }
 
-// slowDisk freezes a disk repeatedly, which blocks its writes. One time in stallOneIn, the freeze lasts long enough that a leader
-// must give up (cluster.Config.LogStall defaults to 10 s).
+// slowDisk freezes a disk repeatedly, which blocks its writes. With probability 1/stallOneIn, the freeze exceeds
+// cluster.Config.LogStall (10 s by default), so a leader must stop itself.
 const (
 	stallOneIn = 40
 	stall      = 12 * time.Second

@@ -14,7 +14,7 @@ import (
 // HealthFault is a fault of one voter that lasts until it is healed. The fleet must support network, disk and clock faults.
 type HealthFault struct {
 	Name    string
-	MayLead bool // the fault does not prevent a leader from working
+	MayLead bool // the node can still work as leader despite the fault
 	Begin   func(context.Context, Target) (heal func() error, _ error)
 }
 
@@ -59,13 +59,13 @@ func crawlingDisk(_ context.Context, p Target) (func() error, error) {
 	return keepUp(2*time.Second, func() error { return errors.Join(p.ThawDisk(), p.FreezeDisk()) }, p.ThawDisk), nil
 }
 
-// noDescriptors reapplies the descriptor limit every second, so that it also hits a restarted process.
+// noDescriptors sets the target's file descriptor limit to 0. It repeats this every second, in case the process restarts.
 func noDescriptors(_ context.Context, p Target) (func() error, error) {
 	starve := func() error { return p.ExhaustFileDescriptors(true) }
 	return keepUp(time.Second, starve, func() error { return p.ExhaustFileDescriptors(false) }), nil
 }
 
-// keepUp calls strike at every interval until heal is called. heal then calls undo.
+// keepUp calls strike periodically. The returned function stops these calls, and then calls undo.
 func keepUp(every time.Duration, strike, undo func() error) (heal func() error) {
 	end := make(chan struct{})
 	ended := make(chan error)

@@ -15,7 +15,7 @@ const (
 	Partition          Kind = "partition"         // a voter, usually the leader, is cut off from all other nodes
 	OneWayLoss         Kind = "one-way loss"      // messages between some nodes are lost in one direction only
 	FullDisk           Kind = "full disk"         // a node's disk is nearly or completely full
-	SlowDisk           Kind = "slow disk"         // writes block, occasionally for long enough to trigger the watchdog
+	SlowDisk           Kind = "slow disk"         // writes block, sometimes for longer than cluster.Config.LogStall
 	DiskLost           Kind = "disk lost"         // a voter loses all its data, and is started again
 	CopiedData         Kind = "copied data"       // a node is started on a copy of another node's data
 	SwappedData        Kind = "swapped data"      // two nodes are started on each other's data
@@ -28,7 +28,7 @@ const (
 	TransferLeadership Kind = "transfer"          // leadership is transferred to another voter
 )
 
-// lanes run at the same time. Their pauses are chosen so that all kinds are about equally frequent.
+// The lanes run concurrently. Their pauses are chosen so that all kinds of fault are about equally frequent.
 var lanes = []struct {
 	name        string
 	least, most int // pause between two faults, in milliseconds

@@ -41,8 +41,8 @@ type Nemesis struct {
 	goal int // maximum number of injections per kind; 0 means no limit
 }
 
-// fault is one kind of fault. strike injects it, repairs it, and returns nil. It returns errSkipped if the fault was not fully
-// injected. Any other error is a defect of the harness.
+// fault is one kind of fault. Its strike function injects and then repairs the fault, and returns errSkipped if the fault was not
+// fully injected. Any other error is a defect of the harness.
 type fault struct {
 	kind   Kind
 	needs  func(*fleet.Fleet) bool // reports whether the fleet supports the fault; nil means always
@@ -120,8 +120,8 @@ func (n *Nemesis) InjectedCounts() map[Kind]int {
 	return maps.Clone(n.done)
 }
 
-// LimitPerKind stops each kind of fault once it has been injected the given number of times. The remaining kinds then have less
-// competition for the nodes.
+// LimitPerKind limits how many times each kind of fault is injected. Once a kind reaches the limit, it stops competing with the
+// other kinds for nodes.
 func (n *Nemesis) LimitPerKind(times int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -164,8 +164,8 @@ func (l *lane) run(ctx context.Context) error {
 	}
 }
 
-// pause waits for a random time between least and most milliseconds, or until ctx is done. If the two are equal, it draws no
-// random number: polling loops pause a varying number of times, and must not change the plan that the seed determines.
+// pause waits for a random time in the given range of milliseconds, or until ctx is done. If the bounds are equal, it draws no
+// random number. Otherwise polling loops, which pause a varying number of times, would make the seeded plan irreproducible.
 func (l *lane) pause(ctx context.Context, least, most int) {
 	d := time.Duration(least) * time.Millisecond
 	if least < most {
@@ -179,8 +179,8 @@ func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return leader })
 }
 
-// claim claims the node that pick returns, given the current leader. It retries if that node gained or lost leadership while the
-// lane waited for the claim.
+// claim passes the current leader to pick, and claims the node that pick returns. It retries if the picked node gained or lost
+// leadership while the lane waited for the claim.
 func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
 		leader, _ := l.fleet.Leader(ctx)
@@ -200,7 +200,7 @@ func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.N
 	return nil, errSkipped
 }
 
-// either claims the leader or a follower, each half of the time.
+// either claims the leader or a follower, with equal probability.
 func (l *lane) either(ctx context.Context) (*fleet.Node, error) {
 	if l.random.IntN(2) == 0 {
 		return l.leader(ctx)

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// members removes a node, wipes it and joins it again. The node is the replica, or a voter one time in four.
+// members removes a node from the cluster, wipes it, and adds it again. It picks a voter one time in four, and otherwise the
+// replica.
 func members(ctx context.Context, l *lane) error {
 	n := l.fleet.Replica()
 	if l.random.IntN(4) == 0 {
@@ -124,8 +125,9 @@ func transfer(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// insist retries an action at the current leader until it succeeds, as an operator would during an outage. It continues even if
-// the run has ended. After recoveryTimeout it reports a violation with the given failure message, and returns false.
+// insist retries an action against the current leader until the action succeeds, as an operator would during an outage. It
+// continues even if the run has ended. After recoveryTimeout it reports a violation with the given failure message, and returns
+// false.
 func (l *lane) insist(ctx context.Context, failure string, what func(context.Context, *fleet.Node) error) bool {
 	ctx = context.WithoutCancel(ctx)
 	for deadline := time.Now().Add(recoveryTimeout); time.Now().Before(deadline); l.pause(ctx, 100, 100) {
